@@ -41,12 +41,13 @@ pub struct Card {
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether the selected partition is assigned to it. If no replica is shown, it has not opened the log yet.
+    /// Whether the selected partition is assigned to this broker. If so and no replica is shown, the broker has not
+    /// opened the log yet.
     awaits_picked: bool,
     foot: AttrValue,
-    /// Groups that it coordinates.
+    /// The groups that the broker coordinates.
     coordinates: Vec<String>,
-    /// Transactional ids that it coordinates, each with its state.
+    /// The transactional ids that the broker coordinates, each with its state.
     transactions: Vec<String>,
 }
 
@@ -81,7 +82,7 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
 /// The partitions to draw, which are the same on every card.
 pub struct Shown {
     picked: TopicPartition,
-    /// Their indices in the headlines.
+    /// The indices of the drawn partitions in the `Headline` list.
     partitions: Vec<usize>,
     unfolded: bool,
     flat: bool,
@@ -154,7 +155,7 @@ pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeI
 #[derive(Properties, PartialEq)]
 pub struct BrokerProps {
     pub card: Card,
-    /// Its position and size.
+    /// The card's position and size, as CSS.
     pub style: String,
     pub is_narrow: bool,
     pub picked: bool,
@@ -286,9 +287,9 @@ fn state_badges(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// Whether to use a single line, unless this is the large replica.
+    /// Whether to draw the replica on a single line. Ignored if `big` is set.
     pub flat: bool,
-    /// The tab stop of the card's replicas.
+    /// Whether this is the card's first replica, which is the only one that the Tab key stops at.
     pub first: bool,
     pub is_narrow: bool,
 }

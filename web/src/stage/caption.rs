@@ -71,8 +71,8 @@ pub fn Caption(props: &CaptionProps) -> Html {
     }
 }
 
-/// Shortens member ids, which are a name and a UUID (`ClassicGroup.generateMemberId`), to the name that the group's
-/// card shows. If the event is about the id, the start of the UUID is kept. The Why tab shows the full id.
+/// Shortens each member id in `text` from a name plus a UUID (`ClassicGroup.generateMemberId`) to just the name, as on
+/// the group's card. If the event is about the id itself, the start of the UUID is kept. The Why tab shows the full id.
 fn without_uuids(text: &str, kind: &EventKind) -> String {
     const UUID: &[u8] = b"-00000000-0000-0000-0000-000000000000";
     let fits = |(form, letter): (&u8, &u8)| if *form == b'-' { *letter == b'-' } else { letter.is_ascii_hexdigit() };
@@ -89,7 +89,7 @@ fn without_uuids(text: &str, kind: &EventKind) -> String {
     format!("{}{left}{}", &text[..at], without_uuids(&text[at + UUID.len()..], kind))
 }
 
-/// An event's description, in bold up to its colon.
+/// Renders an event's description, with the part up to the first colon in bold.
 fn sentence(text: &str) -> Html {
     let (head, rest) = text.split_at(text.find(": ").map_or(text.len(), |colon| colon + 2));
     html! { <span class="words" title={text.to_owned()}><b>{ head }</b>{ rest }</span> }

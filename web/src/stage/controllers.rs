@@ -89,7 +89,7 @@ pub struct HexFacts {
     pub active: bool,
     /// The role label, such as `down`, `active`, `voter` or `candidate`.
     pub role: &'static str,
-    /// Granted votes and total voters, during its election.
+    /// The number of granted votes and the number of voters, while this controller runs for election.
     pub votes: Option<(usize, usize)>,
 }
 
@@ -146,7 +146,8 @@ pub struct HexMarkProps {
     pub width: f64,
 }
 
-/// The hexagon: thick with a crown when active, hatched when down, and with ballot dots during its election.
+/// Draws a controller as a hexagon: with a thick outline and a crown when active, hatched when down, and with a dot per
+/// voter while it runs for election.
 #[component]
 pub fn HexMark(props: &HexMarkProps) -> Html {
     let hex = &props.hex;

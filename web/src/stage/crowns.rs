@@ -11,7 +11,7 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Crown, lab::Snapshot, settings::less_motion};
 
-/// A longer time jump counts as a seek and is not animated.
+/// The longest time step that is animated. A longer jump counts as a seek.
 const LONGEST_MS: u64 = 3000;
 
 #[derive(Properties, PartialEq)]

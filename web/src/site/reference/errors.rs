@@ -27,7 +27,7 @@ pub(super) fn articles() -> Vec<Article> {
     protocol.chain(client).collect()
 }
 
-/// `NOT_COORDINATOR` becomes `NotCoordinatorException`.
+/// Derives the Java exception's name from an error's name: `NOT_COORDINATOR` becomes `NotCoordinatorException`.
 fn regular_exception(name: &str) -> String {
     let words = name.trim_end_matches("_EXCEPTION").split('_');
     words.map(|word| capitalized(&word.to_lowercase())).chain(["Exception".into()]).collect()

@@ -57,7 +57,7 @@ impl Chapter {
         }
     }
 
-    /// Its articles in alphabetical order, built on first use.
+    /// Returns the chapter's articles in alphabetical order. They are built on first use.
     pub(super) fn articles(self) -> &'static [Article] {
         static TERMS: LazyLock<Vec<Article>> = LazyLock::new(|| sorted(terms::articles()));
         static SETTINGS: LazyLock<Vec<Article>> = LazyLock::new(|| sorted(settings::articles()));
@@ -73,7 +73,7 @@ impl Chapter {
         format!("#handbook={}/{}", self.slug(), article.name.replace(' ', "-"))
     }
 
-    /// The article that the last part of an address names, by its name or else by an alias.
+    /// Finds the article whose name, or else alias, matches `target`, the last part of a handbook URL.
     pub(super) fn find(self, target: &str) -> Option<&'static Article> {
         let target = target.replace("%20", "-");
         let is_target = |name: &str| name.replace(' ', "-").eq_ignore_ascii_case(&target);
@@ -87,7 +87,7 @@ impl Article {
         self.name.chars().next().unwrap_or_default().to_ascii_uppercase()
     }
 
-    /// Whether its name or an alias contains the lower-case text.
+    /// Whether the article's name or one of its aliases contains `text`, which must be lower case.
     pub(super) fn is_named_like(&self, text: &str) -> bool {
         self.aliases.iter().map(String::as_str).chain([self.name]).any(|name| name.to_lowercase().contains(text))
     }
@@ -98,7 +98,7 @@ fn sorted(mut articles: Vec<Article>) -> Vec<Article> {
     articles
 }
 
-/// The lessons that name one of these identifiers, first those that have it in their title or terms.
+/// Returns the lessons that mention one of `names`. Lessons that have the name in their title or key terms come first.
 fn lessons_naming(names: &[&str]) -> Vec<&'static Entry> {
     static KEYWORDS: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| LIST.iter().map(|l| l.keywords().collect()).collect());
     let is_subject = |lesson: &Entry| {

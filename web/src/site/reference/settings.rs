@@ -1,4 +1,5 @@
-//! The articles on settings: the broker and topic settings that the lab acts on or a lesson names, and client settings.
+//! The articles on settings. They cover client settings, and the broker and topic settings that the lab implements or a
+//! lesson mentions.
 
 use lab_core::{
     client::{CONSUMER_SETTINGS, PRODUCER_SETTINGS},
@@ -68,7 +69,8 @@ fn add(articles: &mut Vec<Article>, name: &'static str, label: &str, default: &s
     }
 }
 
-/// A round time or size in a larger unit: `30 s` for 30000 milliseconds.
+/// Formats a round time or size in a larger unit, such as `30 s` for 30000 milliseconds. Returns `None` if no larger
+/// unit divides the value.
 fn readable(name: &str, value: &str) -> Option<String> {
     let number: u64 = value.parse().ok().filter(|number| *number > 0)?;
     let (number, units): (u64, &[(u64, &str)]) = match name.rsplit('.').next()? {

@@ -32,7 +32,8 @@ pub(super) fn articles() -> Vec<Article> {
     glossary::words().iter().map(article).collect()
 }
 
-/// A term's synonyms and abbreviations. For a protocol request, the two letters that mark it on the stage.
+/// Returns a term's synonyms and abbreviations or, for a protocol request, the two letters that mark it in the cluster
+/// diagram.
 pub(crate) fn aliases(word: &Word) -> Vec<&'static str> {
     if !word.is_message {
         return word.aliases();

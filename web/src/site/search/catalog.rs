@@ -37,7 +37,7 @@ impl Kind {
         }
     }
 
-    /// Scales an item's score, in percent: among equal matches, lessons come first.
+    /// Returns the percentage by which an item's score is scaled, so that lessons rank first among equal matches.
     pub(super) fn weight(self) -> u32 {
         match self {
             Self::Lesson => 100,
@@ -116,7 +116,8 @@ fn lesson(lesson: &Entry) -> Item {
     let errors = Chapter::Errors.articles().iter().filter(|error| error.lessons.iter().any(|l| l.name == lesson.name));
     let mut item = Item::new(Kind::Lesson, lesson.title, detail, lesson_address(lesson));
     if lesson.boss {
-        // An incident's title tells a story: its "orders" are no match for "ordering".
+        // An incident's title is a narrative, so give it little weight: "orders" in a title should not rank high for
+        // "ordering".
         item.phrases[0].source = Source::Context;
     }
     // An incident's key terms would reveal its cause.
@@ -153,7 +154,8 @@ fn comparison(page: &Page, table: &Comparison) -> Item {
         .with(Source::Context, rows)
 }
 
-/// An interview question. Its answer is searched too, once the answers have been downloaded.
+/// Builds the search item for an interview question. It includes the model answer once the answers have been
+/// downloaded.
 fn question(asked: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
     let answer = answers.iter().find(|answer| answer.id == asked.id);
     let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);

@@ -8,7 +8,7 @@ use yew::prelude::*;
 use super::{MAX_QUERY_CHARS, results::Results};
 use crate::{hooks::use_keys, icon::Glyph, settings::Settings};
 
-/// The screens on which `/` opens search. On the others it opens the console.
+/// CSS selector for the screens on which `/` opens search. On other screens, `/` opens the console.
 const SLASH_SCREENS: &str = ".hm-page, .ls-frame, .co-page, .hb-page";
 
 #[derive(Properties, PartialEq)]
@@ -65,7 +65,7 @@ pub(crate) fn SearchField(props: &SearchFieldProps) -> Html {
     }
 }
 
-/// Focuses the input on Ctrl+K, and on `/` where that key is free.
+/// Focuses the input on Ctrl+K, and on `/` on screens that do not use that key for the console.
 #[hook]
 fn use_shortcuts(input: &NodeRef, on_reveal: &Callback<()>) {
     // A hidden input cannot take the focus until the menu has been rendered, so an effect moves it.
@@ -108,7 +108,8 @@ fn is_shortcut(event: &KeyboardEvent) -> bool {
     is_match && !event.alt_key() && !exists("[aria-modal=true]")
 }
 
-/// Arrow keys move the focus through the input and the results, Enter opens a result, and Escape closes, clears, then leaves.
+/// Handles a key in the search field. Arrow keys move the focus through the input and the results, and Enter opens a
+/// result. Repeated Escape closes the results, clears the query, and then leaves the field.
 fn handle_key(
     event: &KeyboardEvent,
     root: &Element,

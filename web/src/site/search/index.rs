@@ -1,4 +1,5 @@
-//! Ranking. A query's typos are corrected, its synonyms are expanded, and an item matches if it has every word of one variant.
+//! Search ranking. Typos in the query are corrected, and synonyms produce variants of it. An item matches if it
+//! contains every word of one variant.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -15,7 +16,7 @@ const MAX_HITS: usize = 10;
 const MAX_HITS_PER_KIND: usize = 4;
 /// A hit is dropped if it scores less than this percentage of the best one.
 const CUTOFF_PERCENT: u32 = 30;
-/// Shorter words are one edit away from too many unrelated ones.
+/// The minimum word length for typo correction. Shorter words are one edit away from too many unrelated words.
 const MIN_TYPO_LENGTH: usize = 5;
 
 pub(super) struct Index {
@@ -63,7 +64,7 @@ impl Index {
         hits
     }
 
-    /// The corrected query, and a copy for each synonym that applies.
+    /// Returns the query with its typos corrected, plus one variant for each synonym that applies.
     fn variants(&self, typed: &[Token]) -> Vec<Vec<Token>> {
         let topical = without_stop_words(typed);
         let correct = |token: &Token| topical.contains(token).then(|| self.correction(token)).flatten();
@@ -80,7 +81,8 @@ impl Index {
         variants
     }
 
-    /// For a word that matches nothing, the most frequent indexed word that is one edit away.
+    /// Corrects a typo: returns the most frequent indexed word that is one edit away from `token`. Returns `None` if
+    /// `token` already matches a word or is too short.
     fn correction(&self, token: &Token) -> Option<Token> {
         let words = |has_context: bool| {
             let phrases = self.items.iter().flat_map(|item| &item.phrases);
@@ -104,7 +106,7 @@ impl Index {
 }
 
 impl Hit<'_> {
-    /// The line under the title. It names the phrase that matched if the title does not show it.
+    /// Returns the line shown under the hit's title. It names the matching phrase if the title does not contain it.
     pub(super) fn detail(&self) -> String {
         let Item { kind, detail, phrases, .. } = self.item;
         let matched = phrases.iter().find(|phrase| self.tokens.iter().all(|token| similarity(token, phrase) > 0));
@@ -118,7 +120,8 @@ impl Hit<'_> {
     }
 }
 
-/// `None` unless the item has every word. Words that share a phrase, and fill it, score higher than scattered ones.
+/// Scores an item against the query, or returns `None` if the item lacks a query word. The score is higher when the
+/// words occur in one phrase and make up most of it.
 fn score(item: &Item, query: &[Token]) -> Option<u32> {
     let mut sum = 0;
     for token in query {

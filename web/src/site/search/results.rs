@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// Serves until the handbook and the model answers have been downloaded.
+/// The index used until the handbook and the model answers have been downloaded.
 static BASIC_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, &[], &[]));
 static FULL_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, loaded_pages(), answers::all()));
 
@@ -28,7 +28,8 @@ pub(super) struct ResultsProps {
     pub on_follow: Callback<MouseEvent>,
 }
 
-/// Mounted when the field gets the focus, so the index and the live region exist before the first keystroke.
+/// The search results panel. It is mounted when the field gets the focus, so that the index and the live region exist
+/// before the first keystroke.
 #[component]
 pub(super) fn Results(props: &ResultsProps) -> Html {
     let query = props.query.trim();
@@ -69,7 +70,7 @@ fn row(hit: &Hit, on_follow: &Callback<MouseEvent>) -> Html {
     }
 }
 
-/// The text with the words that match the query marked.
+/// Renders `text` with the words that match the query highlighted.
 fn marked(text: &str, query: &[Token]) -> Html {
     let piece = |piece: &str| {
         let word = piece.trim_end_matches(is_separator);
