@@ -22,8 +22,8 @@ const SAME_MS: u64 = 100;
 pub struct Comparison {
     /// The time at which the branches diverged.
     pub parted: Time,
-    /// The time at which both are compared: the later head. The other branch is run forward to it with no further
-    /// actions.
+    /// The time at which the branches are compared, which is the later of their two heads. The shorter branch is run
+    /// forward to this time with no further actions.
     pub at: Time,
     pub outcomes: [Outcome; 2],
     pub differences: Vec<Difference>,

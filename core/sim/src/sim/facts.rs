@@ -29,7 +29,8 @@ pub struct ConnFacts {
     pub pending: VecDeque<Pending>,
     /// Whether the last fetch returned nothing new, which makes the next fetch request background traffic.
     idle: bool,
-    /// By partition, the last high watermark sent and the end offset of the displayable records sent.
+    /// The progress of fetch responses per partition: the last high watermark sent, and the end offset of the last
+    /// displayable records.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 
@@ -67,8 +68,8 @@ pub struct Sent {
     pub arrives_at: Time,
 }
 
-/// Tracks a frame on its connection and, if `watched`, describes it. An error is an invariant violation: an unsolicited
-/// or out-of-order response.
+/// Tracks a frame on its connection. Returns the frame's description if `watched`, and `None` otherwise. Fails on an
+/// unsolicited or out-of-order response, which is an invariant violation.
 pub fn describe(
     conn: &mut ConnFacts,
     names: &mut TopicNames,
@@ -192,7 +193,8 @@ fn count(records: &Records) -> Counted {
     counted
 }
 
-/// Like [`count`], but the quorum's `NoOp` records (KIP-835) are not displayable. Also records topic names.
+/// Counts the records of the metadata log, and adds the topics that they create to `names`. The quorum's `NoOp` records
+/// (KIP-835) do not count as displayable.
 fn count_metadata(names: &mut TopicNames, records: &Records) -> Counted {
     let mut counted = Counted { worth_showing: false, ..count(records) };
     for batch in batches(records) {

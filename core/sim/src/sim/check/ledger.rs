@@ -47,19 +47,19 @@ pub(super) struct Ledger {
     /// The states of each partition, by partition epoch.
     partitions: BTreeMap<PartitionKey, BTreeMap<i32, PartitionState>>,
     names: BTreeMap<Uuid, String>,
-    /// Whether each broker is fenced, and whether it is in controlled shutdown.
+    /// The state of each broker, as (fenced, in controlled shutdown).
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The broker that the current batch unfences. The batch may elect it even if it was in controlled shutdown and the
-    /// unfencing came from a delayed heartbeat (`brokerToAdd` of
+    /// The broker that the current batch unfences. The same batch may elect this broker even if it is in controlled
+    /// shutdown, which happens when a delayed heartbeat unfences it (`brokerToAdd` of
     /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
-    /// The `min.insync.replicas` values by topic (empty for the cluster default), each with the offset at which it took
-    /// effect.
+    /// The history of `min.insync.replicas` by topic, as (metadata offset of the change, new value). The empty topic
+    /// name holds the cluster default.
     min_isr: BTreeMap<String, Vec<(i64, Option<usize>)>>,
 }
 
 impl Ledger {
-    /// Replays a committed batch, which applies atomically.
+    /// Replays a committed batch atomically, and returns the replicas that it adds to an ISR.
     pub(super) fn read(&mut self, batch: &Batch, found: &mut Findings) -> Vec<Joined> {
         let mut changes = Vec::new();
         self.unfenced = None;
@@ -244,7 +244,7 @@ fn initial_state(r: PartitionRecord) -> PartitionState {
 }
 
 impl PartitionState {
-    /// Kafka: `PartitionRegistration.merge`.
+    /// Returns the state after applying a change record (`PartitionRegistration.merge`).
     fn after(&self, r: PartitionChangeRecord) -> Self {
         let leads_anew = r.leader != NO_LEADER_CHANGE;
         Self {

@@ -1,7 +1,8 @@
-//! Tracks the data loss that Kafka permits: unclean elections. With KIP-966, one happens only if every member of the
-//! ISR and ELR restarted uncleanly, so that none is known to be complete, or if `unclean.leader.election.enable` allows
-//! it. The other checkers drop the records that the new leader lacks, and the loss is reported to the user. Any loss
-//! without such an election is a bug.
+//! Tracks the data loss that Kafka permits: records lost in unclean elections. Any other loss is a bug. The other
+//! checkers drop the records that the new leader lacks, and the loss is reported to the user.
+//!
+//! With KIP-966, an unclean election happens only if `unclean.leader.election.enable` allows it, or if every member of
+//! the ISR and ELR restarted uncleanly, so that none is known to be complete.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,8 @@ pub(in crate::sim) struct Losses {
     decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
     /// Leader epochs that started with an unclean election and whose leader has not been observed yet.
     pending: BTreeMap<PartitionKey, i32>,
-    /// By partition: the leader epoch, and the offset from which records of earlier epochs may be gone.
+    /// The unclean elections of each partition, as (new leader epoch, offset from which records of earlier epochs may
+    /// be lost).
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
     /// The offsets of `cuts` by partition name, which is how clients and coordinators refer to a partition.
     lost: BTreeMap<TopicPartition, Vec<i64>>,
@@ -130,7 +132,7 @@ impl Losses {
         self.cuts.entry(key).or_default().push((epoch, at));
     }
 
-    /// Whether a batch of `epoch` at `offset` may be gone.
+    /// Whether an unclean election may have lost the batch that was written at `offset` in leader epoch `epoch`.
     pub(super) fn covers(&self, key: PartitionKey, epoch: i32, offset: i64) -> bool {
         self.cuts.get(&key).is_some_and(|cuts| cuts.iter().any(|&(unclean, at)| epoch < unclean && offset >= at))
     }

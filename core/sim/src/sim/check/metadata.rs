@@ -17,7 +17,7 @@ const KEPT_IMAGES: usize = 1000;
 #[derive(Clone, Debug, Default)]
 pub(super) struct MetadataCheck {
     matching: LogMatching,
-    /// By base offset: next offset, epoch and checksum of each committed batch.
+    /// The committed batches by base offset, as (next offset, epoch, checksum).
     committed: SharedMap<i64, (i64, i32, u32)>,
     end: i64,
     /// High watermark up to which each replica was compared.
@@ -30,7 +30,7 @@ pub(super) struct MetadataCheck {
 }
 
 impl MetadataCheck {
-    /// Checks a replica's new batches. Returns, in order, those seen committed for the first time.
+    /// Checks a replica's new batches. Returns the batches that no replica had committed before, in offset order.
     pub(super) fn log(&mut self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) -> Vec<Batch> {
         let mut committed = Vec::new();
         let (start, end) = (raft.log_start_offset(), raft.log_end_offset());

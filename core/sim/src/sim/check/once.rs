@@ -22,7 +22,7 @@ use super::{Findings, committed::CheckContext, producer_state::ProducerStateHist
 /// A partition's batches, indexed by content.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoredOnce {
-    /// The offset and producer epoch, by timestamp, producer id and content checksum.
+    /// Maps each batch's (timestamp, producer id, content checksum) to its (base offset, producer epoch).
     stored: SharedMap<(i64, i64, u32), (i64, i16)>,
 }
 

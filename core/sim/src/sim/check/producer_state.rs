@@ -1,9 +1,9 @@
 //! Tracks how far back each replica of a partition has producer state.
 //!
 //! If the leader deletes the next records that a follower needs, the follower restarts its log at the leader's log
-//! start offset and drops all producer state (`ProducerStateManager.truncateFullyAndStartAt`). As leader, it then
-//! accepts any sequence number from producers that have not written since, so the retry of an old batch whose response
-//! was lost is stored again. Apache Kafka 4.3.1 behaves this way; see the scripted test `sim/forgotten-producer.txt`.
+//! start offset and drops all producer state (`ProducerStateManager.truncateFullyAndStartAt`). If that follower later
+//! becomes leader, it accepts any sequence number from producers that have not written since, so it stores a retried
+//! old batch again. Apache Kafka 4.3.1 behaves this way; see the scripted test `sim/forgotten-producer.txt`.
 //!
 //! A replica that restarts or truncates reloads its producer state from a snapshot and the batches after it. It may
 //! drop producers that have no batch left (`ProducerStateManager.truncateAndReload`; `sim/forgotten-at-a-restart.txt`).
@@ -17,7 +17,8 @@ use lab_server::replica::partition::Partition;
 pub(super) struct ProducerStateHistory {
     /// Each replica's log end offset at its last check; `i64::MAX` once its process has exited.
     ends: BTreeMap<NodeId, i64>,
-    /// Each replica's log start offset when it last reset its log or reloaded. It may have no state for earlier writes.
+    /// Each replica's log start offset when it last reset its log or reloaded its producer state. The replica may have
+    /// no producer state for earlier offsets.
     begins: BTreeMap<NodeId, i64>,
     /// Each replica's log end offset when it last reloaded its producer state. A snapshot holds only each producer's
     /// last batch (`UnifiedLog.rebuildProducerState`).

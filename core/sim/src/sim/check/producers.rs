@@ -10,12 +10,13 @@ use lab_common::id::{NodeId, TopicPartition};
 pub(super) struct Producers {
     /// The time of the last failed batch (Unix milliseconds), by producer id and partition.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
-    /// The producer's record count at that time, by producer and partition.
+    /// The number of records that the producer had accepted when its last batch failed, by producer and partition.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
 }
 
 impl Producers {
-    /// Records that a batch failed after being sent, when the producer had accepted `records` records.
+    /// Records that a batch failed after being sent. `records` is the number of records that the producer has accepted
+    /// so far.
     pub(super) fn batch_failed(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
             self.unsure.insert((delivery.producer_id, delivery.partition.clone()), now_ms);

@@ -17,7 +17,7 @@ pub(super) struct Reads {
     records: BTreeMap<TopicPartition, SharedMap<i64, u64>>,
     /// The generation and offset of each consumer's last read, by partition.
     came_to: BTreeMap<(NodeId, TopicPartition), (i32, i64)>,
-    /// The creation time (Unix milliseconds) of topics that were deleted and recreated.
+    /// The time (Unix milliseconds) at which each partition was recreated after its topic was deleted.
     made: BTreeMap<TopicPartition, i64>,
     /// The offset before which records may have been deleted.
     deleted: BTreeMap<TopicPartition, i64>,
@@ -51,8 +51,9 @@ impl Reads {
         records.keep_last(100_000);
     }
 
-    /// Checks that a consumer skipped no record. In a new `generation` it restarts from the group's committed offset.
-    /// `next_to_read` skips markers and possibly aborted transactions.
+    /// Checks that a consumer skipped no record since its previous read in the same `generation`. A new generation
+    /// restarts from the group's committed offset. `next_to_read` maps an offset to the next one that must be
+    /// delivered, skipping markers and possibly aborted transactions.
     pub(super) fn check_no_gap(
         &mut self,
         id: NodeId,

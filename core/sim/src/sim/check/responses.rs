@@ -41,12 +41,12 @@ struct PendingRequest {
 
 #[derive(Clone, Debug)]
 enum WatchedRequest {
-    /// Includes the coordinator's generation when the request arrived.
+    /// An OffsetCommit request, with the group's generation when it arrived.
     OffsetCommit {
         request: OffsetCommitRequest,
         generation: i32,
     },
-    /// Includes the arrival time, since the response may wait for earlier writes to be replicated.
+    /// A Heartbeat request, with its arrival time. The response may come later, after earlier writes are replicated.
     Heartbeat {
         request: HeartbeatRequest,
         at: Time,

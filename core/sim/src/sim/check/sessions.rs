@@ -17,8 +17,8 @@ type Name = (String, String);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sessions {
-    /// The arrival time of each member's last accepted heartbeat, by coordinator, since a deposed coordinator receives
-    /// no more.
+    /// The arrival time of each member's last accepted heartbeat. Kept per coordinator, because a deposed coordinator
+    /// stops receiving heartbeats.
     heard: BTreeMap<(NodeId, Name), Time>,
     /// The member ids, or static instance ids, that sent LeaveGroup.
     left: BTreeSet<Name>,

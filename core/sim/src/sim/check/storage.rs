@@ -49,8 +49,8 @@ impl Replica {
         self.segments.iter().filter(|segment| segment.base_offset >= offset).map(|segment| segment.bytes).sum()
     }
 
-    /// Whether these settings let retention delete `segment`, leaving `bytes_left` (`UnifiedLog.deleteOldSegments`).
-    /// [`Retention`] judges the age of a segment without timestamps.
+    /// Whether retention may delete `segment` if `bytes_left` bytes would remain (`UnifiedLog.deleteOldSegments`). A
+    /// segment without timestamps counts as expired here; [`Retention`] checks its age.
     fn may_delete(&self, segment: &SegmentSummary, bytes_left: u64, now: Now) -> bool {
         let is_expired = segment.max_timestamp < 0 || now.wall_ms - segment.max_timestamp > self.retention_ms;
         (self.retention_ms >= 0 && is_expired) || u64::try_from(self.retention_bytes).is_ok_and(|it| bytes_left >= it)
@@ -118,7 +118,8 @@ fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention:
     }
 }
 
-/// Checks the segments that were deleted from the start of a log. Offsets below `allowed` may go without a reason.
+/// Checks that retention justified each segment deleted from the start of a log. Deleting offsets below `allowed` needs
+/// no justification.
 fn check_deletions(
     id: NodeId,
     partition: &Partition,

@@ -12,11 +12,11 @@ use lab_server::replica::partition::Partition;
 
 use super::{Exemption, Findings, losses::Losses};
 
-/// Producer id and epoch of a transaction's records, and whether it was committed.
+/// A transaction's outcome, as ((producer id, producer epoch), whether it committed).
 pub(super) type Verdict = ((i64, i16), bool);
 
-/// Transaction outcomes by producer id and epoch. An end that bumps the epoch gives each transaction its own key
-/// (KIP-890).
+/// Transaction outcomes by producer id and epoch. The pair identifies one transaction, because ending a transaction
+/// bumps the epoch (KIP-890).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
@@ -40,7 +40,7 @@ impl Verdicts {
 /// The transaction state derived from a partition's committed log. Batches are identified by base offset.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
-    /// The open transactions by producer id: the epoch of the last batch, and the batches.
+    /// The open transactions by producer id, as (epoch of the last batch, base offsets of the batches).
     open: BTreeMap<i64, (i16, Vec<i64>)>,
     /// The batches of open or aborted transactions.
     uncommitted: BTreeSet<i64>,
@@ -49,7 +49,7 @@ pub(super) struct Transactions {
     markers: BTreeSet<i64>,
     /// Batches whose marker was above a new leader's high watermark, and whether that marker commits.
     inherited: BTreeMap<i64, bool>,
-    /// The outcomes since the last drain.
+    /// The transaction outcomes seen since the last `take_ended`.
     ended: Vec<Verdict>,
     /// The batches whose marker an unclean election may have lost. The invariants do not apply to them.
     undecided: BTreeSet<i64>,
@@ -80,9 +80,10 @@ impl Transactions {
         }
     }
 
-    /// Records the batches that a new leader reloaded beyond the committed log. It may treat their markers as
-    /// replicated: a snapshot does not store `ProducerStateManager.unreplicatedTxns`, and Kafka 4.3.1 serves such a
-    /// transaction after a restart. The outcome does not change.
+    /// Records the transaction outcomes in `rest`, the batches that a new leader reloaded beyond the committed log. The
+    /// leader may treat these markers as replicated, because a snapshot does not store
+    /// `ProducerStateManager.unreplicatedTxns`. Kafka 4.3.1 also serves such a transaction after a restart, and its
+    /// outcome does not change.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
         for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
@@ -128,8 +129,8 @@ impl Transactions {
         }
     }
 
-    /// Drops the history from `from` onwards. The transactions that are open at that offset become undecided: the old
-    /// leader may have ended them, and on the new one a later marker of their producer does.
+    /// Drops the history from offset `from` onwards. Transactions that are open at that offset become undecided: the
+    /// old leader may have ended them, while the new leader ends them with their producer's next marker.
     pub(super) fn lose(&mut self, from: i64, found: &mut Findings) {
         let reopened = self.decided.split_off(self.decided.partition_point(|(_, marker)| *marker < from));
         let open = std::mem::take(&mut self.open).into_values().flat_map(|(_, batches)| batches);
