@@ -1,6 +1,7 @@
-//! Dragging a replica onto another broker. Any element with `data-replica` inside a broker's `data-node` can be dragged.
+//! Dragging a replica onto another broker. Any element with `data-replica` inside a broker's `data-node` can be
+//! dragged.
 //!
-//! A finger scrolls the stage instead, so touch screens use the Move button, as the keyboard does.
+//! Touch input scrolls the stage instead of dragging, so touch and keyboard users move a replica with the Move button.
 
 use std::{cell::RefCell, rc::Rc};
 
@@ -21,7 +22,7 @@ struct Drag {
     from: NodeId,
     targets: Vec<NodeId>,
     start: (i32, i32),
-    /// The pointer's position, once it has passed the threshold.
+    /// The pointer's position, or `None` until it has moved at least `THRESHOLD_PX`.
     position: Option<(i32, i32)>,
     /// The target under the pointer.
     over: Option<NodeId>,
@@ -53,7 +54,7 @@ fn broker_of(element: &Element) -> Option<NodeId> {
     element.closest("[data-node]").ok()??.get_attribute("data-node")?.parse().ok().map(NodeId)
 }
 
-/// Applies one event to the drag, and returns whether the picture has changed.
+/// Applies one event to the drag state, and returns whether a redraw is needed.
 fn handle(lab: &Lab, state: &RefCell<Option<Drag>>, event: &Event) -> bool {
     let before = state.take();
     let was_visible = before.as_ref().is_some_and(|drag| drag.position.is_some());

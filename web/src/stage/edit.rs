@@ -23,7 +23,7 @@ pub(crate) const MAX_BROKER_CARDS: usize = 5;
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Editing {
     pub moves_replicas: bool,
-    /// Adding a broker and slowing a consumer, which only the simulator can do.
+    /// Whether the user may add a broker or slow a consumer, which only the simulator supports.
     pub changes_simulation: bool,
 }
 
@@ -94,7 +94,7 @@ pub(crate) fn SlowConsumer(props: &SlowConsumerProps) -> Html {
     }
 }
 
-/// The button for a consumer without a group, while it runs.
+/// Renders the button that slows a consumer without a group. It is shown only while the consumer runs.
 pub(crate) fn slow_button(consumer: &ConsumerView) -> Html {
     html! {
         if consumer.process == ProcessState::Alive {

@@ -49,11 +49,11 @@ enum Cell {
     /// In the ISR, but behind the highest log end offset.
     Behind,
     Out,
-    /// Its process is down.
+    /// The broker's process is down.
     Down,
-    /// A reassignment is adding it.
+    /// A reassignment is adding the replica.
     Adding,
-    /// A reassignment is removing it.
+    /// A reassignment is removing the replica.
     Removing,
 }
 
@@ -226,7 +226,7 @@ fn Heads(props: &HeadsProps) -> Html {
 struct RowProps {
     line: Line,
     names: Rc<Vec<TopicPartition>>,
-    /// For each column, whether another broker can take its replicas.
+    /// For each column, whether a replica of that partition can be moved to another broker.
     movable: Rc<Vec<bool>>,
     picked: Option<usize>,
 }
@@ -298,7 +298,8 @@ fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html 
     }
 }
 
-/// The records that producers have sent or buffered and that are not acknowledged yet. They pile up during an outage.
+/// Renders the number of records that producers have sent or buffered and that are not acknowledged yet. It grows
+/// during an outage.
 fn waiting(view: &ClusterView) -> Html {
     // Only the lab's own producers report their buffers.
     let waiting = view.writers().filter(|it| !it.foreign).map(|it| it.waiting as usize).reduce(|a, b| a + b);

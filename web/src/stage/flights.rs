@@ -24,7 +24,7 @@ const CHIP: (f64, f64) = (26.0, 14.0);
 /// Fraction of a cut link that a message travels, so that it stops before the scissors in the middle.
 const BEFORE_CUT: f64 = 0.3;
 
-/// Maximum number of messages drawn. Above it, the newest of each kind represents all on its lane.
+/// Maximum number of messages drawn. If there are more, only the newest message of each kind on each lane is drawn.
 const MAX_CHIPS: usize = 24;
 
 #[derive(Properties, PartialEq)]
@@ -98,7 +98,7 @@ pub fn visible(view: &ClusterView, background: bool) -> impl Iterator<Item = &Fr
     view.in_flight.iter().filter(move |frame| background || !frame.facts.background)
 }
 
-/// Limits the messages to draw, and returns them with the number omitted.
+/// Selects at most `MAX_CHIPS` messages to draw. Returns them and the number of messages omitted.
 fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize) {
     if all.len() <= MAX_CHIPS {
         return (all, 0);
@@ -112,8 +112,8 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     (all, surplus)
 }
 
-/// Returns the chips to draw with letters: `first`, and all that no other covers. The rest are drawn behind them
-/// without letters.
+/// Returns the indices of the chips to draw with letters: `first`, and every chip that does not overlap one already
+/// chosen. The other chips are drawn behind them without letters.
 fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     let mut seen: Vec<usize> = first.into_iter().collect();
     for (at, (x, y)) in places.iter().enumerate() {
@@ -136,8 +136,8 @@ fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
     }
 }
 
-/// Returns the fraction of its lane that a frame has travelled. With reduced motion, it is drawn at the end and the
-/// lane shows its path.
+/// Returns the fraction of its lane that a frame has travelled. With reduced motion, the frame is drawn at its end
+/// point, and the highlighted lane shows its path.
 fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
     let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);
@@ -151,8 +151,8 @@ fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Returns whether a label at this height goes to the right of its chip rather than the left, or `None` if neither side
-/// is free.
+/// Chooses the side of a chip for its label. Returns `Some(true)` for the right, `Some(false)` for the left, or `None`
+/// if neither side is free.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {

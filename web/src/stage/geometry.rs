@@ -11,10 +11,10 @@ use crate::model::{self, group::Group};
 
 const CARD_WIDTH: f64 = 220.0;
 const CARD_GAP: f64 = 40.0;
-/// The width and the gap of cards that would not fit at their usual size.
+/// The width of broker cards that would not fit at their usual size. `MIN_CARD_GAP` is the gap between them.
 const NARROW_CARD_WIDTH: f64 = 196.0;
 const MIN_CARD_GAP: f64 = 20.0;
-/// The space that a rack's frame takes above its cards, and on their other sides.
+/// The space that a rack's frame takes above its cards. `RACK_PADDING` applies to the other sides.
 const RACK_HEADER: f64 = 28.0;
 const RACK_PADDING: f64 = 6.0;
 pub const TOP: f64 = 8.0;
@@ -47,7 +47,7 @@ impl Rect {
     }
 }
 
-/// The card width and gap with which `count` brokers best fit into `width`.
+/// Returns the card width and the gap between cards with which `count` brokers best fit into `width`.
 fn card_spacing(count: f64, width: f64) -> (f64, f64) {
     match ((width - count * CARD_WIDTH) / (count - 1.0)).floor() {
         // The clients' cards need the width of three brokers.
@@ -105,9 +105,9 @@ pub struct Geometry {
     pub density: Density,
     card_width: f64,
     card_gap: f64,
-    /// Zero without racks.
+    /// The height of the rack headers, or zero if the cluster has no racks.
     rack_header: f64,
-    /// From left to right, which is by rack.
+    /// The brokers from left to right, grouped by rack.
     brokers: Vec<NodeId>,
     controllers: Vec<NodeId>,
     producers: Vec<NodeId>,
@@ -163,7 +163,7 @@ impl Geometry {
         Rect { left, top, width: self.card_width, height: self.density.brokers_height() }
     }
 
-    /// The frame around adjacent brokers.
+    /// Returns the frame around the cards of adjacent brokers, or `None` if `brokers` is empty.
     pub(super) fn rack_frame(&self, brokers: &[NodeId]) -> Option<Rect> {
         let (first, last) = (self.card(*brokers.first()?), self.card(*brokers.last()?));
         Some(Rect {
@@ -174,8 +174,8 @@ impl Geometry {
         })
     }
 
-    /// Returns the x position of a broker's line to the controllers. On a narrow card it moves left to leave space for
-    /// its label.
+    /// Returns the x position of a broker's line to the controllers. On a narrow card, the line is further left to
+    /// leave space for its label.
     pub(super) fn session_x(&self, broker: NodeId) -> f64 {
         self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
@@ -229,8 +229,8 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position of a slot on a broker's lower edge. Connections to brokers use the outer slots, and
-    /// clients the middle ones.
+    /// Returns the x position of a slot on a broker's lower edge. Connections to other brokers use the outer slots, and
+    /// connections from clients use the middle ones.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;

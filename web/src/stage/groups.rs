@@ -24,7 +24,7 @@ const NAMES: f64 = 16.0;
 const FIRST: f64 = 24.0;
 const NEXT: f64 = 17.0;
 const END: f64 = 6.0;
-/// Width of a member's name in its row, and of each of its partitions.
+/// Width of a member's name in its row. `PARTITION_WIDTH` is the width of each partition after it.
 const MEMBER_WIDTH: f64 = 164.0;
 const PARTITION_WIDTH: f64 = 98.0;
 /// Gap between two cards.
@@ -118,7 +118,7 @@ struct AddProps {
     first: bool,
 }
 
-/// Starts another member.
+/// The button that starts another member of the group.
 #[component]
 fn Add(props: &AddProps) -> Html {
     let lab = use_lab();

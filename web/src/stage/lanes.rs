@@ -28,8 +28,8 @@ pub enum State {
     Slow(u64),
 }
 
-/// Returns the cluster's connections. Each goes to the broker that its initiator believes is the leader, or to the
-/// actual leader if the initiator has no metadata yet.
+/// Returns the cluster's connections as (initiator, target, state). The target is the broker that the initiator
+/// believes is the leader, or the actual leader if the initiator has no metadata yet.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
@@ -84,7 +84,8 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns the label of each broker's line to the controllers: its expiring session, or its metadata offset.
+/// Returns, for each broker, the label of its line to the controllers and whether that label reports a fault. The label
+/// shows the broker's expiring session or its metadata offset.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -154,7 +155,8 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Adds a delay label. Adjacent links with the same delay share a label, and a different delay goes below.
+/// Adds a delay label to `said`. Nearby links with the same delay share one label, and a label for a different delay is
+/// moved below it.
 fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

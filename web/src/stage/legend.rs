@@ -13,7 +13,7 @@ use crate::{
 const REPLICATED: &str = "replicated\nA filled record is below the high watermark: every in-sync replica has it, so consumers may read it. Its colour stands for its key.";
 const APPENDED: &str = "appended\nA hollow record is in this replica's log, but is not yet below its high watermark.";
 
-/// The symbols that the legend lists only while the cluster uses them.
+/// The optional symbols, which the legend lists only while they appear in the cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Symbols {
     truncated: bool,
@@ -33,7 +33,7 @@ impl Symbols {
             truncated: replicas().any(|replica| !replica.cut.is_empty()),
             aborted: records().any(|record| record.transaction == InTransaction::Aborted),
             marker: records().any(|record| record.transaction.is_marker()),
-            // This also holds between two records, so the legend does not flicker.
+            // This stays true while a consumer is between records, so the legend does not flicker.
             processing: view.consumers().any(|it| it.processing_ms > 0 && it.process != ProcessState::Down),
         }
     }
@@ -55,7 +55,7 @@ pub(crate) fn Legend(props: &LegendProps) -> Html {
             }
         }
     };
-    // The caption needs the space, so the basic symbols yield to the rarer ones.
+    // Omit the basic symbols when several rarer ones are shown, to leave space for the caption.
     let has_basics = !symbols.marker || mishaps.is_empty() && !symbols.processing;
     html! {
         <section class="legend" aria-label="Legend">

@@ -54,7 +54,8 @@ pub fn MemberItem(props: &MemberProps) -> Html {
     }
 }
 
-/// Renders the committed offset for phones, which have no columns and space for only one number.
+/// Renders a member's committed offset on phones, where there is space for only one number. Renders nothing unless the
+/// member has exactly one partition.
 fn committed(member: &Member) -> Html {
     match &member.shares[..] {
         [share] if share.committed >= 0 && member.words.is_empty() => {
@@ -112,7 +113,7 @@ fn PartitionName(props: &PartitionNameProps) -> Html {
     html! { <span class="pick" {onclick}>{ name }</span> }
 }
 
-/// `orders-0: lag 4, committed offset 38, position 41`
+/// Formats a partition's progress, such as `orders-0: lag 4, committed offset 38, position 41`.
 fn numbers(share: &PartitionProgress) -> String {
     let known = |word: &str, offset: i64| if offset < 0 { String::new() } else { format!(", {word} {offset}") };
     let words = if share.words.is_empty() { String::new() } else { format!(", {}", share.words) };
@@ -125,7 +126,7 @@ pub fn count(lag: Option<i64>) -> String {
     lag.map_or_else(|| "–".into(), |lag| lag.to_string())
 }
 
-/// Renders only the lag shading, from the committed offset to the high watermark.
+/// Renders a compact gauge that shows only the lag, from the committed offset to the high watermark.
 fn little_gauge(share: &PartitionProgress) -> Html {
     const RIGHT: f64 = 22.0;
     let stub = RIGHT - share.lag().unwrap_or(0).clamp(0, 8) as f64 * 2.5;

@@ -1,4 +1,5 @@
-//! The newest records of the metadata log on the active controller, or else on the most up-to-date voter.
+//! Draws the newest records of the metadata log, taken from the active controller or else from the most up-to-date
+//! voter.
 
 use std::rc::Rc;
 
@@ -7,7 +8,7 @@ use yew::prelude::*;
 
 use crate::model;
 
-/// Widths of a record with and without its letters.
+/// Width of a record that is drawn with its letters. `NARROW` is the width without them.
 const WIDE: f64 = 28.0;
 const NARROW: f64 = 8.0;
 /// Number of newest records that are drawn with letters.

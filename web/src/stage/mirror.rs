@@ -38,7 +38,7 @@ pub struct WholeProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// The text version that also includes the brokers and groups, which the diagram otherwise shows.
+/// A text version of the cluster for when the diagram is hidden. It includes brokers and groups as well as partitions.
 #[component]
 pub fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;
