@@ -25,11 +25,11 @@ use self::{
 };
 use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 
-/// The start of fault injection, once the cluster is up. It ends at `FAULTS_TO`.
+/// The time at which fault injection starts, once the cluster is up. Injection ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
 const FAULTS_TO: Time = Time::from_ms(90_000);
-/// The longest that the same problem may persist after healing. By then producers have expired their records for
-/// deleted partitions (`delivery.timeout.ms`); sessions, elections and backoffs end much earlier.
+/// The maximum time for which one problem may persist after healing. This is long enough for producers to expire their
+/// records for deleted partitions (`delivery.timeout.ms`); sessions, elections and backoffs end much earlier.
 const CONVERGENCE_MS: u64 = 130_000;
 /// The overall deadline for convergence, however slow the world's progress.
 const SLOWEST_MS: u64 = 3_600_000;
@@ -60,14 +60,15 @@ pub struct Outcome {
     pub hash: u64,
     /// Invariant violations; empty if the run passed.
     pub violations: Vec<String>,
-    /// Replays the run: `/#s=LINK`.
+    /// A session link that replays the run when opened as `/#s=LINK`.
     pub link: String,
 }
 
 /// The scenario name that generates a random world for each seed.
 pub const ANY: &str = "any";
 
-/// The scenario name for clusters built as in the page's form. A rejected cluster counts as a fault.
+/// The scenario name that generates clusters from random choices in the page's cluster builder. A rejected cluster
+/// counts as a fault.
 pub const BUILT: &str = "built";
 
 /// The scenario name that rotates by seed between a random world, the sandbox and one of [`GROUPS`].

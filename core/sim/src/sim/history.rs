@@ -38,7 +38,8 @@ impl<T: Clone> History<T> {
         self.keep = keep;
     }
 
-    /// Returns the history as it was with `len` items, limited to those still retained.
+    /// Returns a copy of the history as it was when it had `len` items. Items that have since been evicted are missing
+    /// from it.
     pub fn until(&self, len: usize) -> Self {
         let kept = len.min(self.len()).saturating_sub(self.first);
         let whole = kept / CHUNK;

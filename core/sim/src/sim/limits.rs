@@ -4,20 +4,20 @@
 pub(super) const MAX_SCENARIO_BYTES: usize = 64 * 1024;
 pub(super) const MAX_STATEMENTS: usize = 1000;
 pub(super) const MAX_BROKERS: usize = 9;
-/// Each may generate 10,000 keys.
+/// The maximum number of traffic statements, each of which may generate 10,000 keys.
 pub(super) const MAX_TRAFFIC_STATEMENTS: usize = 200;
 pub(super) const MAX_TOPIC_PARTITIONS: u64 = 100;
-/// Over all topics that a scenario declares.
+/// The maximum number of partitions over all topics that a scenario declares.
 pub(super) const MAX_PARTITIONS: i64 = 2000;
-/// About the longest URL that Chromium opens.
+/// The maximum length of a link: about the longest URL that Chromium opens.
 pub(super) const MAX_LINK_BYTES: usize = 2_000_000;
 pub(super) const MAX_LINK_ACTIONS: usize = 10_000;
 
 const MAX_RECORDS_PER_SECOND: u64 = 100_000;
 const MAX_BYTES_PER_SECOND: u64 = 50_000_000;
 
-/// Checks the sum of streams of records, each given as records per second and bytes per record. The error is a phrase
-/// without a subject.
+/// Checks that the combined load of `streams`, each given as (records per second, bytes per record), is within the
+/// limits. The error has no subject ("produces ..."), so the caller must add one.
 pub(super) fn check_load(streams: impl IntoIterator<Item = (u32, u32)>) -> Result<(), String> {
     let (mut records, mut bytes) = (0_u64, 0_u64);
     for (rate, size) in streams {

@@ -1,5 +1,5 @@
 //! Simulated connections and links. This is TCP as Kafka sees it: whole frames that arrive in order, possibly late, or
-//! not at all after a reset. A live connection never drops, duplicates or reorders them. `world/connections.rs` holds
+//! not at all after a reset. A live connection never drops, duplicates or reorders frames. `world/connections.rs` holds
 //! back frames on a cut link.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -17,7 +17,8 @@ pub(super) type ConnKey = u64;
 
 /// The time a sender waits for an acknowledgement before it aborts the connection.
 pub(super) const TCP_TIMEOUT_MS: u64 = 60_000;
-/// The retransmission delays for a lost SYN, after which the connect fails. Kafka's connection setup timeout is 10 s.
+/// The retransmission delays for a lost SYN. The connection attempt fails after the last one; they add up to Kafka's
+/// connection setup timeout of 10 s.
 pub(super) const SYN_RETRY_MS: [u64; 4] = [1000, 2000, 4000, 3000];
 
 #[derive(Clone, Debug)]
@@ -60,7 +61,7 @@ pub(super) struct InFlight {
 #[derive(Clone, Debug)]
 pub(super) enum Item {
     Opened,
-    /// `sent` is its `Sent` event.
+    /// A frame, with the id of the `Sent` event that recorded it.
     Frame {
         bytes: Bytes,
         sent: EventId,
@@ -102,7 +103,8 @@ impl Network {
         self.links.clear();
     }
 
-    /// Creates a pending connection. The initiator has its id; the acceptor's end is not open yet.
+    /// Creates a pending connection and returns its key. `id` is the initiator's id for the connection. The acceptor's
+    /// end is not open yet.
     pub(super) fn connect(&mut self, from: NodeIndex, id: ConnId, to: NodeIndex, listener: Listener) -> ConnKey {
         let key = self.next_conn;
         self.next_conn += 1;

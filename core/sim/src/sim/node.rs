@@ -52,7 +52,7 @@ pub(super) struct Node {
     pub(super) out: Outbox,
     /// The number of starts. Sync and job completions from an earlier incarnation are dropped.
     pub(super) incarnation: u32,
-    /// The earliest wake in the world's queue.
+    /// The time of this node's earliest wake-up in the world's event queue.
     pub(super) wake_at: Option<Time>,
     /// The number of wakes at one instant, to detect a state machine whose deadline stays in the past.
     pub(super) idle_wakes: u32,
@@ -109,8 +109,8 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Keeps a request for replay, except for APIs whose replay would leave a client waiting forever for a response
-    /// sent elsewhere.
+    /// Keeps a request so that a fault can replay it, if its API is in `REPEATED`. Replaying other APIs could leave a
+    /// client waiting forever for a response that was sent elsewhere.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

@@ -14,7 +14,7 @@ use crate::goal::{Evidence, Expr, Scope, Value};
 pub struct Outcome {
     /// The longest time for which a partition had no serving leader.
     pub unserved_ms: u64,
-    /// The longest time without any producer acknowledgement, measured from the first one.
+    /// The longest time in which no record was acknowledged, not counting the time before the first acknowledgement.
     #[serde(default)]
     pub unacked_ms: u64,
     /// Acknowledged records that are no longer in the log.

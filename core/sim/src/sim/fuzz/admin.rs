@@ -7,7 +7,7 @@ use lab_runtime::{command::AdminCommand, view::Action};
 use super::Fuzz;
 
 const TOPIC: &str = "orders";
-/// Topic settings, each with a disruptive value and a harmless one.
+/// The topic settings to change, as (key, disruptive value, harmless value).
 const SETTINGS: [(&str, &str, &str); 8] = [
     ("min.insync.replicas", "1", "1"),
     ("min.insync.replicas", "3", "1"),

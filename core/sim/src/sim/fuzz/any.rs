@@ -97,7 +97,8 @@ impl Generator {
         self.option(if transactions { 0 } else { 60 }, "delete.retention.ms", &["1000", "10000"]);
     }
 
-    /// Segments whose age comes from their file: those that compaction empties, and those of records without timestamps.
+    /// Sometimes adds settings that produce segments whose age comes from the file's modification time: segments
+    /// emptied by compaction, and segments of records without timestamps.
     fn segments_without_timestamps(&mut self) {
         if self.text.contains("cleanup.policy") && self.rng.u8(..100) < 20 {
             self.text = self.text.replace("cleanup.policy=compact", "cleanup.policy=\"compact,delete\"");
@@ -112,8 +113,8 @@ impl Generator {
         }
     }
 
-    /// Settings that make storage work hard within one run: a key map that fills up in every cleaning, dense indexes for
-    /// recovery and truncation to rebuild, and retention that overtakes a follower while it is down.
+    /// Sometimes adds settings that stress storage within one run: a key map that fills up in every cleaning, dense
+    /// indexes for recovery and truncation to rebuild, and retention that overtakes a follower while it is down.
     fn storage_pressure(&mut self) {
         let is_compacted = self.text.contains("cleanup.policy");
         if is_compacted && self.rng.u8(..100) < 40 {

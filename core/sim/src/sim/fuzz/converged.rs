@@ -85,7 +85,7 @@ fn client_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<Str
     None
 }
 
-/// A group with live members that is not stable.
+/// Describes a group that has live members but is not stable, if any.
 pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
     let is_used = |id| view.consumers().any(|c| c.group_id.as_ref() == Some(id) && c.process == ProcessState::Alive);
     let groups = view.groups();

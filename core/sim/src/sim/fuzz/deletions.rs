@@ -16,7 +16,8 @@ const TOOL_MS: u64 = 1500;
 const DELETIONS: [&str; 2] = ["--delete", "--delete-offsets --topic orders"];
 
 impl Fuzz {
-    /// Runs in half of the worlds that have an application. `None`: the time limit of the run was reached.
+    /// Deletes a group or its offsets during an open transaction, in half of the worlds that have an application.
+    /// Returns `None` if the run's time limit was reached.
     pub(super) fn delete_pending_offsets(&mut self) -> Option<()> {
         // A separate generator, so that the other faults of a seed stay the same.
         let mut rng = fastrand::Rng::with_seed(self.world.seed() ^ 0xDE_1E);
@@ -41,7 +42,8 @@ impl Fuzz {
         Some(())
     }
 
-    /// Advances in steps of `step_ms` until a group coordinator's shard meets the condition. Returns whether one did in time.
+    /// Advances in steps of `step_ms` until some group coordinator shard meets `condition`. Returns whether that
+    /// happened within `MAX_WAIT_MS`, or `None` if the run's time limit was reached.
     fn run_until_shard(&mut self, step_ms: u64, condition: impl Fn(&Shard) -> bool) -> Option<bool> {
         for _ in 0..MAX_WAIT_MS / step_ms {
             let is_met = self.world.nodes.iter().any(|node| match &node.process {

@@ -51,8 +51,9 @@ impl<'a> Exemptions<'a> {
         self.has_admin_command(|command| matches!(command, AdminCommand::DeleteTopic { topic } if topic == name))
     }
 
-    /// A transaction hangs until it is aborted manually (KIP-664) if an unclean election lost its marker, which requires
-    /// that it began before the lost records, or if its coordinator lost the record of it.
+    /// Whether a transaction may hang on this replica until it is aborted manually (KIP-664). That is allowed if an
+    /// unclean election may have lost the transaction's marker or its coordinator's state. A marker can be lost only if
+    /// the transaction began before the lost records.
     pub(super) fn may_hang(&mut self, replica: &ReplicaView) -> bool {
         let (name, losses) = (&replica.name, &self.checks.losses);
         let began_before = |from: i64| replica.last_stable_offset <= from.max(replica.log_start_offset);
@@ -75,8 +76,8 @@ impl<'a> Exemptions<'a> {
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, _)| id)
     }
 
-    /// A coordinator that lost the end of its log resends an old marker, which is rejected, and the producer waits forever
-    /// (`sim/marker-of-a-lost-past.txt`).
+    /// Whether the transaction may stay prepared forever. A coordinator that lost the end of its log resends an old
+    /// marker, which is rejected, so the producer keeps waiting (`sim/marker-of-a-lost-past.txt`).
     pub(super) fn may_stay_prepared(&mut self, transactional_id: &str) -> bool {
         let applies = self.checks.losses.affects_transactional_id(transactional_id);
         if applies {
@@ -105,8 +106,9 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// A static member that restarts causes no rebalance (KIP-814). Until the next one, no member reads the partitions that
-    /// were added while it led the group, or those that it was revoking (`sim/group-static-cooperative.txt`).
+    /// Whether the partition may stay unassigned after a static member restarted, which causes no rebalance (KIP-814).
+    /// Until the next rebalance, no member reads the partitions that were added while that member led the group, or
+    /// those that it was revoking (`sim/group-static-cooperative.txt`).
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =
             |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);
@@ -123,8 +125,8 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::StaticMemberReturned, applies)
     }
 
-    /// Whether a partition stays leaderless until an operator requests an unclean election, because a change of its
-    /// topic's `min.insync.replicas` cleared the ELR and the last known leader (`ClearElrRecord`).
+    /// Whether some partition stays leaderless until an operator requests an unclean election. This happens when a
+    /// change of `min.insync.replicas` has cleared its ELR and last known leader (`ClearElrRecord`).
     pub(super) fn needs_election(&mut self, view: &ClusterView) -> bool {
         let applies = view.headline().iter().map(|it| &it.partition).any(|partition| {
             let clears = |command: &AdminCommand| {

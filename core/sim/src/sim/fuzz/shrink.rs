@@ -13,7 +13,7 @@ pub struct Shrink {
     promise: String,
     seed: u64,
     best: FailingRun,
-    /// The number of actions to drop at once, starting at index `at`.
+    /// The number of consecutive actions that the next step tries to drop, starting at index `at`.
     width: usize,
     at: usize,
     /// The index of the next scenario option to drop.
@@ -34,7 +34,7 @@ struct FailingRun {
 }
 
 impl Shrink {
-    /// Returns `None` if the run has no violation, or it does not reproduce.
+    /// Starts shrinking a failed run. Returns `None` if the run has no violation or the violation does not reproduce.
     pub fn new(outcome: &Outcome) -> Option<Self> {
         let promise = invariant_name(outcome.violations.first()?).to_owned();
         let scenario = Scenario::parse(&outcome.scenario).ok()?.name;
