@@ -24,7 +24,7 @@ pub(super) struct Member {
     /// The client's last known view, which is retained after it stops.
     view: ClientView,
     numbering: Numbering,
-    /// Traced events and lifecycle events that have not been reported yet.
+    /// Traced events that have not been reported yet.
     events: Vec<Event>,
     happened: Vec<(Time, EventKind)>,
     clock: Clock,

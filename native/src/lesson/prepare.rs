@@ -65,7 +65,7 @@ pub fn delete_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
     }
 }
 
-/// Deletes the empty groups among `ours` on every broker. Returns those that still have members.
+/// Deletes the empty groups among `ours` on every broker. Returns the groups that still have members.
 fn delete_empty_groups(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> {
     let mut occupied = Vec::new();
     for broker in Client::connect(bootstrap)?.metadata(Some(&[]))?.brokers {

@@ -26,7 +26,7 @@ pub use crate::deprecated::node_channel::*;
 pub enum Order {
     /// The complete set of link faults to apply from now on.
     Links { table: LinkTable },
-    /// Whether a viewer has the page open. If so, the node reports more often and sends events.
+    /// Reports whether a viewer has the page open. While one does, the node reports more often and sends events.
     Watch { on: bool },
     /// Requests an immediate report.
     Report,
@@ -71,7 +71,7 @@ pub struct Report {
     pub cpu_ms: u64,
     /// Request metrics of the listeners, by API.
     pub requests: Vec<RequestMetrics>,
-    /// The numbers of ISR shrinks and expansions requested, and of quorum elections won by this node.
+    /// The number of ISR shrinks that this node has requested.
     pub isr_shrinks: u64,
     pub isr_expands: u64,
     pub elections: u64,
@@ -97,7 +97,7 @@ impl Lines {
 }
 
 impl Report {
-    /// Fills in the details that this report omits from the previous report.
+    /// Copies the details that this report omits (replicas, groups and partitions) from the previous report, `before`.
     pub fn complete_from(&mut self, before: Self) {
         if self.whole {
             return;

@@ -1,7 +1,8 @@
 //! Reads a node's `server.properties` from disk.
 //!
-//! A node of an `up` cluster keeps its data beside that file, so that the cluster directory can be copied or moved. In any
-//! other file a relative `log.dirs` is resolved against the working directory, as in Kafka.
+//! For a node created by `kafka-lab up`, a relative `log.dirs` is resolved against the file's directory, so that the
+//! cluster directory can be copied or moved. For any other node it is resolved against the working directory, as in
+//! Kafka.
 
 use std::{
     fs,
@@ -43,11 +44,12 @@ fn read_with(path: &Path, variables: &[(String, String)]) -> Outcome<ServerConfi
         bytes = with_relative_log_dirs(bytes, recorded);
     }
     let node_dir = node_dir.filter(|_| recorded.is_some() || is_made_by_up(&bytes));
-    // The supervisor starts the nodes of a cluster directory from their files alone, so every other command does too.
+    // Ignore `KAFKA_*` variables for a node of an `up` cluster, because its supervisor starts it from the file alone.
     parse_with(path, &bytes, node_dir.as_deref(), if node_dir.is_some() { &[] } else { variables })
 }
 
-/// Validates the content of the file at `path`. `node_dir` is its directory if the node belongs to an `up` cluster.
+/// Parses and validates `bytes`, the content of the file at `path`. `node_dir` is the file's directory if the node
+/// belongs to an `up` cluster.
 pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
     parse_with(path, bytes, node_dir, &[])
 }
@@ -83,8 +85,8 @@ pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
-/// Replaces the absolute `log.dirs` that releases up to 0.2.0 wrote. `recorded` is the node's directory according to
-/// `cluster.json`, which after a copy or move is the old location.
+/// Returns `bytes` with the absolute `log.dirs` that releases up to 0.2.0 wrote replaced by a relative path. `recorded`
+/// is the node's directory according to `cluster.json`; after a copy or move, that is the old location.
 pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.
@@ -97,7 +99,7 @@ pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8>
     bytes
 }
 
-/// The directory of the file, if its name is `node-ID`.
+/// Returns the directory that contains the file, if the directory is named `node-ID`.
 fn containing_node_dir(path: &Path) -> Option<PathBuf> {
     let dir = std::path::absolute(path).ok()?.parent()?.canonicalize().ok()?;
     node_id_of(&dir).map(|_| dir)
@@ -109,7 +111,7 @@ pub(crate) fn node_id_of(dir: &Path) -> Option<u32> {
     digits.parse().ok().filter(|id: &u32| id.to_string() == digits)
 }
 
-/// The node's `dir` as it is stored in the `cluster.json` beside its directory.
+/// Returns the node's directory as recorded in the cluster's `cluster.json`, which is next to `node_dir`.
 pub(crate) fn recorded_dir(node_dir: &Path) -> Option<PathBuf> {
     let id = node_id_of(node_dir)?;
     let file: serde_json::Value =

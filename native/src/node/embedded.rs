@@ -11,7 +11,8 @@ use crate::{
     properties::ServerConfig,
 };
 
-/// Dropping it kills the node: its sockets close, and it neither hands over its partitions nor marks a clean shutdown.
+/// A node that runs inside the calling process. Dropping it kills the node: its sockets close, and it neither hands
+/// over its partitions nor marks a clean shutdown.
 pub(crate) struct EmbeddedNode {
     machines: Vec<Running>,
 }
@@ -41,7 +42,8 @@ impl Drop for EmbeddedNode {
     }
 }
 
-/// Blocks on a thread of its own, because Tokio forbids blocking on a thread that runs an async test.
+/// Waits for a value, and returns `None` if the sender was dropped. Waits on a separate thread, because Tokio forbids
+/// blocking on a thread that runs an async test.
 fn wait<T: Send>(receiver: oneshot::Receiver<T>) -> Option<T> {
     thread::scope(|scope| scope.spawn(|| receiver.blocking_recv().ok()).join().ok().flatten())
 }

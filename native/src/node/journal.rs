@@ -31,7 +31,7 @@ pub(super) struct Journal {
 
 impl Journal {
     /// Logs and counts an event. `node` identifies the state machine, which on a combined node is the broker or the
-    /// controller. `address_of` looks up other nodes.
+    /// controller. `address_of` returns the address of another node.
     pub(super) fn write(
         &mut self,
         node: (NodeId, NodeKind),
@@ -71,7 +71,7 @@ impl Journal {
     }
 }
 
-/// The next step after the controller returned `error`.
+/// Returns the advice to append to the log line for a controller's `error`, or an empty string if there is none.
 fn advice(error: i16) -> &'static str {
     match ErrorCode::from_code(error) {
         ErrorCode::DuplicateBrokerRegistration => {

@@ -19,7 +19,8 @@ pub fn bind(endpoint: &Endpoint) -> Outcome<TcpListener> {
     bind_first(endpoint, TcpListener::bind)
 }
 
-/// Binds and releases every port of a node, to report one that is in use before anything is written.
+/// Checks that every port of a node is free by binding and releasing it, so that a conflict is reported before anything
+/// is written.
 pub(crate) fn check_ports(config: &ServerConfig) -> Outcome {
     config.broker_listeners.iter().chain(&config.controller_listeners).try_for_each(|endpoint| bind(endpoint).map(drop))
 }
@@ -32,7 +33,8 @@ pub(crate) struct Ports {
 }
 
 impl Ports {
-    /// Advertised port 0 becomes the port that was bound (Kafka: `ListenerInfo.withEphemeralPortsCorrected`).
+    /// Reserves the ports of all listeners. In `config`, replaces an advertised port 0 with the port that was bound
+    /// (Kafka: `ListenerInfo.withEphemeralPortsCorrected`).
     pub(crate) fn reserve(config: &mut ServerConfig) -> Outcome<Self> {
         let controller = reserve(&mut config.controller_listeners)?;
         let broker = reserve(&mut config.broker_listeners)?;

@@ -18,7 +18,7 @@ use crate::failure::{Failure, Outcome, While};
 const LOCK_FILE: &str = ".lock";
 const EXCLUSIVE: FlockOperation = FlockOperation::NonBlockingLockExclusive;
 
-/// Held until it is dropped or the process ends.
+/// An exclusive lock on a data directory, held until it is dropped or the process ends.
 #[derive(Debug)]
 pub(crate) struct DirLock {
     dir: PathBuf,
@@ -34,7 +34,8 @@ impl DirLock {
         let mut lock = Self { dir: dir.to_owned(), file, holds_posix_lock: true };
         lock.renew()?;
         if flock(&lock.file, EXCLUSIVE).is_err() {
-            // On NFS both kinds are one lock, so the conflict may be with this process. There, `flock` excludes both.
+            // On NFS, `flock` is implemented as a POSIX lock, so the conflict may be with this process's own lock.
+            // There, `flock` alone excludes both kinds.
             lock.holds_posix_lock = false;
             let unlocked = fcntl_lock(&lock.file, FlockOperation::Unlock);
             unlocked.and_then(|()| flock(&lock.file, EXCLUSIVE)).map_err(|error| lock.failure(error))?;

@@ -60,7 +60,7 @@ use crate::{
 /// The time limit for a broker's controlled shutdown, after which it stops anyway. The whole process exits within 10 s.
 const BROKER_STOP_TIMEOUT: Duration = Duration::from_millis(6000);
 const CONTROLLER_STOP_TIMEOUT: Duration = Duration::from_millis(1500);
-/// A node's report intervals: during startup, while a viewer is connected, and otherwise.
+/// The interval between a node's reports during startup.
 const REPORT_STARTING: Duration = Duration::from_millis(50);
 const REPORT_WATCHED: Duration = Duration::from_millis(200);
 const REPORT_IDLE: Duration = Duration::from_millis(2000);
@@ -89,7 +89,8 @@ pub fn format(config: &ServerConfig, cluster_id: &str) -> Outcome<node::MetaProp
     node.cluster_id = cluster_id.to_owned();
     node.seed = random_u64();
     let meta = node::format(&mut disk, &node).doing(|| config.data_dir.display().to_string())?;
-    // The renames survive a power loss only when the directory is synced, and a new directory when its parent is.
+    // Sync the directory so that the renames survive a power loss. Sync its ancestors too, because the directory itself
+    // may be new.
     let syncing = || format!("cannot sync {}", config.data_dir.display());
     disk.sync_handle(&SyncTarget::Path(node::META_PROPERTIES.into())).run().doing(syncing)?;
     for parent in config.data_dir.canonicalize().doing(syncing)?.ancestors().skip(1) {
@@ -119,7 +120,7 @@ pub fn run(config: ServerConfig, options: &Options) -> Outcome {
     run_configured(config, Path::new("server.properties"), options)
 }
 
-/// As [`run`]. Error messages refer to `config_file`.
+/// Like [`run`], but names `config_file` in error messages.
 pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, options: &Options) -> Outcome {
     log_panics();
     if let Some(cluster_id) = &options.cluster_id {
@@ -128,7 +129,7 @@ pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, optio
     for warning in &config.warnings {
         warn!("{warning}");
     }
-    // A directory that fails the checks stays unchanged, so a missing lock file is created only after them.
+    // A directory that fails the checks must stay unchanged, so create a missing lock file only after they pass.
     let lock = DirLock::take_existing(&config.data_dir)?;
     preflight::check(&config, config_file)?;
     let lock = lock.map_or_else(|| DirLock::take(&config.data_dir), Ok)?;
@@ -330,7 +331,7 @@ fn start(
     let broker_program = || Program::Broker(Box::new(node.clone()));
     let broker_plan = config.broker.then(|| plan(broker_program(), Broker::SALT, ports.broker));
     let (controller_plan, broker_plan) = (controller_plan.transpose()?, broker_plan.transpose()?);
-    // A recording starts by reading every file, the lock file included.
+    // Starting a recording reads every file, and closing the lock file releases its POSIX lock. Take the lock again.
     lock.map_or(Ok(()), DirLock::renew)?;
     let mut machines = Vec::new();
     // The broker comes first so that it stops first, while there is still a quorum to hand over to.
@@ -356,8 +357,8 @@ async fn kept_frame(machines: &[Running], frame: EventId) -> Option<CapturedFram
     None
 }
 
-/// Merges the reports of the state machines. `detail` omits what has no reader: records and clients without a viewer,
-/// and partitions unless requested.
+/// Collects the reports of the state machines and merges them into one. `detail` controls whether it includes
+/// partitions, records and clients.
 async fn report(machines: &[Running], detail: Detail) -> Report {
     let mut whole =
         Report { whole: detail != Detail::Bare, rss_bytes: resident_bytes(), cpu_ms: cpu_ms(), ..Report::default() };
@@ -426,7 +427,7 @@ async fn stop_all(machines: &mut [Running]) {
     }
 }
 
-/// SIGTERM and SIGINT.
+/// Listens for SIGTERM and SIGINT.
 struct StopSignals {
     term: tokio::signal::unix::Signal,
     int: tokio::signal::unix::Signal,

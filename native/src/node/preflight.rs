@@ -16,7 +16,7 @@ use crate::{
     properties::{self, LISTENERS, PROTOCOL_MAP, ServerConfig},
 };
 
-/// The names that the suggested commands refer to.
+/// The paths and the address that appear in the commands suggested by error messages.
 struct Target<'a> {
     data_dir: &'a Path,
     config_file: &'a Path,
@@ -45,7 +45,7 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     Ok(())
 }
 
-/// The feature check alone, for a configuration file that is invalid.
+/// Checks only the directory's feature levels. Used when the configuration file is invalid.
 pub(super) fn check_without_config(data_dir: &Path, config_file: &Path) -> Outcome {
     let target = Target { data_dir, config_file, bootstrap: "--bootstrap-server HOST:PORT".into() };
     target.check_features(&StoredMetadata::read(data_dir, true))
@@ -56,7 +56,8 @@ pub(crate) fn meta_properties(data_dir: &Path) -> Option<MetaProperties> {
     MetaProperties::read(&identity(data_dir).ok()?).ok()?
 }
 
-/// A disk in memory with only `meta.properties`, because opening a `FileDisk` would create a missing directory.
+/// Returns an in-memory disk with a copy of the directory's `meta.properties`. A `FileDisk` is not used, because
+/// opening one would create a missing directory.
 fn identity(data_dir: &Path) -> Outcome<MemDisk> {
     let (path, mut disk) = (data_dir.join(META_PROPERTIES), MemDisk::new());
     let reading = || format!("cannot read {}", path.display());
@@ -72,7 +73,7 @@ impl Target<'_> {
         Failure::new(format!("{} {problem}. Nothing was written to it.", self.data_dir.display()))
     }
 
-    /// Every finalized level must be one that the lab supports (Kafka: `ClusterControlManager.registerBroker`).
+    /// Checks that Kafka Lab supports every finalized feature level (Kafka: `ClusterControlManager.registerBroker`).
     fn check_features(&self, stored: &StoredMetadata) -> Outcome {
         let mut unsupported = Vec::new();
         let [mut disable, mut downgrade, mut upgrade] = [const { String::new() }; 3];
@@ -110,7 +111,8 @@ impl Target<'_> {
         Err(self.failure(&problem).next(steps.join("\n  ")))
     }
 
-    /// The command that replaces the files which `kafka-storage format` wrote, and keeps the cluster id.
+    /// Returns a shell command that deletes the files written by `kafka-storage format`, and formats the directory
+    /// again with the same cluster ID.
     fn format_again(&self) -> String {
         let paths =
             [META_PROPERTIES, BOOTSTRAP_CHECKPOINT, controller::METADATA_DIR].map(|name| self.data_dir.join(name));
@@ -120,7 +122,7 @@ impl Target<'_> {
         format!("rm -rf {} && kafka-lab format --config {config}{id}", paths.join(" "))
     }
 
-    /// Skipping a record that the lab cannot read could drop an ACL.
+    /// Fails if the metadata has a record that Kafka Lab cannot read. Skipping such a record could drop an ACL.
     fn check_records(&self, stored: &StoredMetadata) -> Outcome {
         let Some(cause) = &stored.unreadable else { return Ok(()) };
         Err(self.failure(&format!("has metadata that Kafka Lab cannot read: {cause}")).next(format!(
@@ -131,7 +133,8 @@ impl Target<'_> {
         )))
     }
 
-    /// Listeners that were secured at run time override those of the file (Kafka: `DynamicListenerConfig`).
+    /// Fails if the broker's dynamic configuration enables security on a listener. Dynamic listener settings override
+    /// the file (Kafka: `DynamicListenerConfig`).
     fn check_dynamic_listeners(&self, config: &ServerConfig, stored: &StoredMetadata) -> Outcome {
         let id = config.node.node_id.to_string();
         let dynamic = |key: &str| Some((key.to_owned(), stored.broker_configs.get(&(id.clone(), key.into()))?.clone()));
@@ -152,7 +155,8 @@ impl Target<'_> {
     }
 }
 
-/// A controller that starts without the metadata log creates an empty cluster, whose brokers delete every replica.
+/// Fails if the metadata log is in `metadata.log.dir`, or is missing although a sole voter's directory has partitions.
+/// A controller that started without the log would create an empty cluster, whose brokers would delete every replica.
 fn check_metadata_is_here(config: &ServerConfig) -> Outcome {
     let data_dir = &config.data_dir;
     let elsewhere = config.node.properties.get("metadata.log.dir").map(Path::new);

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::driver::TappedFrame;
 
-/// Percentiles cover the current window and the previous one.
+/// The length of a latency window. Percentiles cover the current window and the previous one.
 const WINDOW: Duration = Duration::from_secs(30);
 /// The maximum number of tracked connections with pending requests. The driver bounds the requests per connection.
 const MAX_CONNS: usize = 20_000;
@@ -26,7 +26,7 @@ pub struct RequestMetrics {
     pub request: String,
     pub count: u64,
     pub total_ms: f64,
-    /// Latency percentiles over roughly the last half minute.
+    /// The median latency over roughly the last half minute. `p99_ms` and `max_ms` cover the same period.
     pub p50_ms: f64,
     pub p99_ms: f64,
     pub max_ms: f64,

@@ -28,15 +28,18 @@ pub(super) struct StoredMetadata {
     pub(super) features: BTreeMap<String, i16>,
     /// Dynamic broker configuration by broker id and key.
     pub(super) broker_configs: BTreeMap<(String, String), String>,
-    /// The cause for the first record that the lab cannot read.
+    /// The decoding error of the first record that Kafka Lab cannot read.
     pub(super) unreadable: Option<String>,
     /// Whether the metadata log has a snapshot or any batch, that is, whether a node has run on the directory.
     pub(super) has_log: bool,
 }
 
 impl StoredMetadata {
-    /// Reads up to the first damage, which the node's own recovery repairs or reports. Only a controller uses the
-    /// bootstrap checkpoint, and only until the log has a `metadata.version` (Kafka: `ActivationRecordsGenerator`).
+    /// Reads the metadata in `data_dir`. Stops at the first corrupt batch, which the node's own recovery repairs or
+    /// reports.
+    ///
+    /// The bootstrap checkpoint is read only for a controller whose log has no `metadata.version` yet (Kafka:
+    /// `ActivationRecordsGenerator`).
     pub(super) fn read(data_dir: &Path, is_controller: bool) -> Self {
         let mut stored = Self::default();
         let log_dir = data_dir.join(METADATA_DIR);
@@ -109,7 +112,8 @@ impl StoredMetadata {
     }
 }
 
-/// The files with this extension, ordered by the offset at the start of their names.
+/// Returns the offset and path of each file in `dir` with this extension, sorted by offset. The offset is the start of
+/// the file's name.
 fn files(dir: &Path, extension: &str) -> Vec<(i64, PathBuf)> {
     let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let with_offset = |path: PathBuf| Some((path.file_name()?.to_str()?.get(..20)?.parse().ok()?, path));

@@ -18,7 +18,8 @@ use crate::{
     failure::{Failure, Outcome, While},
 };
 
-/// The size limit of a node's files. A recording starts with all of them, and a replay holds them in memory.
+/// The maximum total size of a node's files when a recording starts. The recording includes all of them, and a replay
+/// holds them in memory.
 const FILES_MAX: usize = 256 << 20;
 
 /// The recording file. Each entry is written immediately, so a killed node loses none.

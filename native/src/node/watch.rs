@@ -1,7 +1,8 @@
-//! Samples frames for the page: reports some as events, and retains the bytes of the newest. All work is bounded, so
-//! that a busy node is barely slowed; frames over the rate limit are only counted.
+//! Samples frames for the page: reports some as events, and retains the bytes of the newest. A rate limit bounds the
+//! cost on a busy node; frames over the limit are only counted.
 //!
-//! The sampling decision is made for each request. Its response is sampled with it, and names it as its cause.
+//! Sampling is decided per request. The response to a sampled request is sampled too, and its event names the request
+//! as its cause.
 
 use std::collections::{HashMap, VecDeque};
 
@@ -22,9 +23,9 @@ use crate::driver::TappedFrame;
 
 /// The number of requests sampled per second and state machine, and also the burst size.
 const RATE: u64 = 20;
-/// The part of the burst that background traffic (heartbeats, empty polls) must leave for other requests.
+/// The number of rate limiter tokens that background traffic (heartbeats, empty polls) must leave for other requests.
 const FOREGROUND_RESERVE: u64 = 10;
-/// The maximum number of bytes retained per frame, and in total.
+/// The maximum number of bytes retained per frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
 const MAX_TOTAL_BYTES: usize = 4 << 20;
 /// The maximum number of tracked connections.
