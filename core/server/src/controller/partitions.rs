@@ -20,8 +20,8 @@ pub(super) fn all_fenced(factor: usize) -> ApiError {
     (ErrorCode::InvalidReplicationFactor, Some(message))
 }
 
-/// Returns the log directory for a new replica. A broker with several would choose one and report it (KIP-858), but
-/// Kafka Lab's brokers have only one.
+/// Returns the log directory for a new replica: the broker's only directory, or the zero ID if it does not have exactly
+/// one. Kafka Lab's brokers have one, so they never need to choose a directory and report it (KIP-858).
 pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
     match image.broker(broker).map(|b| b.log_dirs.as_slice()) {
         Some([only]) => *only,

@@ -11,7 +11,7 @@ use lab_protocol::wire::error::ErrorCode;
 
 use super::api::{ApiError, State, error};
 
-/// The most partitions of one topic that Kafka can place before rejecting the request. With more it runs out of memory.
+/// The partition count above which Kafka runs out of memory while placing one topic, before it can reject the request.
 pub(super) const MAX_PLACEABLE_PARTITIONS: usize = 100_000_000;
 
 /// Returns one replica list per partition.
@@ -39,7 +39,7 @@ pub(super) fn place(
 }
 
 struct Racks {
-    /// Brokers without a rack are grouped into one.
+    /// The racks. Brokers without a rack form one group of their own.
     racks: Vec<Rack>,
     total: usize,
     unfenced: usize,
@@ -101,7 +101,8 @@ impl Racks {
         Self { racks, total, unfenced, epoch: 0, offset }
     }
 
-    /// Places the next partition. Requires an unfenced broker, and at least as many brokers as replicas.
+    /// Returns the replicas of the next partition. Requires an unfenced broker, and at least as many brokers as
+    /// replicas.
     fn next(&mut self, replication_factor: usize, rng: &mut fastrand::Rng) -> Vec<NodeId> {
         // Every broker has been the leader once. Shuffle, or the same assignments would repeat.
         if self.epoch == self.unfenced && self.unfenced > 1 {

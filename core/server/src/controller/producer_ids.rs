@@ -13,7 +13,7 @@ use super::{
     write::Batch,
 };
 
-/// Kafka: `ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`.
+/// The number of producer IDs in a block (Kafka: `ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).
 const BLOCK: i64 = 1000;
 
 impl Command for AllocateProducerIdsRequest {

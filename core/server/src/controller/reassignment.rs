@@ -5,8 +5,8 @@ use lab_common::{bug, id::NodeId};
 
 use crate::metadata::registration::PartitionRegistration;
 
-/// All replicas of a partition, and those being added and removed. If both lists are empty, no reassignment is in
-/// progress.
+/// A partition's replicas, and those that a reassignment is adding and removing. If `adding` and `removing` are empty,
+/// no reassignment is in progress.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Reassignment {
     pub replicas: Vec<NodeId>,

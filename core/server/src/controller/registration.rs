@@ -103,8 +103,8 @@ fn is_reserved(directory: Uuid) -> bool {
     bytes[..15].iter().all(|&b| b == 0) && bytes[15] < 100
 }
 
-/// Removes the previous incarnation from all ISRs, and from all ELRs if its shutdown was unclean.
-/// `previous_broker_epoch` comes from the clean shutdown marker (KIP-966).
+/// Removes the broker's previous incarnation from all ISRs, and also from all ELRs if its shutdown was unclean. The
+/// shutdown was clean if the request's `previous_broker_epoch` matches the existing registration (KIP-966).
 fn handle_previous_incarnation(
     request: &BrokerRegistrationRequest,
     existing: Option<&BrokerRegistration>,

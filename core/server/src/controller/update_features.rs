@@ -22,13 +22,13 @@ use crate::metadata::{
     registration::SupportedFeature,
 };
 
-/// Kafka: `FeatureUpdate.UpgradeType`.
+/// The upgrade types of a feature update (Kafka: `FeatureUpdate.UpgradeType`).
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The lowest metadata version that Kafka supports (3.3-IV3). From this level up, a downgrade gets the
-/// downgrade-specific error.
+/// The lowest metadata version that Kafka supports (3.3-IV3). A downgrade to this level or higher fails as an
+/// unsupported downgrade, not as an unsupported level.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
 /// The supported range of a feature that a node does not know.
@@ -125,7 +125,7 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
     Ok(())
 }
 
-/// Names a controller or broker that does not support the level, if there is one (Kafka:
+/// Returns a message that names a controller or broker that does not support the level, or `None` if all do (Kafka:
 /// `FeatureControlManager.reasonNotSupported`).
 fn not_supported(name: &str, level: i16, state: &State<'_>) -> Option<String> {
     let refused = |who: String, range: RangeInclusive<i16>| {

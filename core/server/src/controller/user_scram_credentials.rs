@@ -22,9 +22,9 @@ use crate::metadata::scram::ScramCredential;
 
 const SHA_256: i8 = 1;
 const SHA_512: i8 = 2;
-/// The minimum for both mechanisms (Kafka: `ScramMechanism.minIterations`).
+/// The minimum iteration count for both SCRAM mechanisms (Kafka: `ScramMechanism.minIterations`).
 const MIN_ITERATIONS: i32 = 4096;
-/// Kafka: `ScramControlManager.MAX_ITERATIONS`.
+/// The maximum iteration count (Kafka: `ScramControlManager.MAX_ITERATIONS`).
 const MAX_ITERATIONS: i32 = 16_384;
 
 enum Change<'a> {

@@ -19,7 +19,7 @@ use crate::metadata::{
 
 /// The number of records shown from the end of the log.
 const TAIL: i64 = 32;
-/// The read limit for those records, which is enough for all but unusual logs.
+/// The maximum number of bytes read to find the last `TAIL` records. It is enough for all but unusual logs.
 const TAIL_BYTES: usize = 64 << 10;
 
 impl Controller {

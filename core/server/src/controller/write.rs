@@ -26,8 +26,7 @@ pub(super) struct Batch {
     records: Vec<MetadataRecord>,
     /// The reason for each record, empty if the record needs no explanation.
     why: Vec<ChangeReason>,
-    /// If this batch fences a broker whose session expired: the time since its last heartbeat, and that heartbeat's
-    /// event.
+    /// The details of the expired broker session, if this batch fences a broker for that reason.
     pub silence: Option<SessionExpiry>,
 }
 
@@ -84,7 +83,8 @@ impl Batch {
     }
 
     /// Applies the records to `image`, starting at `base_offset`, and traces the changes. Broker events are traced
-    /// first, as the cause of the partition events, although Kafka writes the fencing record after its consequences.
+    /// first because they cause the partition events, although the fencing record follows the partition changes in the
+    /// log, as in Kafka.
     pub(super) fn apply(
         &self,
         image: &mut MetadataImage,

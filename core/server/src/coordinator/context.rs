@@ -62,7 +62,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.loading
     }
 
-    /// Whether the high watermark is behind what was written.
+    /// Whether any write is still waiting for the high watermark.
     pub fn is_waiting(&self) -> bool {
         !self.writes.is_empty() || self.high_watermark < self.last_written
     }
@@ -87,8 +87,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Handles the result of an append. `end` is the new log end offset, or the error. It is `None` if there were no
-    /// records, so that the operation only waits for earlier writes.
+    /// Handles the result of an append. `end` is the new log end offset or the error. `Ok(None)` means there were no
+    /// records, so the operation only waits for earlier writes.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {
@@ -140,8 +140,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Unloads the shard after this broker lost leadership, and fails its pending writes. `unwritten` holds those not
-    /// yet appended.
+    /// Unloads the shard after this broker lost leadership, and fails its pending writes. `unwritten` holds the writes
+    /// that were not yet appended.
     pub(super) fn unload(mut self, env: &mut Env<S>, unwritten: Vec<Append<S>>) {
         self.shard.unload(env);
         let waiting = std::mem::take(&mut self.writes).into_iter().map(|write| (write.then, write.cause));
@@ -151,7 +151,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Runs the continuation of a write that was committed or failed with a log error.
+    /// Runs the continuation of a write that was committed or has failed. A log error is first converted to a client
+    /// error.
     fn complete_write(&mut self, env: &mut Env<S>, then: S::Then, result: Result<(), ErrorCode>) {
         self.shard.go_on(env, then, result.map_err(client_error));
     }

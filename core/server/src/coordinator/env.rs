@@ -64,15 +64,15 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.ctx.now.mono
     }
 
-    /// Appends records and resumes with `then` once they are committed. With no records, it waits for all earlier
-    /// writes, so that no response exposes state that could still be lost
-    /// (`CoordinatorRuntime.scheduleWriteOperation`).
+    /// Appends records, and resumes with `then` once they are committed (`CoordinatorRuntime.scheduleWriteOperation`).
+    /// If there are no records, `then` still waits for all earlier writes, so that no response exposes state that could
+    /// be lost.
     pub fn append(&mut self, records: Vec<S::Record>, then: S::Then) {
         self.append_within(WriteKind::Nothing, records, then);
     }
 
-    /// Like [`Self::append`], for a transactional write or a marker (`scheduleTransactionalWriteOperation`,
-    /// `scheduleTransactionCompletion`).
+    /// Appends transactional records or a transaction marker, and resumes with `then` once they are committed
+    /// (`scheduleTransactionalWriteOperation`, `scheduleTransactionCompletion`).
     pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
         let (partition, cause) = (self.partition, self.ctx.out.cause());
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));

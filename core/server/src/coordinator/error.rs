@@ -2,7 +2,7 @@
 
 use lab_protocol::wire::error::ErrorCode;
 
-/// Returns the error to send to a client when a coordinator write failed, since Produce errors mean nothing to it
+/// Converts the error from a failed coordinator write to one for the client, which does not expect Produce errors
 /// (`CoordinatorOperationExceptionHelper`).
 pub fn client_error(error: ErrorCode) -> ErrorCode {
     match error {

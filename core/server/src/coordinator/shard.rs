@@ -26,16 +26,16 @@ pub trait CoordinatorRecord: Clone + fmt::Debug {
 
 /// The coordinator state for one partition of the topic: a state machine that starts empty and is built from the log.
 ///
-/// It advances in steps, each triggered by a request, a timer or a committed write. A step modifies the shard and uses
-/// its [`Env`] for everything else: [`Env::append`] for records, [`Env::set_timer`] for timers, and [`Env::tell`] for
-/// responses.
+/// The shard advances in steps, each triggered by a request, a timer or a committed write. A step modifies the shard
+/// and uses its [`Env`] for everything else: [`Env::append`] for records, [`Env::set_timer`] for timers, and
+/// `Env::emit` for responses.
 ///
 /// A write request takes two steps. The first makes the decision and appends records, with a [`Self::Then`] as the
 /// continuation. The second, [`Self::go_on`], responds once all in-sync replicas have the records or the write has
 /// failed. A read-only request appends no records, and gets its response once all earlier writes are committed.
 ///
 /// Records reach the log after the step that appended them, and [`Self::written`] then applies them to the shard.
-/// Timers that are due at the same time all fire before that.
+/// Timers that are due at the same time all fire before their records are applied.
 pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// The internal topic that stores the coordinator's records.
     const TOPIC: &'static str;
@@ -45,7 +45,8 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// The continuation of a write: the pending response, or the state change to complete.
     type Then: Clone + fmt::Debug;
 
-    /// A timer's key. Setting the same key again reschedules it. Any other state that the timer needs is in the shard.
+    /// The key that identifies a timer. Setting the same key again reschedules the timer. Any other state that the
+    /// timer needs is in the shard.
     type Timer: Clone + fmt::Debug + Ord;
 
     /// An effect other than a write for the broker to perform, usually sending a response.
@@ -72,23 +73,26 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// Handles the marker at `offset`, which ends the producer's transaction.
     fn transaction_ended(&mut self, _offset: i64, _producer_id: i64, _committed: bool) {}
 
-    /// Reports that all records before `high_watermark` are committed. For shards that respond immediately, and so must
-    /// know which state is committed.
+    /// Notifies the shard that all records before `high_watermark` are committed. A shard that responds without waiting
+    /// for writes uses this to track which state is committed.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
     /// Called once the whole log (`records` records) has been replayed, before the first request. The shard sets its
     /// timers and resumes any work that the previous coordinator left unfinished.
     fn loaded(&mut self, env: &mut Env<Self>, records: u64);
 
-    /// Completes a write that was committed or failed, with an error suitable for clients. Rejected records never
-    /// reached [`Self::written`]. Records that timed out did, and may still be committed.
+    /// Runs the continuation `then` once its write is committed or has failed. An error in `result` is suitable for
+    /// clients.
+    ///
+    /// Records that the log rejected were never passed to [`Self::written`]. Records that timed out were passed to it,
+    /// and may still be committed.
     fn go_on(&mut self, env: &mut Env<Self>, then: Self::Then, result: Result<(), ErrorCode>);
 
     /// Handles a timer that is due. Its effects are traced to the event that set the timer.
     fn timer_due(&mut self, env: &mut Env<Self>, timer: Self::Timer);
 
-    /// Called when this broker loses the partition's leadership. The shard must fail requests that wait for anything
-    /// other than a write with [`ErrorCode::NotCoordinator`]. The runtime then fails the pending writes with that error
-    /// and drops the shard.
+    /// Called when this broker loses the partition's leadership. The shard must respond with
+    /// [`ErrorCode::NotCoordinator`] to every pending request that is not waiting for a write. The runtime then fails
+    /// the pending writes with that error and drops the shard.
     fn unload(&mut self, env: &mut Env<Self>);
 }

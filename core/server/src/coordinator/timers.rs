@@ -51,7 +51,7 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.by_name.get(&(partition, name.clone())).map(|&(at, _)| at)
     }
 
-    /// Removes and returns the earliest timer, if it is due.
+    /// Removes the earliest timer if it is due. Returns its partition and name, and the event that set it.
     pub fn pop(&mut self, now: Time) -> Option<((i32, Name), Option<EventId>)> {
         self.deadline().filter(|at| *at <= now)?;
         let (_, id) = self.due.pop_first()?;
