@@ -74,12 +74,12 @@ pub(super) fn check(code: i16, text: Option<&str>) -> Result<(), Stop> {
     if code == 0 { Ok(()) } else { Err(Stop::Failed(ToolError::new(code, text))) }
 }
 
-/// Fails with a message of one line, in which control characters are escaped.
+/// Fails the run with a one-line message. Control characters in `text` are escaped.
 pub(super) fn failed<T>(text: impl AsRef<str>) -> Result<T, Stop> {
     Err(Stop::Failed(ToolError { code: ErrorCode::None, text: printable(text.as_ref()).into() }))
 }
 
-/// As [`failed`], followed by the list of options.
+/// Fails the run with a usage error, which prints the message and then the list of options.
 pub(super) fn misused<T>(text: impl AsRef<str>) -> Result<T, Stop> {
     Err(Stop::Misused(printable(text.as_ref()).into()))
 }
@@ -115,15 +115,15 @@ pub(super) struct ResponseCache {
     began_ms: u64,
     answers: Vec<CachedResponse>,
     under_way: bool,
-    /// The number of leading responses that survive a restart. See [`Cluster::checkpoint`].
+    /// The number of cached responses, counted from the first, that survive a restart. See [`Cluster::checkpoint`].
     kept: usize,
-    /// When the first of the current series of restarts happened.
+    /// The time of the first restart since the last checkpoint.
     restarted_ms: Option<u64>,
-    /// A broker has responded with NOT_CONTROLLER.
+    /// Whether a broker has responded with NOT_CONTROLLER, so that the controller must be looked up.
     seeks_controller: bool,
     api_timeout_ms: u64,
     retry_backoff_ms: u64,
-    /// Output from before the first run, with which every run begins.
+    /// The warnings printed before the first run. The output of every run starts with them.
     pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
@@ -191,7 +191,7 @@ impl ResponseCache {
     }
 }
 
-/// One run of a tool.
+/// An admin tool's access to the cluster during one run.
 pub(super) struct Cluster<'a, 'b> {
     pub ctx: &'a mut Ctx<'b>,
     pub memory: &'a mut ResponseCache,
@@ -313,8 +313,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Accepts the newest response, or restarts from the last checkpoint if a leader or coordinator has moved or a
-    /// transaction is still completing.
+    /// Accepts the newest response, whose error code is `code`. If the code means that a leader or coordinator has
+    /// moved, or that a transaction is still completing, restarts from the last checkpoint instead.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,
@@ -339,7 +339,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         if now_ms >= *self.memory.restarted_ms.get_or_insert(now_ms) + self.memory.api_timeout_ms {
             return Ok(());
         }
-        // Looking up the controller changes the sequence of requests, which the kept responses must still match.
+        // Looking up the controller changes the sequence of requests, so it is safe only if no cached responses are
+        // kept.
         self.memory.seeks_controller |= code == NotController.code() && self.memory.kept == 0;
         self.memory.answers.truncate(self.memory.kept);
         self.memory.schedule_retry(self.ctx.ms());

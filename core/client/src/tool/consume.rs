@@ -34,7 +34,7 @@ const DEPRECATED: [(&str, &str); 3] = [
     ("property", "formatter-property"),
 ];
 
-/// How long closing waits for the group coordinator (`ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`).
+/// The maximum time to wait for the group coordinator on close (`ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`).
 const CLOSE_TIMEOUT_MS: u64 = 30_000;
 
 #[derive(Clone)]
@@ -49,9 +49,10 @@ pub(super) struct ConsoleConsumer {
     timeout_ms: Option<u64>,
     last_ms: u64,
     read: u64,
-    /// The driver confirms each write to standard output. The page's console takes output immediately.
+    /// Whether the driver confirms each write to standard output. `false` in the page's console, which takes output
+    /// immediately.
     is_piped: bool,
-    /// Records whose write is not confirmed yet.
+    /// The number of records whose write to standard output is not confirmed yet.
     unwritten: Option<u64>,
     /// Whether to close the consumer as soon as all records are written.
     stopping: bool,
@@ -140,12 +141,12 @@ impl ConsoleConsumer {
         true
     }
 
-    /// Reports that the tool exits without a response from the coordinator.
+    /// Prints an error saying that the tool is exiting before the coordinator responded.
     pub fn abandon(&self, out: &mut Out) {
         out.error("ERROR The consumer did not close in time: its last offsets may not be committed.");
     }
 
-    /// Takes the result of the write to standard output. After a failure, no further offset is committed.
+    /// Handles the result of a write to standard output. After a failure, no further offset is committed.
     pub fn written(&mut self, now_ms: u64, succeeded: bool) {
         let records = self.unwritten.take().unwrap_or_default();
         self.last_ms = now_ms;
@@ -166,7 +167,8 @@ impl ConsoleConsumer {
         consumer.into_iter().chain(self.idle_until_ms()).chain(self.close_by_ms).min()
     }
 
-    /// When `--timeout-ms` expires. Waiting for a slow reader does not count.
+    /// Returns the time at which `--timeout-ms` expires. Time spent waiting for a slow reader of standard output does
+    /// not count.
     fn idle_until_ms(&self) -> Option<u64> {
         let timeout_ms = self.timeout_ms.filter(|_| !self.stopping && self.unwritten.is_none())?;
         Some(self.last_ms + timeout_ms.min(u64::from(u32::MAX) * 1000))
@@ -208,7 +210,7 @@ impl ConsoleConsumer {
         }
     }
 
-    /// Stops at an error that retrying cannot fix.
+    /// Prints the error and stops the tool if the consumer has an error that retrying cannot fix.
     fn check(&mut self, out: &mut Out) {
         let topic_error = || {
             let error = self.consumer.topic_error(&self.topic).filter(|error| !error.is_retriable())?;

@@ -26,10 +26,10 @@ const PROPERTY_FILES: [&str; 7] = [
 /// Flags whose value names a JSON file, or is the JSON itself.
 const JSON_FILES: [&str; 3] = ["offset-json-file", "reassignment-json-file", "path-to-json-file"];
 
-/// How a flag is used. In a tool's list of flags, a mark after the name selects it.
+/// The kind of a flag. In a tool's flag list, a suffix after the flag's name selects the kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// No mark.
+    /// No suffix: takes no value.
     Switch,
     /// `=`: takes a value, once.
     Value,
@@ -41,8 +41,8 @@ pub(super) enum Kind {
     Unsupported,
 }
 
-/// The flags in a tool's list, such as `"list topic= config*"`, and the common ones. The list may also have aliases, such
-/// as `i:id`, which are left out here.
+/// Returns the name and kind of each flag in `list`, such as `"list topic= config*"`, followed by the common flags.
+/// Aliases in the list, such as `i:id`, are skipped.
 pub(super) fn known(list: &'static str) -> impl Iterator<Item = (&'static str, Kind)> {
     list.split_whitespace().filter(|flag| !flag.contains(':')).chain(COMMON.split(' ')).map(|flag| {
         let marks = [('=', Kind::Value), ('*', Kind::Values), ('?', Kind::Optional), ('!', Kind::Unsupported)];
@@ -57,11 +57,11 @@ pub(super) fn known(list: &'static str) -> impl Iterator<Item = (&'static str, K
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flags {
     given: Vec<(&'static str, String)>,
-    /// Arguments that are not flags: a subcommand.
+    /// The arguments that are not flags, such as a subcommand.
     pub words: Vec<String>,
     /// Entries of properties files: flag, key and value.
     entries: Vec<(&'static str, String, String)>,
-    /// No tool takes more than one JSON document.
+    /// The content of the JSON flag, if any. No tool takes more than one JSON document.
     pub json: json::Document,
 }
 
@@ -162,7 +162,8 @@ impl Flags {
         flags.iter().try_for_each(|flag| self.exclude(flag, flags))
     }
 
-    /// Rejects every flag that `action` would ignore. `used` lists the others, separated by spaces.
+    /// Rejects every flag that `action` would ignore. `used` lists the flags that the action accepts, separated by
+    /// spaces.
     pub fn only(&self, action: &str, used: &'static str) -> Result<(), Stop> {
         let is_used = |flag: &str| flag == action || known(used).any(|(name, _)| name == flag);
         match self.given.iter().find(|(flag, _)| !is_used(flag)) {
@@ -171,8 +172,9 @@ impl Flags {
         }
     }
 
-    /// The properties of these flags: a file's entries, or `KEY=VALUE` arguments, where a missing `=` means an empty value.
-    /// The last value of a key wins, in the order of `names` (`CommandLineUtils.parseKeyValueArgs`).
+    /// Returns the properties given by the flags in `names` (`CommandLineUtils.parseKeyValueArgs`). Each flag supplies
+    /// either a properties file or `KEY=VALUE` arguments, where a missing `=` means an empty value. If a key is
+    /// repeated, the last value wins, in the order of `names`.
     pub fn properties(&self, names: &[&str]) -> Vec<(&str, &str)> {
         let mut all: Vec<(&str, &str)> = Vec::new();
         for name in names {
@@ -191,7 +193,8 @@ fn conflict(flag: &str, other: &str) -> Result<(), Stop> {
     misused(format!("Option \"[{flag}]\" can't be used with option \"[{other}]\""))
 }
 
-/// The flag of this name or alias, or the only one that it abbreviates. Unsupported flags make no abbreviation ambiguous.
+/// Finds a flag by its name, an alias or an unambiguous abbreviation. Unsupported flags are ignored when checking for
+/// ambiguity.
 fn find(list: &'static str, name: &str) -> Option<(&'static str, Kind)> {
     let name = list.split_whitespace().find_map(|alias| alias.strip_prefix(name)?.strip_prefix(':')).unwrap_or(name);
     let candidates = || known(list).filter(|(flag, _)| !name.is_empty() && flag.starts_with(name));

@@ -64,7 +64,7 @@ const VERBOSE: [&str; 7] = [
     "TARGET-ASSIGNMENT-EPOCH",
 ];
 
-/// A table of `kafka-consumer-groups`. It prints after an empty line, and its last column is not padded.
+/// An output table of `kafka-consumer-groups`. It is printed after an empty line, and its last column is not padded.
 #[derive(Clone, Debug)]
 pub struct Table {
     columns: Vec<Column>,
@@ -72,7 +72,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// A group's offsets (`ConsumerGroupService.printOffsets`).
+    /// Builds the table of a group's offsets (`ConsumerGroupService.printOffsets`).
     pub fn offsets(group: &str, offsets: &[PartitionOffsets<'_>]) -> Self {
         let number = |number: Option<i64>| number.map_or(NOTHING.into(), |number| number.to_string());
         let mut table = Self::new(&OFFSETS);
@@ -93,7 +93,7 @@ impl Table {
         table
     }
 
-    /// A group's members (`ConsumerGroupService.printMembers`).
+    /// Builds the table of a group's members (`ConsumerGroupService.printMembers`).
     pub fn members(group: &str, members: &[Member]) -> Self {
         let mut table = Self::new(&MEMBERS);
         for member in members {
@@ -128,7 +128,7 @@ impl Table {
         self
     }
 
-    /// A group's state (`ConsumerGroupService.printStates`).
+    /// Builds the table of a group's state (`ConsumerGroupService.printStates`).
     pub(super) fn state(group: &str, description: &GroupDescription, at: &Coordinator) -> Self {
         let assignor = if description.assignor.is_empty() { NOTHING } else { &description.assignor };
         let at = format!("{}:{}  ({})", at.host, at.port, at.node_id);
@@ -181,7 +181,8 @@ pub fn no_active_members(group: &str) -> String {
     format!("Consumer group '{}' has no active members.", printable(group))
 }
 
-/// One partition of a topic, with its line break (`TopicCommand.PartitionDescription.printDescription`).
+/// Formats one partition's line of `kafka-topics --describe`, including the line break
+/// (`TopicCommand.PartitionDescription.printDescription`).
 pub fn partition_line(
     topic: &str,
     partition: &DescribeTopicPartitionsResponsePartition,

@@ -82,8 +82,8 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     }
 }
 
-/// Leaves out share and streams groups, and classic groups of other protocols such as Connect's
-/// (`ListGroupsOptions.forConsumerGroups`).
+/// Lists the consumer groups (`ListGroupsOptions.forConsumerGroups`). Omits share groups, streams groups, and classic
+/// groups of other protocols such as Connect's.
 fn consumer_groups(cluster: &mut Cluster<'_, '_>) -> Result<Vec<ListedGroup>, Stop> {
     let capitalized =
         |(group, _): (ListedGroup, i32)| ListedGroup { group_type: capitalize(&group.group_type), ..group };
@@ -114,7 +114,7 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     Ok(())
 }
 
-/// The values that `--state` or `--type` lists, in any case.
+/// Parses the comma-separated values of `--state` or `--type`, ignoring case. Fails on a value that is not in `valid`.
 fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'static str>, Stop> {
     let list = flags.value(flag).unwrap_or_default();
     let find = |word: &str| valid.iter().copied().find(|name| name.eq_ignore_ascii_case(word.trim()));

@@ -83,7 +83,7 @@ impl Format {
         Ok(format)
     }
 
-    /// Formats one record. Fails if a deserializer does.
+    /// Formats one record as a line of output. Returns an error if a deserializer fails.
     pub fn line(&self, record: &FetchedRecord, is_log_append_time: bool) -> Result<Vec<u8>, String> {
         let timestamp_type = if is_log_append_time { "LogAppendTime" } else { "CreateTime" };
         let labels = [

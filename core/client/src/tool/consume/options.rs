@@ -54,7 +54,7 @@ pub(super) fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Resu
     Ok(config)
 }
 
-/// The group id, on which the flag, the properties and the file must agree.
+/// Returns the group ID. Fails if `--group`, the property flags and the config file specify different IDs.
 fn group(flags: &Flags) -> Result<Option<&str>, Stop> {
     let mut ids = properties::all(flags, "group.id");
     ids.extend(flags.value("group"));
@@ -67,7 +67,7 @@ fn group(flags: &Flags) -> Result<Option<&str>, Stop> {
     }
 }
 
-/// The position that `--offset` names.
+/// Parses `--offset` into a start position. Returns `None` if the flag is absent.
 pub(super) fn offset(flags: &Flags) -> Result<Option<OffsetReset>, Stop> {
     let Some(text) = flags.value("offset") else { return Ok(None) };
     if flags.has("from-beginning") {
@@ -83,7 +83,7 @@ pub(super) fn offset(flags: &Flags) -> Result<Option<OffsetReset>, Stop> {
     }
 }
 
-/// The value of `--max-messages` or `--timeout-ms`, for which -1 means no limit.
+/// Parses `--max-messages` or `--timeout-ms`. Returns `None` if the flag is absent or is -1, which means no limit.
 pub(super) fn limit(flags: &Flags, name: &str) -> Result<Option<u64>, Stop> {
     if flags.value(name) == Some("-1") { Ok(None) } else { flags.number(name) }
 }

@@ -1,11 +1,12 @@
-//! The dates of `--to-datetime` (`org.apache.kafka.common.utils.Utils.getDateTime`).
+//! Parses the dates of `--to-datetime` (`org.apache.kafka.common.utils.Utils.getDateTime`).
 
 use std::{ops::RangeInclusive, str::FromStr};
 
 use time::{Date, Month, Time, UtcOffset};
 
-/// Unix milliseconds of `2026-01-31T12:30:00.000`, in UTC unless an offset such as `+02:00`, `-0500` or `+02` follows. The
-/// milliseconds are optional. `None`: the text is malformed, or there is no such date.
+/// Parses a date such as `2026-01-31T12:30:00.000` into Unix milliseconds. The time is in UTC unless an offset such as
+/// `+02:00`, `-0500` or `+02` follows. The milliseconds are optional. Returns `None` if the text is malformed or the
+/// date does not exist.
 pub(super) fn unix_ms(text: &str) -> Option<i64> {
     let (date, time) = text.split_once('T')?;
     let (time, zone) = time.split_at(time.find(['Z', '+', '-']).unwrap_or(time.len()));

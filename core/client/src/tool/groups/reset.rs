@@ -137,7 +137,7 @@ pub(super) fn selected_partitions(
     Ok(all)
 }
 
-/// Plans the reset of one partition, and fails if it has no new offset.
+/// Returns the new offset of one partition, or fails if it cannot be determined.
 fn new_offset(
     target: ResetTarget,
     partition: &TopicPartition,
