@@ -8,11 +8,12 @@ type Pairs = Vec<(String, String)>;
 
 const ADVERTISED: &str = "advertised.listeners";
 
-/// Variables that configure the JVM or logging in the image, after `KAFKA_`.
+/// The image's variables that configure the JVM or logging instead of Kafka, without their `KAFKA_` prefix.
 const NOT_SETTINGS: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFORMANCE_OPTS GC_LOG_OPTS JMX_HOSTNAME \
                             LOG4J_ROOT_LOGLEVEL LOG4J_LOGGERS TOOLS_LOG4J_LOGLEVEL";
 
-/// A single node for local use. It applies when neither a file nor a variable gives the node a role.
+/// The default settings of a single node for local use. They apply when there is no file and no variable sets
+/// `process.roles`.
 const SINGLE_NODE: &str = "process.roles=broker,controller
 node.id=1
 controller.listener.names=CONTROLLER
@@ -26,7 +27,7 @@ transaction.state.log.min.isr=1
 const SINGLE_ADVERTISED: &str = "PLAINTEXT://localhost:9092";
 const SINGLE_CONTROLLER: &str = "CONTROLLER://localhost:9093";
 
-/// The settings among these variables, sorted by key.
+/// Converts the `KAFKA_*` environment variables into settings, sorted by key.
 pub(crate) fn settings(variables: impl Iterator<Item = (OsString, OsString)>) -> Outcome<Pairs> {
     let mut pairs = Vec::new();
     for (name, value) in variables {
@@ -38,7 +39,8 @@ pub(crate) fn settings(variables: impl Iterator<Item = (OsString, OsString)>) ->
     Ok(pairs)
 }
 
-/// One underscore stands for a dot, two for an underscore, and three for a hyphen.
+/// Converts a variable name into a config key, or returns `None` if the variable is not a setting. One underscore
+/// stands for a dot, two for an underscore, and three for a hyphen.
 fn key_of(variable: &str) -> Option<String> {
     let name = variable.strip_prefix("KAFKA_")?;
     let is_the_labs = name == "LAB" || name.starts_with("LAB_");
@@ -67,7 +69,8 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     pairs
 }
 
-/// [`SINGLE_NODE`] with default listeners, unless a variable sets them. They follow the advertised ones.
+/// Returns the [`SINGLE_NODE`] settings. Unless `has_listeners` is set, adds default listeners on the ports of the
+/// advertised listeners.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = super::parse(SINGLE_NODE);
     if !has_listeners {

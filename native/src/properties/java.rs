@@ -30,7 +30,7 @@ pub(super) struct Entry {
     malformed: Option<usize>,
     /// Whether the value has unescaped UTF-8, which Java would decode differently.
     pub(super) raw_utf8: bool,
-    /// Its bytes in the file, without the final line terminator.
+    /// The entry's byte range in the file, without the final line terminator.
     span: Range<usize>,
 }
 
@@ -47,7 +47,7 @@ pub(crate) fn load(bytes: &[u8]) -> Result<Vec<(String, String)>, SyntaxError> {
     }
 }
 
-/// Keeps the last entry of each key.
+/// Converts entries into key-value pairs, keeping only the last entry of each key.
 pub(super) fn pairs(entries: Vec<Entry>) -> Vec<(String, String)> {
     let mut seen = std::collections::BTreeSet::new();
     let last = entries.into_iter().rev().filter(|entry| seen.insert(entry.key.clone()));
@@ -65,7 +65,8 @@ pub(crate) fn line(key: &str, value: &str) -> String {
     line
 }
 
-/// Sets a key in the content of a file. All other entries and all comments keep their bytes.
+/// Returns the file content `bytes` with `key` set to `value`. All other entries and all comments stay byte for byte
+/// the same.
 pub(crate) fn set(bytes: &[u8], key: &str, value: &str) -> Vec<u8> {
     let (mut edited, line) = (bytes.to_vec(), line(key, value));
     let spans: Vec<_> = entries(bytes).into_iter().filter(|entry| entry.key == key).map(|entry| entry.span).collect();

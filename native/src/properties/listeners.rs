@@ -29,7 +29,7 @@ pub(super) struct Listeners {
 
 #[derive(Clone)]
 pub(super) struct Listener {
-    /// In upper case (Kafka: `ListenerName.normalised`).
+    /// The listener's name, in upper case (Kafka: `ListenerName.normalised`).
     pub(super) name: String,
     pub(super) endpoint: Endpoint,
 }
@@ -117,7 +117,8 @@ impl Reader<'_> {
         Ok(listeners)
     }
 
-    /// Two listeners may share a port only if one has an IPv4 address and the other an IPv6 address (KIP-797).
+    /// Checks that the listeners use different ports. Two may share a port only if one has an IPv4 address and the
+    /// other an IPv6 address (KIP-797).
     fn check_ports(&self, listeners: &[Listener]) -> Result<(), BadValue> {
         let is_ipv4 = |listener: &Listener| listener.endpoint.host.parse::<IpAddr>().ok().map(|ip| ip.is_ipv4());
         for (at, first) in listeners.iter().enumerate() {
@@ -173,6 +174,7 @@ impl Reader<'_> {
         Ok(())
     }
 
+    /// Checks that the inter-broker listener is an advertised PLAINTEXT listener and not a controller listener.
     /// `advertised` is `None` on a node without the broker role.
     fn check_inter_broker(&self, protocols: &Protocols, advertised: Option<&[Listener]>) -> Result<(), BadValue> {
         let configured = self.get(INTER_BROKER_NAME).map(str::to_uppercase);

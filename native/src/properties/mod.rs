@@ -35,7 +35,7 @@ pub struct ServerConfig {
     pub controller: bool,
     /// The addresses that the broker binds.
     pub broker_listeners: Vec<Endpoint>,
-    /// Their names, in the same order.
+    /// The names of the listeners in `broker_listeners`, in the same order.
     pub broker_listener_names: Vec<String>,
     /// The addresses that the quorum's voters and observers connect to.
     pub controller_listeners: Vec<Endpoint>,
@@ -60,8 +60,8 @@ fn bad(key: &str, value: &str, allowed: impl Into<String>) -> BadValue {
     BadValue { key: key.into(), value: value.into(), allowed: allowed.into() }
 }
 
-/// The pairs of a Java properties file, with trimmed values. The last value of a repeated key wins, and a malformed
-/// `\u` escape is kept as it is written.
+/// Parses a Java properties file into key-value pairs, with trimmed values. The last value of a repeated key wins. A
+/// malformed `\u` escape is kept as written.
 pub fn parse(text: &str) -> Vec<(String, String)> {
     let pairs = java::pairs(java::entries(text.as_bytes()));
     pairs.into_iter().map(|(key, text)| (key, value::trim(&text).to_owned())).collect()
@@ -75,7 +75,7 @@ pub(crate) fn encoding_warnings(bytes: &[u8]) -> impl Iterator<Item = String> {
     })
 }
 
-/// The data directory alone, for a configuration that is invalid in other ways.
+/// Reads only the data directory, so that it is available even if other settings are invalid.
 pub(crate) fn data_dir(pairs: &[(String, String)]) -> Result<PathBuf, BadValue> {
     Reader { pairs, node: NodeConfig::default(), warnings: Vec::new() }.data_dir()
 }
@@ -87,7 +87,7 @@ pub fn read(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
     reader.finish()
 }
 
-/// Validates one `KEY=VALUE` from the command line. `Ok` holds a warning, if there is one.
+/// Validates one `KEY=VALUE` from the command line. Returns a warning if the key is unknown or has no effect.
 pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     let pairs = [(key.to_owned(), value.to_owned())];
     let mut reader = Reader { pairs: &pairs, node: NodeConfig::default(), warnings: Vec::new() };
@@ -124,12 +124,12 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// The trimmed value (Kafka: `ConfigDef.parseType`).
+    /// Returns the trimmed value of `key` (Kafka: `ConfigDef.parseType`).
     fn get(&self, key: &str) -> Option<&str> {
         self.pairs.iter().rev().find(|(known, _)| known == key).map(|(_, text)| value::trim(text))
     }
 
-    /// The items of a list, without repetitions (Kafka: `ConfigDef.parseValue`).
+    /// Returns the items of the list setting `key`, without duplicates (Kafka: `ConfigDef.parseValue`).
     fn list(&self, key: &str) -> Vec<&str> {
         let mut items = value::items(self.get(key).unwrap_or_default());
         let mut seen = BTreeSet::new();
@@ -290,8 +290,8 @@ impl Reader<'_> {
         Ok(voters)
     }
 
-    /// The quorum of a controller whose only bootstrap server is itself, as in Kafka's `config/server.properties`. Any other
-    /// node without static voters would have to join a dynamic quorum (KIP-853).
+    /// Returns this node as the only voter if its only bootstrap server is itself, as in Kafka's
+    /// `config/server.properties`. Fails otherwise, because the node would have to join a dynamic quorum (KIP-853).
     fn standalone_voter(&self, listeners: &listeners::Listeners) -> Result<Voter, BadValue> {
         let own = || listeners.controller.iter().chain(&listeners.advertised_controller).map(|one| &one.endpoint);
         let is_own = |server: &Endpoint| {

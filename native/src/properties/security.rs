@@ -10,7 +10,8 @@ use super::{BadValue, bad};
 pub(super) const PLAINTEXT: &str = "PLAINTEXT";
 pub(super) const PLAINTEXT_ONLY: &str = "PLAINTEXT only: encryption and authentication are not built yet";
 
-/// Keys that name a class which can deny requests or connections, and the restriction that would be lost.
+/// Config keys that name a class which can deny requests or connections, each with the name of the feature that the
+/// class enforces.
 const ENFORCING_CLASSES: [(&str, &str); 5] = [
     ("authorizer.class.name", "ACLs"),
     ("create.topic.policy.class.name", "topic creation policies"),

@@ -73,8 +73,8 @@ impl Supervisor {
         let _ = reply.send(result);
     }
 
-    /// Forwards an action to the lesson's clients. Returns the reply channel if there are none, or if the action is not
-    /// for them.
+    /// Forwards an action to the lesson's clients. Hands `reply` back as the error if no lesson is running, or if the
+    /// action does not concern its clients.
     fn forward_to_lesson_clients(
         &self,
         action: &Action,

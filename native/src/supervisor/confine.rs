@@ -20,7 +20,7 @@ use crate::{
     properties::ServerConfig,
 };
 
-/// In a linked data directory: the path of the node directory that uses it.
+/// The name of the file, in a symlinked data directory, that holds the path of the node directory using it.
 const OWNER_FILE: &str = ".kafka-lab-owner";
 
 /// Fails if `path` is a symbolic link. Opening a dangling link would create its target.
@@ -84,7 +84,8 @@ pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     Ok(())
 }
 
-/// The target must be empty or hold this cluster's data, and no other cluster directory may use it.
+/// Checks the target of a symlinked data directory. It must be empty or hold this cluster's data, and no other cluster
+/// directory may use it.
 fn check_linked_data(node_dir: &Path, cluster_id: &str) -> Outcome {
     let link = node_dir.join(DATA);
     let target = link.canonicalize().doing(|| format!("cannot follow the symbolic link {}", link.display()))?;

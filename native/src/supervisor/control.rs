@@ -37,18 +37,18 @@ pub struct Reply {
     pub status: Option<Status>,
 }
 
-/// A request with the identity of the directory that the caller named. A copy of a cluster directory can hold a link to
-/// the original's socket, and the original's supervisor must not act on requests that are meant for the copy.
+/// A request, with the identity of the cluster directory that it is meant for. A copied directory can contain a link to
+/// the original's socket, so the supervisor ignores requests for any directory but its own.
 #[derive(Debug, Serialize, Deserialize)]
 struct Addressed {
     #[serde(flatten)]
     request: Request,
-    /// Releases up to 0.2.0 do not send it.
+    /// The directory that the caller named. `None` in requests from releases up to 0.2.0.
     #[serde(default)]
     dir: Option<DirId>,
 }
 
-/// Device and inode number.
+/// Identifies a directory by its device and inode number.
 type DirId = (u64, u64);
 
 fn dir_id(dir: &Path) -> Option<DirId> {
@@ -61,8 +61,8 @@ pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
     if path.is_symlink() { None } else { StdUnixStream::connect(&path).ok() }
 }
 
-/// Returns a usable path to the socket. Socket paths are limited to 108 bytes, so on Linux a longer one goes through
-/// the directory's file descriptor.
+/// Returns a path to the control socket, and a directory handle that must stay open while the path is used. Socket
+/// paths are limited to 108 bytes, so on Linux a longer path is replaced by one under `/proc/self/fd`.
 fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
     let path = dir.join("control.sock");
     if path.as_os_str().len() < 100 {

@@ -19,13 +19,13 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct OldCluster {
     dir: PathBuf,
-    /// `None` if `cluster.json` cannot be read.
+    /// The cluster ID, or `None` if `cluster.json` cannot be read.
     pub(crate) cluster_id: Option<String>,
     node_dirs: Vec<PathBuf>,
 }
 
 impl OldCluster {
-    /// Returns `None` if the directory holds no cluster.
+    /// Finds the files of the cluster in `dir`. Returns `None` if the directory holds no cluster.
     pub(crate) fn find(dir: &Path) -> Option<Self> {
         if let Ok(Some(file)) = layout::read(dir) {
             let node_dirs = file.nodes.into_iter().map(|node| node.dir).collect();
@@ -42,7 +42,8 @@ impl OldCluster {
         (has_file || !node_dirs.is_empty()).then(|| Self { dir: dir.to_owned(), cluster_id: None, node_dirs })
     }
 
-    /// Fails without removing anything if the cluster or one of its nodes is running.
+    /// Deletes the node directories and `cluster.json`. Fails without deleting anything if the cluster or one of its
+    /// nodes is running.
     pub(crate) fn remove(self) -> Outcome {
         let _cluster_lock = Layout::lock_for_removal(&self.dir)?;
         let mut node_locks = Vec::new();

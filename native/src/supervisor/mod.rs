@@ -70,7 +70,7 @@ pub struct Supervisor {
     recording: bool,
     metrics_port: Option<u16>,
     metrics_host: Option<String>,
-    /// The channel to the current lesson's clients (`class`), and a counter that identifies that lesson (`classes`).
+    /// The channel to the current lesson's clients. The counter `classes` identifies that lesson.
     class: Option<mpsc::UnboundedSender<clients::Order>>,
     classes: u64,
     clients: Vec<ClientView>,
@@ -192,7 +192,7 @@ impl Supervisor {
         self.recording = recording;
     }
 
-    /// Sets the first of the ports on which nodes started from now on serve their metrics.
+    /// Sets the base port for metrics. Each node that is started from now on derives its own metrics port from it.
     pub fn set_metrics_port(&mut self, port: Option<u16>) {
         self.metrics_port = port;
     }
@@ -309,7 +309,7 @@ impl Supervisor {
         let table = self.link_table();
         let metrics_port = self.metrics_port.map(|port| metrics_port(port, id)).transpose()?;
         let node = self.nodes.get_mut(&id).expect("known");
-        // Its files may have been edited since the cluster started.
+        // The node's files may have been edited since the cluster started.
         self.layout.check_node(&node.entry)?;
         let metrics = metrics_port.map(|port| (self.metrics_host.as_deref(), port));
         node.spawn(&self.layout.file.cluster_id, origin, &self.messages, self.recording, metrics)?;
@@ -454,8 +454,8 @@ impl Supervisor {
     }
 }
 
-/// Returns a node's metrics port. Broker 1 uses `first`, and the other nodes have the same offsets from it as their
-/// listener ports.
+/// Returns a node's metrics port: `first` for node 1, and `first + ID - 1` in general. The listener ports follow the
+/// same pattern.
 pub fn metrics_port(first: u16, node: NodeId) -> Outcome<u16> {
     let port = i32::from(first) + node.0 - 1;
     u16::try_from(port).map_err(|_| {
