@@ -47,7 +47,7 @@ pub enum GroupResponse {
 pub enum Continuation {
     /// No request is waiting.
     Nothing,
-    /// Send the response, with the error set throughout if the write failed.
+    /// Send the response. If the write failed, first convert it to an error response.
     Answer(Reply, GroupResponse),
     /// A JoinGroup created this group. Remove it if the write fails.
     NewGroup { group: String },

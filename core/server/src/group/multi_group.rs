@@ -35,8 +35,8 @@ pub enum Gathered {
 }
 
 impl GroupCoordinator {
-    /// Handles OffsetFetch for several groups. With `stable`, the response includes recent writes and waits until they
-    /// are committed. `may` returns whether the caller is authorized to describe a resource.
+    /// Handles OffsetFetch for several groups. If `stable` is set, the response includes the latest writes and is held
+    /// until they are committed. `may` returns whether the caller is authorized to describe a resource.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,

@@ -97,7 +97,8 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// `ClassicGroup.validateOffsetCommit`.
+    /// Checks that the member may commit offsets in this generation and group state
+    /// (`ClassicGroup.validateOffsetCommit`).
     fn check_offset_commit(
         &self,
         member_id: &str,

@@ -20,8 +20,8 @@ use lab_protocol::{
 use super::shard::Shard;
 
 impl Shard {
-    /// Returns the group's offsets for `topics`, or for all authorized topics if it is `None`. With `latest`, includes
-    /// offsets that are not yet replicated.
+    /// Returns the group's offsets for `topics`, or for all authorized topics if `topics` is `None`. If `latest` is
+    /// set, the result includes offsets that are not yet replicated.
     pub(super) fn offset_fetch(
         &self,
         group_id: &str,

@@ -74,8 +74,8 @@ impl Offsets {
         self.transactional.entry(producer_id).or_default().insert((key.group, partition), (at, value));
     }
 
-    /// Applies the transaction marker at log offset `at`. An offset whose record is later in the log than the
-    /// transaction's takes precedence.
+    /// Applies the transaction marker at log offset `at`. On commit, each of the transaction's offsets takes effect
+    /// unless a later record has already set that partition's offset.
     pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
         bug!(AbortedOffsetsCount => committed = true);
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();
@@ -101,7 +101,8 @@ impl Offsets {
         self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
     }
 
-    /// Every offset that a deletion must cover, with its group and topic id: those written, then those in open transactions.
+    /// Returns the group, partition and topic id of every offset that a deletion must cover: first the written offsets,
+    /// then those in open transactions.
     pub(super) fn deletable(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
         let written = self.latest.iter().flat_map(|(group, offsets)| {
             offsets.iter().map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))

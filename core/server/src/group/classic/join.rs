@@ -16,7 +16,7 @@ use crate::group::{
 const KNOWN_MEMBER_ID_SINCE: i16 = 4;
 /// First version in which the response can instruct the leader to skip the assignment (KIP-814).
 const SKIP_ASSIGNMENT_SINCE: i16 = 9;
-/// Timeout for a new member's pending JoinGroup. Its session timeout would be too short.
+/// The timeout for a new member's pending JoinGroup. The member's session timeout would be too short for this.
 const NEW_MEMBER_JOIN_TIMEOUT_MS: u64 = 5 * 60 * 1000;
 
 impl ClassicGroup {
@@ -145,7 +145,7 @@ impl ClassicGroup {
         self.fail_join_on_error(env, &request.member_id, begun);
     }
 
-    /// Fails the member's JoinGroup if it completed the join phase but the new generation could not start.
+    /// Fails the member's JoinGroup if that request ended the join phase but the new generation could not start.
     fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
@@ -200,7 +200,8 @@ impl ClassicGroup {
         self.fail_join_on_error(env, new, begun);
     }
 
-    /// Moves a static member to its new id, and fences any requests still pending under the old one.
+    /// Moves a static member to its new id, and fences any requests still pending under the old id. Returns the
+    /// previous state, which is needed for a rollback.
     fn replace_static(&mut self, env: &mut Env, instance_id: &str, old: &str, new: &str) -> StaticRejoin {
         let old_leader = self.leader.clone();
         if let Some(reply) = self.take_join(old) {

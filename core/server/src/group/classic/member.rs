@@ -20,13 +20,13 @@ pub struct Member {
     pub assignment: Bytes,
     /// The member's JoinGroup request, held until the join phase ends.
     pub awaiting_join: Option<Reply>,
-    /// Whether the member's JoinGroup failed because the generation could not start. It received an error, but still
-    /// counts as joined.
+    /// Whether the member's JoinGroup failed because the generation could not start. Such a member has received an
+    /// error, but still counts as joined.
     pub joined_in_vain: bool,
     /// The member's SyncGroup request, held until the assignment is stored.
     pub awaiting_sync: Option<Reply>,
-    /// Whether the member has yet to complete a join phase. If so, no heartbeat is expected, and its pending JoinGroup
-    /// does not count as one.
+    /// Whether the member has yet to complete its first join phase. A new member is not expected to send heartbeats,
+    /// and its pending JoinGroup does not count as a heartbeat.
     pub is_new: bool,
 }
 

@@ -70,12 +70,12 @@ pub struct ClassicGroup {
     /// Time of the last state transition, or -1 if the group's record does not have it.
     pub(super) state_since_ms: i64,
     pub(super) generation: i32,
-    /// `None` for a simple group, which only stores offsets.
+    /// The protocol type, such as `consumer`. `None` for a simple group, which only stores offsets.
     pub(super) protocol_type: Option<String>,
     pub(super) protocol: Option<String>,
     pub(super) leader: Option<String>,
     pub(super) members: BTreeMap<String, Member>,
-    /// Instance id to member id.
+    /// The member id of each static member, by instance id.
     pub(super) static_members: BTreeMap<String, String>,
     /// Members that received an id and have yet to rejoin with it (KIP-394).
     pub(super) pending_join: BTreeSet<String>,
@@ -185,8 +185,8 @@ impl ClassicGroup {
         removed
     }
 
-    /// Replaces a leader that has not rejoined with a member that has. Returns `false` if no member has rejoined
-    /// (`maybeElectNewJoinedLeader`).
+    /// Replaces a leader that has not rejoined with a member that has. Returns whether the group now has a leader that
+    /// has rejoined (`maybeElectNewJoinedLeader`).
     pub(super) fn elect_joined_leader(&mut self) -> bool {
         let Some(leader) = &self.leader else { return false };
         if self.members.get(leader).is_some_and(Member::is_awaiting_join) {
@@ -222,8 +222,9 @@ impl ClassicGroup {
         self.members.values().map(|m| m.rebalance_timeout_ms).max().map_or(0, |ms| u64::try_from(ms).unwrap_or(0))
     }
 
-    /// Counts how often the members list each protocol (`incrementSupportedProtocols`). A protocol is supported by all
-    /// if its count equals the number of members, so a duplicate entry disqualifies it.
+    /// Returns the number of times that the members list each protocol (`incrementSupportedProtocols`). A protocol
+    /// counts as supported by all if this equals the number of members, so a member that lists it twice disqualifies
+    /// it.
     fn supported_protocols(&self) -> BTreeMap<&str, usize> {
         let mut times = BTreeMap::new();
         let names = self.members.values().flat_map(|m| &m.protocols).map(|(name, _)| name.as_str());
@@ -231,8 +232,8 @@ impl ClassicGroup {
         times
     }
 
-    /// Returns the protocols that every member supports. If duplicate entries leave none, Kafka fails and never
-    /// responds; here duplicates then count once.
+    /// Returns the protocols that every member supports. If duplicate entries disqualify every protocol, the duplicates
+    /// are ignored. Kafka fails in that case and never responds.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
@@ -268,8 +269,8 @@ impl ClassicGroup {
         self.protocol_type.as_deref() == Some(CONSUMER)
     }
 
-    /// Whether the group subscribes to `topic`. A consumer group with unknown subscriptions is assumed to, so that
-    /// offsets in use are never deleted.
+    /// Whether the group subscribes to `topic`. Returns `true` for a consumer group whose subscriptions are unknown, so
+    /// that offsets in use are never deleted.
     pub(super) fn is_subscribed_to(&self, topic: &str) -> bool {
         match &self.subscribed_topics {
             Some(topics) => topics.contains(topic),
@@ -277,7 +278,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Parses the members' subscriptions, the only member metadata that brokers interpret (`computeSubscribedTopics`).
+    /// Returns the topics that the members subscribe to, or `None` if they are unknown (`computeSubscribedTopics`).
+    /// Subscriptions are the only member metadata that brokers interpret.
     pub(super) fn compute_subscribed_topics(&self) -> Result<Option<BTreeSet<String>>, MalformedSubscription> {
         if !self.uses_consumer_protocol() {
             return Ok(None);
@@ -371,14 +373,15 @@ impl ClassicGroup {
     }
 }
 
-/// A malformed subscription. Kafka throws on it while starting a generation and does not roll back: the generation is
-/// incremented, and the rebalance stays in progress until a member joins or leaves.
+/// The error for a member subscription that cannot be parsed. Kafka throws while starting the generation and does not
+/// roll back. The generation is therefore incremented, and the rebalance stays in progress until a member joins or
+/// leaves.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MalformedSubscription;
 
 /// Parses the topics of an embedded `ConsumerProtocolSubscription`
-/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). Returns `None` if it is truncated, which Kafka
-/// tolerates, and an error if a length field is invalid, which Kafka does not.
+/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). As in Kafka, truncated data is tolerated and yields
+/// `None`, but an invalid length field is an error.
 fn subscription_topics(metadata: &Bytes) -> Result<Option<Vec<String>>, MalformedSubscription> {
     let mut reader = Reader::new(metadata);
     // Ignore the version: every version starts with the fields of version 0.

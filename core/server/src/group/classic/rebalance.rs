@@ -105,7 +105,7 @@ impl ClassicGroup {
     }
 
     /// Ends the join phase and starts the next generation with the members that joined (`completeClassicGroupJoin`). If
-    /// it cannot start, they keep waiting.
+    /// the generation cannot start, the members keep waiting.
     pub(super) fn complete_join(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         env.cancel_timer(&self.timer(GroupTimerKind::Join));
         self.initial_delay = None;
