@@ -7,7 +7,7 @@ use lab_core::{
     trace::{Event, EventKind},
 };
 
-/// Number of events retained. Older ones leave the timeline, except for actions and decisions; the backend still has
+/// Number of events retained. Older events are evicted, except for actions and decisions. The backend still has all of
 /// them.
 const MAX_EVENTS: usize = 20_000;
 /// Excess allowed over `MAX_EVENTS`, so that pruning does not run for every new event.
@@ -47,8 +47,8 @@ impl EventHistory {
         }
     }
 
-    /// Evicts the oldest `surplus` events, except actions and decisions, which may be causes of later events. Those
-    /// fill at most half of the capacity.
+    /// Evicts the oldest `surplus` events, except actions and decisions, which may be causes of later events. At most
+    /// `MAX_EVENTS / 2` of these are kept.
     fn prune(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
         let from = old.len().saturating_sub(MAX_EVENTS / 2);
@@ -96,7 +96,8 @@ impl EventHistory {
         ended
     }
 
-    /// Returns the newest `shown` event that deserves a caption: a transfer or a state change rather than bookkeeping.
+    /// Returns the event to show in the caption: the newest one up to `now` that `shown` accepts, skipping bookkeeping
+    /// events.
     pub fn caption(&self, now: Time, shown: impl Fn(&Event) -> bool) -> Option<&Event> {
         let told = |event: &&Event| {
             !matches!(event.kind, EventKind::FollowerCaughtUp { .. } | EventKind::RecordBuffered { .. }) && shown(event)

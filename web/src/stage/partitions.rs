@@ -61,7 +61,7 @@ pub fn Partitions(props: &PartitionsProps) -> Html {
     }
 }
 
-/// The brokers without a replica of the partition, onto which one can be dragged.
+/// Renders the brokers that have no replica of the partition, as drop targets for a dragged replica.
 fn other_brokers(view: &ClusterView, headlines: &[Headline], picked: &Headline) -> Html {
     let others = model::brokers(view).filter(|(node, _)| !picked.partition.replicas.contains(&node.id));
     let row = |(node, broker): (&NodeView, &BrokerView)| {

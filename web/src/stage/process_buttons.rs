@@ -24,8 +24,8 @@ pub struct ProcessButtonsProps {
 }
 
 thread_local! {
-    /// The node whose button was pressed last. The button that replaces it takes the focus, so that the focus is not
-    /// lost.
+    /// The node whose button was pressed last. When its state changes and the buttons are replaced, the first new
+    /// button takes the focus.
     static PRESSED: Cell<Option<NodeId>> = const { Cell::new(None) };
 }
 

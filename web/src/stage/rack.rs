@@ -19,7 +19,7 @@ pub(crate) struct RackGroupProps {
     pub children: Html,
 }
 
-/// Nodes without a rack get no frame.
+/// Draws a rack's frame around its nodes. Nodes without a rack are rendered without a frame.
 #[component]
 pub(crate) fn RackGroup(props: &RackGroupProps) -> Html {
     let RackGroupProps { rack, style, children } = props;
@@ -46,7 +46,7 @@ pub(crate) fn RackGroup(props: &RackGroupProps) -> Html {
     }
 }
 
-/// `brokers 1, 3`
+/// Formats a rack's brokers, such as `brokers 1, 3`.
 pub(super) fn brokers_text(rack: &Rack) -> String {
     format!("broker{} {}", if rack.brokers.len() == 1 { "" } else { "s" }, model::list(&rack.brokers, ", "))
 }

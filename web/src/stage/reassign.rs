@@ -25,7 +25,8 @@ pub(super) fn move_replica(lab: &Lab, partition: &PartitionView, from: NodeId, t
     }
 }
 
-/// The value of `data-replica`, which makes an element draggable.
+/// Returns the value of the `data-replica` attribute that makes an element draggable, or `None` if the replica cannot
+/// be moved.
 pub(super) fn drag_handle(strip: &Strip, editing: Editing) -> Option<String> {
     (editing.moves_replicas && strip.is_movable).then(|| strip.partition.to_string())
 }
@@ -36,7 +37,7 @@ pub(crate) struct MoveButtonProps {
     pub from: NodeId,
 }
 
-/// The Move button, if some broker can take the replica.
+/// Renders the Move button if some broker can take the replica.
 pub(crate) fn move_button(strip: &Strip) -> Html {
     html! { if strip.is_movable { <MoveButton partition={strip.partition.clone()} from={strip.broker} /> } }
 }
@@ -86,7 +87,7 @@ pub(crate) fn MoveForm(props: &MoveFormProps) -> Html {
     }
 }
 
-/// `2 replicas, rack a, down`
+/// Describes a target broker, such as `2 replicas, rack a, down`.
 fn details(view: &ClusterView, broker: NodeId) -> String {
     let Some(node) = view.node(broker) else { return String::new() };
     let replicas = node.broker.as_ref().map_or(0, |broker| broker.replicas.len());

@@ -5,22 +5,23 @@ use crate::model::Strip;
 /// The dimensions of a strip. Only the newest records are wide enough for labels.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Size {
-    /// Number of labelled records, and the width of each.
+    /// Number of labelled records. Each is `wide_pitch` pixels wide.
     pub wide: i64,
     pub wide_pitch: f64,
-    /// Number of older, unlabelled records, and the width of each.
+    /// Number of older, unlabelled records. Each is `pitch` pixels wide.
     pub narrow: i64,
     pub pitch: f64,
     /// Number of records drawn for a replica that is far behind.
     pub tail: i64,
-    /// Top and height of the frame.
+    /// The y position of the frame's top edge.
     pub top: f64,
     pub height: f64,
     /// Vertical padding between the frame and the cells.
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// The log end offset has the "LEO" prefix only below this value, because larger numbers leave no space.
+    /// The log end offset is labelled "LEO" only while it is below this value, because larger numbers leave no space
+    /// for the label.
     pub word_below: i64,
 }
 
@@ -74,7 +75,7 @@ impl Size {
         ..Self::BIG
     };
 
-    /// The same strip for a narrow card.
+    /// Returns these dimensions reduced to fit a narrow card.
     pub(super) fn narrowed(self) -> Self {
         Self { wide: self.wide - 1, narrow: self.narrow - 1, tail: self.tail - 1, ..self }
     }
@@ -91,8 +92,8 @@ impl Size {
         if self.is_off_axis(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
     }
 
-    /// Whether a replica is so far behind that its log end is off the shared axis. Its own last records are then drawn,
-    /// with a break that shows its lag.
+    /// Whether a replica is so far behind that its log end is off the shared axis. The strip then shows the replica's
+    /// own last records, followed by a gap labelled with its lag.
     pub fn is_off_axis(&self, strip: &Strip) -> bool {
         strip.axis_end - strip.log_end > self.cells() - self.tail
     }

@@ -59,7 +59,7 @@ fn visible_start(strip: &Strip, size: Size) -> i64 {
     size.first(strip).max(strip.log_start).max(0)
 }
 
-/// Leader epochs as alternating bands, each labelled above its first record.
+/// Draws the leader epochs as alternating bands, each labelled above its first record.
 fn bands(strip: &Strip, size: Size) -> Html {
     if !size.labels {
         return Html::default();
@@ -98,7 +98,8 @@ fn bands(strip: &Strip, size: Size) -> Html {
     bands.collect()
 }
 
-/// The free position nearest to the start of a band at which a label still overlaps that band.
+/// Returns the left edge for a band's label: the position nearest to `start` that avoids the `taken` ranges and still
+/// overlaps the band. Returns `None` if there is no such position.
 fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) -> Option<f64> {
     let is_free = |left: &f64| taken.iter().all(|(from, to)| *left <= from - width || left >= to);
     let candidates = taken.iter().flat_map(|(from, to)| [from - width, *to]).chain([start + 1.0]);
@@ -155,8 +156,8 @@ fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     }
 }
 
-/// Draws the mark for a record processed twice (stacked on a second one) or skipped (missing a corner). The legend uses
-/// it too.
+/// Draws the mark for a record that was processed twice (two stacked records) or skipped (a record with a missing
+/// corner). The legend also uses it.
 pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let sign = match is_done_again {
         true => format!("M{} {}h{}v1.2h-{2}z", px(x), px(y + height - 3.0), px(width)),
@@ -165,7 +166,7 @@ pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f6
     html! { <g class="mishap"><rect x={px(x)} y={px(y)} width={px(width)} height={px(height)} /><path d={sign} /></g> }
 }
 
-/// An aborted record keeps a solid outline, because it stays in the log.
+/// Draws an aborted record: a slashed box with a solid outline, because the record stays in the log.
 pub(super) fn aborted_mark((x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let slash = format!("M{} {}L{} {}", px(x), px(y + height), px(x + width), px(y));
     html! { <g class="rec-aborted"><rect x={px(x)} y={px(y)} width={px(width)} height={px(height)} /><path d={slash} /></g> }
@@ -245,8 +246,8 @@ fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Ht
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
 
-/// Returns a record's label: three letters of its key. Without an offset axis, it is one letter and the offset, with a
-/// long offset shortened to its last digits, as in `a’04`.
+/// Returns a record's label. With an offset axis, it is the first three letters of the key. Without an axis, it is the
+/// key's first letter and the offset; long offsets are shortened, as in `a’04`.
 fn name(record: &Record, has_axis: bool) -> String {
     // Keys of Kafka's internal topics are binary.
     let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
@@ -314,7 +315,7 @@ fn truncated_records(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// A flag left of this position has no space for its number on its left.
+/// The x position below which the high watermark's number does not fit to the left of its flag.
 const NO_ROOM_LEFT: f64 = 24.0;
 
 fn flag_x(strip: &Strip, size: Size) -> f64 {
@@ -345,7 +346,8 @@ fn flag(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// Draws the log start offset if the oldest records were deleted. It is usually far left of the visible records.
+/// Labels the log start offset if the oldest records were deleted. That offset is usually far left of the visible
+/// records.
 fn log_start(strip: &Strip, size: Size) -> Html {
     let has_room = size.labels && flag_x(strip, size) > 130.0 && strip.stable_word().is_none();
     html! {
@@ -404,13 +406,14 @@ fn pin_x(strip: &Strip, size: Size, offset: i64) -> f64 {
     size.x(strip, offset.clamp(from, strip.log_end.max(from)))
 }
 
-/// The names above the pins, each with the position of its middle.
+/// Returns the labels above the consumers' pins, as (x position of the centre, names).
 fn pin_names(strip: &Strip, size: Size) -> Vec<(f64, String)> {
     let pins = strip.pins.iter().filter(|_| size.top > 10.0 && !size.keys);
     merge_close_names(pins.map(|pin| (pin_x(strip, size, pin.position), &*pin.names)))
 }
 
-/// Places consumer names above their pins. Names whose pins are too close are merged at their midpoint.
+/// Merges the names of pins that are too close together into one label at their midpoint. Returns each label's x
+/// position and text.
 fn merge_close_names<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64, String)> {
     let mut pins: Vec<_> = pins.collect();
     pins.sort_by(|a, b| a.0.total_cmp(&b.0));

@@ -20,7 +20,7 @@ use bar::Bar;
 use branches::Branches;
 use lanes::{Isr, Marks};
 
-/// Left edge of the lanes, and the margin at the right.
+/// The x position of the lanes' left edge.
 pub const LEFT: f64 = 104.0;
 const RIGHT: f64 = 16.0;
 
@@ -113,7 +113,8 @@ fn Playhead(props: &PlayheadProps) -> Html {
     });
     html! {
         <>
-            // Right of the playhead is the recorded future; beyond the head nothing has been simulated yet.
+            // Dim the recorded future to the right of the playhead. Nothing has been simulated beyond the dashed line
+            // at the head.
             <rect x={x.to_string()} y="0" width={(right - x).max(0.0).to_string()} height="80" fill="var(--panel)" opacity=".5" />
             <path class="thin2" stroke-dasharray="2 3" d={format!("M{end} 0V80")} />
             // The line starts below the action labels.
