@@ -58,14 +58,14 @@ pub enum Dialog {
     Words,
     Settings,
     Fidelity,
-    /// On a phone, where there is no dock.
+    /// The branch comparison, shown as a dialog on a phone, where there is no dock.
     Compare,
     Reset,
     /// The commands of the lesson's exercise.
     Exercise,
-    /// Moves this broker's replica of the selected partition.
+    /// The form that moves this broker's replica of the selected partition.
     Move(NodeId),
-    /// Sets this consumer's processing time.
+    /// The form that sets this consumer's processing time.
     Slow(NodeId),
 }
 
@@ -96,7 +96,7 @@ pub struct Ui {
     pub dock: Option<Dock>,
     pub dialog: Option<Dialog>,
     pub settings: Settings,
-    /// On a phone: which sheet is open, and whether it is pulled up.
+    /// The bottom sheet that is open on a phone. `sheet_up` is true while it is pulled up.
     pub sheet: Sheet,
     pub sheet_up: bool,
     /// In a scene lesson: whether the inspector, timeline and console are open over the scene.
@@ -114,7 +114,7 @@ pub enum UiAction {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
-    /// Enlarges a partition. The selection follows only if it is a partition.
+    /// Enlarges a partition. If a partition is currently selected, the selection also moves to this one.
     Large(TopicPartition),
     Tab(Tab),
     /// Shows all partitions on the broker cards, or the default number.

@@ -24,9 +24,9 @@ pub struct MarksProps {
     pub partition: TopicPartition,
     /// The ISR at the playhead, used when no event has changed the ISR.
     pub isr: Isr,
-    /// Leader and leader epoch at the playhead, for the same reason.
+    /// The leader and leader epoch at the playhead, used when no event has changed the leader.
     pub leader: (i32, i32),
-    /// The group that has a row, and its generation at the playhead.
+    /// The id of the consumer group that gets a lane, and its generation at the playhead.
     pub group: Option<(String, i32)>,
     /// The baseline run that this run is compared with.
     pub ghost: Option<Rc<Baseline>>,
@@ -211,7 +211,8 @@ fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Renders a value over time as labelled spans, one per change. Labels name the partition `of` where it fits.
+/// Renders a value over time as labelled spans, one per change. If `of` is given, that partition's name prefixes each
+/// label that has space for it.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {
@@ -294,7 +295,8 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     spans.collect()
 }
 
-/// Returns the time at which the partition was created, as far as the events show. Its lane starts there.
+/// Returns the time at which the partition was created, as far as the events show. The partition's lanes start at this
+/// time.
 fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
@@ -302,8 +304,8 @@ fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, St
     leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
-/// Returns the ISR spans. Each is compared with the `min.insync.replicas` in effect at the time: the topic's, or else
-/// the cluster's.
+/// Returns the ISR spans. Each ISR is checked against the `min.insync.replicas` in effect at that time: the topic's
+/// value, or else the cluster's.
 fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),
@@ -341,7 +343,7 @@ fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> 
     if first.is_none() && now.replicas == 0 { Vec::new() } else { changes }
 }
 
-/// Generations of a group, and the rebalances between them.
+/// Renders a group's lane: its generations, and the rebalances between them.
 fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
     let mut changes: Vec<(Time, String, Kind)> = Vec::new();
     for event in events {

@@ -2,11 +2,12 @@
 
 use lab_core::{seam::Time, trace::Event};
 
-/// The axis is made of slices at least this long.
+/// The minimum duration of one slice of the axis, in microseconds.
 const SLICE_US: u64 = 50_000;
 /// An idle period longer than this is folded.
 const SILENCE_US: u64 = 1_500_000;
-/// Relative width of a folded slice. The following constants size ordinary slices and slices with a notable event.
+/// Relative width of a slice in a folded period. `PLAIN` is the width of an ordinary slice, and `MOST_NOTABLE` the
+/// maximum width of a slice with a notable event.
 const FOLDED: f64 = 0.1;
 const PLAIN: f64 = 1.0;
 const NOTABLE_SHARE: f64 = 0.35;
@@ -38,8 +39,9 @@ impl Scale {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Returns the end of the axis. It grows in steps of half a second, so that the axis does not shift on every frame.
-    /// If the playhead is too far back to fit, the axis shows the window that contains it.
+    /// Returns the time at which the axis ends. The end advances in steps of half a second, so that the axis does not
+    /// shift on every frame. If the playhead is too far behind the head to fit, this is the end of the window that
+    /// contains the playhead.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {

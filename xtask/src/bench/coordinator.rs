@@ -51,8 +51,8 @@ fn measure(who: &str, cluster: &mut impl Cluster) -> Result<Metrics> {
     Ok(vec![("ids a second", rate), ("CPU of each", cpu_ms), ("return with all of them", back_s)])
 }
 
-/// Kills and restarts the node. Returns the seconds until the coordinators serve `ids` ids, and the node's memory at
-/// that point.
+/// Kills and restarts the node. Returns the seconds until InitProducerId has succeeded for `ids` transactional ids, and
+/// the node's resident memory in MiB at that point.
 fn measure_restart(cluster: &mut impl Cluster, ids: usize) -> Result<(f64, f64)> {
     let begun = Instant::now();
     cluster.kill_and_start()?;

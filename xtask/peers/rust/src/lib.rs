@@ -1,5 +1,5 @@
-//! Serves the commands of ../../README.md: reads them from standard input and responds on standard output, one JSON
-//! object per line.
+//! The command loop shared by the test clients. It reads the commands of ../../README.md from standard input and
+//! responds on standard output, one JSON object per line.
 
 use std::{fmt::Display, io::BufRead};
 
@@ -49,7 +49,7 @@ pub fn records(command: &Value) -> &[Value] {
     command["records"].as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
-/// Name and value of each header.
+/// Returns the name and value of each header of a record.
 pub fn headers(record: &Value) -> impl Iterator<Item = (&str, Option<&str>)> {
     let pairs = record["headers"].as_array().map(Vec::as_slice).unwrap_or_default();
     pairs.iter().map(|pair| (pair[0].as_str().unwrap_or_default(), pair[1].as_str()))

@@ -44,7 +44,7 @@ impl Chromium {
         Self::open_with(chromedriver, url, "")
     }
 
-    /// Runs `script` in each document before the page's own scripts.
+    /// Opens `url` in a new browser, and runs `script` in each document before the page's own scripts.
     pub fn open_with(chromedriver: &Path, url: &str, script: &str) -> Result<Self> {
         let (port, profile) = (peer::free_port()?, tempfile::tempdir()?);
         let mut driver = Command::new(chromedriver);
@@ -86,7 +86,8 @@ impl Chromium {
         Ok(())
     }
 
-    /// Returns the time spent on script and style since the first call, by Chromium's own counters.
+    /// Returns the milliseconds spent on scripts and style recalculation since the first call, according to Chromium's
+    /// own counters.
     pub fn script_and_style_ms(&self) -> Result<f64> {
         self.cdp("Performance.enable")?;
         let response = self.cdp("Performance.getMetrics")?;
