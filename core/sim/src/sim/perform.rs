@@ -172,7 +172,8 @@ impl World {
         self.start(id)
     }
 
-    /// Only existing racks are accepted, because the controllers' racks follow from the list of racks.
+    /// Adds a broker to `rack`, or by default to the smallest rack, and starts it. A new rack is rejected, because it
+    /// would change the racks to which the controllers are assigned.
     fn add_broker(&mut self, rack: Option<&str>) -> Result<(), String> {
         let brokers = &self.scenario.brokers;
         if brokers.len() >= MAX_BROKERS {
@@ -398,7 +399,8 @@ impl World {
         Ok(())
     }
 
-    /// Counts a load towards the limit on all loads. It replaces the producer's earlier load on the same topic.
+    /// Registers a load, given as (records per second, record size), in place of the producer's earlier load on that
+    /// topic. Fails if all loads together would exceed the limit.
     fn admit_load(&mut self, key: (NodeIndex, String), load: (u32, u32)) -> Result<(), String> {
         if load.0 == 0 || self.nodes[key.0].process.is_none() {
             self.loads.remove(&key);

@@ -63,8 +63,8 @@ pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, in
     }
 }
 
-/// Returns a server's configuration. The identity of the node and its disk derives from the world's seed and is stable;
-/// the process's identity changes with each start.
+/// Returns a server's configuration. The directory id derives from the world's seed and survives restarts; the
+/// incarnation id changes with each start.
 pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Role, incarnation: u32) -> NodeConfig {
     let node_seed = child_seed(seed, id.0 as u64);
     let process_seed = child_seed(node_seed, u64::from(incarnation));

@@ -28,7 +28,7 @@ pub struct Reach {
     asked: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 
-/// Correlation id, API and version.
+/// A pending request, as (correlation id, API key, API version).
 type PendingRequest = (i32, ApiKey, i16);
 
 /// A row of the coverage table.

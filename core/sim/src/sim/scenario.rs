@@ -69,12 +69,12 @@ pub struct Traffic {
     pub topic: String,
     /// The keys to choose from at random, using the world's seed.
     pub keys: Vec<String>,
-    /// Used in turn. Without any, the records are numbered.
+    /// The record values, used in rotation. If empty, the records are numbered instead.
     pub values: Vec<String>,
 }
 
 impl Traffic {
-    /// The value of the record that follows `count` others, if the scenario names values.
+    /// Returns the value of the record at zero-based position `count`, or `None` if the scenario lists no values.
     pub fn value(&self, count: usize) -> Option<String> {
         self.values.get(count.checked_rem(self.values.len())?).cloned()
     }
@@ -106,7 +106,7 @@ pub struct Scenario {
     pub name: String,
     pub controllers: Vec<NodeId>,
     pub brokers: Vec<NodeId>,
-    /// Identity, addresses, seeds and voters are filled in for each node.
+    /// The configuration shared by all nodes. Identity, addresses, seeds and voters are filled in per node.
     pub node_config: NodeConfig,
     /// Per-broker overrides, by Kafka config name.
     pub of_one_broker: Vec<(NodeId, String, String)>,

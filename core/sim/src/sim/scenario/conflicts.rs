@@ -5,13 +5,14 @@ use lab_client::client::{Acks, ProducerConfig};
 use super::{Scenario, text};
 
 impl Scenario {
-    /// Returns Kafka's error message, prefixed with the client's name. `text` is the scenario's source, which shows
-    /// which settings were explicit.
+    /// Returns Kafka's error message for the first conflict, prefixed with the client's name, or `None` if there is no
+    /// conflict. `text` is the scenario's source, used to tell which settings are explicit.
     pub(super) fn conflicting_settings(&self, text: &str) -> Option<String> {
         self.producers_settings(text).or_else(|| self.heartbeats())
     }
 
-    /// `ProducerConfig.postProcessAndValidateIdempotenceConfigs` and `KafkaProducer.configureDeliveryTimeout`
+    /// Returns the error for the first producer whose idempotence or timeout settings conflict
+    /// (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`, `KafkaProducer.configureDeliveryTimeout`).
     fn producers_settings(&self, text: &str) -> Option<String> {
         let default = ProducerConfig::default().delivery_timeout_ms;
         // By default idempotence is enabled only where possible, so only an explicit setting is rejected.
@@ -34,7 +35,8 @@ impl Scenario {
         })
     }
 
-    /// Checks the heartbeat interval against the session timeout (`Heartbeat`).
+    /// Returns the error for the first group member whose heartbeat interval is not below its session timeout
+    /// (`Heartbeat`).
     fn heartbeats(&self) -> Option<String> {
         let consumers = self.consumers().chain(self.applications().map(|application| &application.consumer));
         let mut members = consumers.filter(|c| c.group_id.is_some());

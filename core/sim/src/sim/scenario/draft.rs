@@ -156,8 +156,8 @@ impl Draft {
 }
 
 impl Scenario {
-    /// Returns an error if a client uses an undeclared topic. Lessons may start that way, but in the builder it is an
-    /// oversight.
+    /// Returns an error if a client uses an undeclared topic. A lesson may do that on purpose, but in the builder it is
+    /// a mistake.
     fn missing_topic_error(&self) -> Option<String> {
         let is_new = |topic: &&String| self.topics.iter().all(|known| known.name != **topic);
         let read =

@@ -1,6 +1,6 @@
 //! The named scenarios, each a text file in the `library` directory. The first line of each is its description.
 
-/// Names and texts.
+/// The named scenarios, as (name, text).
 const SCENARIOS: &[(&str, &str)] = &[
     ("sandbox", include_str!("library/sandbox.txt")),
     ("three-brokers", include_str!("library/three-brokers.txt")),

@@ -44,7 +44,7 @@ impl Choice {
         Self { key, said: value != default, value, default }
     }
 
-    /// Creates a choice that is always written, because readers look for it.
+    /// Creates a choice that is always written to the text, because a reader expects to see it.
     fn always(key: &'static str, value: impl ToString) -> Self {
         Self { key, value: value.to_string(), default: String::new(), said: true }
     }
@@ -66,12 +66,14 @@ impl Choice {
     }
 }
 
-/// Looks up a Kafka config key. Topic keys come first: they take the same values as the broker's, in finer units.
+/// Looks up a Kafka config key, preferring the topic key to the broker key of the same name. A topic key takes the same
+/// values, in finer units.
 fn kafka_config_key(key: &str) -> Option<&'static ConfigKey> {
     table::key(Scope::Topic, key).or_else(|| table::key(Scope::Broker, key))
 }
 
-/// The spelling that `words.txt` has for a value written in any case, such as `true` for `True`.
+/// Returns `value` in the letter case that `words.txt` lists for `key`, such as `true` for `True`. An unlisted value is
+/// returned unchanged.
 pub(super) fn canonical<'a>(key: &str, value: &'a str) -> &'a str {
     let known =
         lab_setting(key).and_then(|(values, _)| values.split(',').find(|known| known.eq_ignore_ascii_case(value)));

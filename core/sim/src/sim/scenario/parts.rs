@@ -157,7 +157,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// `traffic orders every=400 keys="ana,bob" by="P1,P2"`.
+    /// Adds background traffic from a statement such as `traffic orders every=400 keys="ana,bob" by="P1,P2"`.
     pub(super) fn add_traffic(&mut self, topic: &str, settings: &[&str]) -> Result<(), String> {
         if self.traffic.len() == MAX_TRAFFIC_STATEMENTS {
             return Err(format!("there is too much traffic; write at most {MAX_TRAFFIC_STATEMENTS} such statements"));
@@ -199,7 +199,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// `load orders rate=1000 size=100 keys=1000 by=P1`.
+    /// Adds a load from a statement such as `load orders rate=1000 size=100 keys=1000 by=P1`.
     pub(super) fn add_load(&mut self, topic: &str, settings: &[&str]) -> Result<(), String> {
         let mut load = Load {
             from: TRAFFIC_FROM,

@@ -59,12 +59,12 @@ pub(super) fn statements(text: &str) -> Vec<Statement> {
     found
 }
 
-/// A text without comments and without spaces around `=`, on one line.
+/// Returns `text` on one line, without comments and without spaces around `=`.
 pub(in crate::sim) fn normalize(text: &str) -> String {
     statements(text).into_iter().map(|statement| statement.text).collect::<Vec<_>>().join(",")
 }
 
-/// The non-empty parts between separators that are outside double quotes.
+/// Splits `text` at separators outside double quotes, and returns the non-empty parts.
 fn split_unquoted(text: &str, is_separator: fn(char) -> bool) -> impl Iterator<Item = &str> {
     let mut quoted = false;
     let parts = text.split(move |c| {

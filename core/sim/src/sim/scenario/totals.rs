@@ -27,8 +27,8 @@ impl Scenario {
         check_load(heaviest.into_values().chain(traffic)).map_err(|why| format!("the scenario {why}"))
     }
 
-    /// One message for each topic that receives traffic or load but is never created. This is no error, because the user
-    /// may create the topic while the cluster runs.
+    /// Returns a warning for each topic that receives traffic or load but is never created. This is not an error,
+    /// because the user may create the topic while the cluster runs.
     pub fn warnings(&self) -> Vec<String> {
         let actions = self.accidents.iter().flat_map(|accident| &accident.one_of).flatten();
         let created =
