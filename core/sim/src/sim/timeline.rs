@@ -19,10 +19,10 @@ use super::{
 
 /// The interval between keyframes, before thinning.
 const KEYFRAME_MS: u64 = 5000;
-/// The maximum number of keyframes per branch. Beyond it they are thinned, mostly far from the cursor, where replay
-/// then takes longer.
+/// The maximum number of keyframes per branch. Extra keyframes are dropped mostly far from the cursor, so seeking there
+/// replays more.
 const MAX_KEYFRAMES: usize = 24;
-/// The minimum time replayed to rebuild the event history when seeking to an instant whose events were evicted.
+/// The minimum simulated time to replay when a seek has to rebuild evicted events.
 const REPLAY_MS: u64 = 30_000;
 
 /// One line of history. Branch 0 is the original; others start from an action in the past or a changed setting.
@@ -35,8 +35,8 @@ pub struct Branch {
     pub actions: Vec<(Time, Action)>,
     /// The furthest time to which the branch has run.
     pub head: Time,
-    /// Set if the branch reruns its parent in a modified cluster: the changed setting in scenario syntax, or the
-    /// summary from [`Scenario::unlike`].
+    /// The change that this branch makes to its parent's cluster, if it is a rerun: a setting in scenario syntax, or
+    /// the summary from [`Scenario::unlike`].
     pub setting: Option<String>,
 }
 
@@ -45,8 +45,8 @@ pub struct Branch {
 pub struct Timeline {
     world: World,
     branches: Vec<Branch>,
-    /// Each branch's keyframes in time order, starting with the initial world. They hold no event history, which they
-    /// could not share with each other.
+    /// Each branch's keyframes in time order, starting with the initial world. Keyframes omit the event history,
+    /// because they could not share its memory.
     keyframes: Vec<Vec<Rc<World>>>,
     /// Each branch's event history as of its furthest point.
     memories: Vec<RetainedHistory>,
@@ -61,7 +61,8 @@ impl Timeline {
         Ok(timeline)
     }
 
-    /// Opens a session without playing it, and returns the time to which [`Self::new`] would play.
+    /// Opens a session without running it. Returns the timeline at its start, and the time to which [`Self::new`] would
+    /// run it.
     pub fn at_start(session: &Session) -> Result<(Self, Time), String> {
         let scenario = Scenario::parse(&session.scenario)?;
         let cursor = if session.cursor == Time::ZERO { scenario.opens_at } else { session.cursor };
@@ -164,18 +165,19 @@ impl Timeline {
         Ok(())
     }
 
-    /// Like [`Self::vary`], but leaves the cursor at the start and returns the time to run to, so that the caller can
-    /// replay a long run incrementally.
+    /// Like [`Self::vary`], but leaves the cursor at the start so that the caller can replay a long run incrementally.
+    /// Returns the time to run to.
     ///
     /// # Errors
-    /// As for [`Self::vary`].
+    /// Fails if the setting is unknown or changes nothing.
     pub fn vary_from_start(&mut self, setting: &str) -> Result<Time, String> {
         let scenario = with_setting(self.world.scenario(), setting)?;
         let actions = override_in_actions(self.world.actions(), setting);
         Ok(self.rerun(scenario, actions, setting.trim().into()))
     }
 
-    /// Like [`Self::vary_from_start`], but reruns the same seed and actions in the scenario given by `text`.
+    /// Starts a new branch that reruns the same seed and actions in the scenario given by `text`. Leaves the cursor at
+    /// the start, and returns the time to run to.
     ///
     /// # Errors
     /// Fails if the text does not parse or describes the same cluster.
@@ -201,7 +203,8 @@ impl Timeline {
         now
     }
 
-    /// Returns the branch that the current one is a variation of, if any.
+    /// Returns the branch that the current one reruns with changed settings, or `None` if neither the current branch
+    /// nor an ancestor is a rerun.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -222,9 +225,9 @@ impl Timeline {
         self.current = self.branches.len() - 1;
     }
 
-    /// Moves to the next event that satisfies `wanted` (see [`super::visible`], [`super::interesting`]), running for at
-    /// most `limit_ms` of simulated time. If there is none, returns `None` and leaves the cursor unchanged, unless the
-    /// world halted.
+    /// Moves the cursor to the next event that satisfies `wanted` (see [`super::visible`], [`super::interesting`]) and
+    /// returns that event. Returns `None` if there is none within `limit_ms` of simulated time; the cursor then stays
+    /// where it was, unless the world halted.
     pub fn next_event(&mut self, wanted: fn(&Event) -> bool, limit_ms: u64) -> Option<Event> {
         let (before, head) = (self.world.clone(), self.head());
         let found = self.run(self.now().plus_ms(limit_ms), &mut usize::MAX.clone(), Some(wanted));
@@ -235,7 +238,7 @@ impl Timeline {
         found
     }
 
-    /// Moves back to the newest event before the cursor for which `wanted` holds.
+    /// Moves the cursor back to the latest earlier event that satisfies `wanted`, and returns that event.
     pub fn previous_event(&mut self, wanted: fn(&Event) -> bool) -> Option<Event> {
         let now = self.now();
         let find = |world: &World| world.events().iter().rev().find(|e| e.at < now && wanted(e)).cloned();
@@ -319,8 +322,8 @@ impl Timeline {
         Session { scenario: self.world.scenario().name.clone(), seed: self.world.seed(), actions, cursor: self.now() }
     }
 
-    /// Runs forward to `to`, applying the branch's actions and taking keyframes. Stops early when the step budget runs
-    /// out, or at the first later instant with a `wanted` event.
+    /// Runs forward to `to`, applying the branch's actions and taking keyframes. Stops early if `budget` runs out or a
+    /// `wanted` event occurs. Returns that event, after finishing its instant.
     fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
         while self.world.halted().is_none() {
             self.keep_keyframe();

@@ -1,6 +1,6 @@
-//! A trial run of a scenario before the user sees it. Rather than using rules about which settings are compatible, it
-//! starts the cluster without its scheduled faults and requires it to serve every client. On failure, it retries with
-//! fewer settings to find the one to change.
+//! Runs a scenario once before the user sees it, to verify that it works. Instead of checking rules about compatible
+//! settings, the trial starts the cluster without its scheduled faults and requires it to serve every client. On
+//! failure, it retries with fewer settings to find the one to change.
 
 use lab_protocol::wire::{
     create_topics::{CreatableTopic, CreatableTopicConfig, CreateTopicsRequest},
@@ -26,8 +26,8 @@ const MOST_STEPS: usize = 400_000;
 /// The message when no single setting is the cause. The fuzzer has never triggered it.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
-/// Returns a session whose cursor is at or after the time at which the cluster starts serving. The error is a sentence
-/// that names what to change.
+/// Runs the trial and returns a session whose cursor is at or after the time at which the cluster starts serving. The
+/// error is a sentence that names what to change.
 pub fn begin(text: &str, seed: u64) -> Result<Session, String> {
     if let Some(wrong) = Draft::new(text).wrong() {
         return Err(wrong.into());
@@ -161,7 +161,8 @@ fn unread(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     None
 }
 
-/// Bisects for the setting to blame: the last of the shortest prefix of settings whose removal lets the cluster serve.
+/// Finds the setting that keeps the cluster from serving, and returns a hint to change it. Bisects for the shortest
+/// prefix of the explicit settings whose removal lets the cluster serve, and blames the last setting in that prefix.
 fn blamed(scenario: &Scenario, seed: u64) -> Option<String> {
     let lines = scenario.lines();
     let choices = lines.iter().enumerate().flat_map(|(i, line)| (0..line.choices.len()).map(move |j| (i, j)));

@@ -2,8 +2,8 @@
 //! number.
 //!
 //! This file defines the state and its accessors. `queue` advances time, `processes` and `connections` simulate nodes
-//! and the network, `traffic` generates client commands, `outputs` performs the state machines' outputs, `promises`
-//! checks invariants, `guard` halts runaway simulations, and `fold` hashes the run.
+//! and the network, `traffic` generates client commands, `outputs` performs the state machines' outputs, `invariants`
+//! runs the checkers, `guard` halts runaway simulations, and `hash` hashes the run.
 
 mod queue;
 
@@ -59,9 +59,9 @@ use super::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// The number of disk bytes that use as much memory as one event and its share of the frames, including checker and
-/// keyframe overhead. Measured in WASM, where an event is smaller than in a native build (`cargo xtask bench
-/// chromium`).
+/// The memory cost of one retained event, expressed in disk bytes. Includes the event's share of the frames, and
+/// checker and keyframe overhead. Measured in WASM, where an event is smaller than in a native build (`cargo xtask
+/// bench chromium`).
 const DISK_BYTES_PER_EVENT: u64 = 128;
 /// The minimum number of events retained, regardless of log size.
 const MIN_KEPT_EVENTS: usize = 20_000;
@@ -97,7 +97,7 @@ pub struct World {
     /// The time at which each violation was found.
     violated_at: Vec<Time>,
     frames_delivered: u64,
-    /// The number of external requests so far. `outside` holds the pending one.
+    /// The number of external requests sent so far.
     asked: u64,
     outside: Option<external::ExternalRequest>,
     pub(in crate::sim) topic_names: TopicNames,
@@ -113,7 +113,7 @@ pub struct World {
     guard: guard::Guard,
     /// Records per second and record size of each active load, by producer and topic.
     pub(in crate::sim) loads: BTreeMap<(NodeIndex, String), (u32, u32)>,
-    /// Reused between steps.
+    /// A buffer for a state machine's outputs, reused between steps.
     outputs: Vec<Output>,
 }
 
@@ -125,7 +125,7 @@ pub(in crate::sim) struct RetainedHistory {
 }
 
 impl RetainedHistory {
-    /// See [`World::frame`].
+    /// Returns the facts and bytes of a retained frame, identified by its `Sent` event.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
