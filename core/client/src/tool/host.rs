@@ -2,7 +2,7 @@
 
 use lab_common::id::Endpoint;
 
-/// The environment in which a tool starts. Errors are complete messages.
+/// The environment in which a tool starts. Its errors are complete messages, ready to print.
 pub trait Host {
     /// The content of a file.
     fn read(&self, path: &str) -> Result<Vec<u8>, String>;
@@ -15,10 +15,10 @@ pub trait Host {
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String>;
 }
 
-/// The page's console: no files, and one cluster.
+/// The host for the page's console. It has no files and reaches only one cluster.
 pub(super) struct Console<'a> {
     pub cluster: &'a [Endpoint],
-    /// The cluster is real, so another local port may belong to another cluster.
+    /// Whether the cluster is real. If so, other local ports may belong to another cluster.
     pub is_live: bool,
 }
 
@@ -34,7 +34,7 @@ impl Host for Console<'_> {
         Err(format!("Cannot read {path}: this console has no files. `kafka-lab tool` reads them."))
     }
 
-    /// `localhost` stands for the page's cluster, so that commands from books run as printed.
+    /// Resolves `localhost` to the page's cluster, so that commands from books run as printed.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let mut all = if named.is_empty() { self.cluster.to_vec() } else { Vec::new() };
         for &address in named {

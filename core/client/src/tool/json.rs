@@ -15,7 +15,7 @@ use super::{
 /// JSON text, from a file or from the command line.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Document {
-    /// Its name in messages.
+    /// The document's name in error messages.
     origin: String,
     text: String,
 }
@@ -35,7 +35,7 @@ struct Partitions<T> {
 }
 
 impl Document {
-    /// `argument` is the JSON itself if it opens an object, and otherwise the name of a file.
+    /// Loads a document. `argument` is treated as inline JSON if it starts with `{`, and as a file name otherwise.
     pub fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
         let inline = argument.trim_start_matches('\u{feff}');
         if inline.trim_start().starts_with('{') {
@@ -45,7 +45,7 @@ impl Document {
         Ok(Self { origin: argument.into(), text: text.trim_start_matches('\u{feff}').into() })
     }
 
-    /// The listed partitions, each at most once.
+    /// Parses the listed partitions. Fails if a partition is listed twice.
     pub fn partitions<T: Entry>(&self) -> Result<Vec<T>, Stop> {
         let parsed: Partitions<T> = match self.parse() {
             Ok(parsed) => parsed,
@@ -74,7 +74,8 @@ impl Document {
         serde_json::from_str(&self.text).map_err(|error| self.explain(&error))
     }
 
-    /// The parser's message with JSON's names for types and, for a syntax error, the text at that position.
+    /// Returns the parser's error message, with Rust type names replaced by JSON terms. For a syntax error, adds the
+    /// text found at that position.
     fn explain(&self, error: &serde_json::Error) -> String {
         let message = error.to_string().replace("expected i32", "expected a 32-bit integer");
         let message = message.replace("expected i64", "expected a 64-bit integer").replace("a sequence", "an array");
@@ -90,12 +91,12 @@ impl Document {
     }
 }
 
-/// A JSON string, for output.
+/// Quotes and escapes `text` as a JSON string.
 pub(super) fn quoted(text: &str) -> String {
     Value::from(text).to_string()
 }
 
-/// UTF-8, or UTF-16 with a byte order mark, which Windows PowerShell writes.
+/// Decodes a file as UTF-8, or as UTF-16 if it has a UTF-16 byte order mark. Windows PowerShell writes such files.
 fn decode(bytes: &[u8]) -> Result<String, String> {
     let unit: fn([u8; 2]) -> u16 = match bytes {
         [0xff, 0xfe, ..] => u16::from_le_bytes,

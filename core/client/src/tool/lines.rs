@@ -8,7 +8,7 @@ const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Line {
     Text(Bytes),
-    /// Its bytes were discarded, so that input without line breaks cannot exhaust memory.
+    /// A line over the length limit. Its bytes were discarded, so that input without line breaks cannot exhaust memory.
     TooLong,
 }
 
@@ -16,17 +16,17 @@ pub enum Line {
 #[derive(Clone, Debug, Default)]
 pub struct LineSplitter {
     buffer: BytesMut,
-    /// The start of the buffer that is known to have no line break.
+    /// The number of bytes at the start of the buffer that are known to contain no line break.
     scanned: usize,
     limit: usize,
     is_too_long: bool,
     after_cr: bool,
-    /// The number of the line that was returned last, from 1.
+    /// The 1-based number of the line returned last.
     pub number: u64,
 }
 
 impl LineSplitter {
-    /// `limit`: the length in bytes of the longest line.
+    /// Creates a splitter for lines of at most `limit` bytes.
     pub fn new(limit: usize) -> Self {
         Self { limit, ..Self::default() }
     }
@@ -36,7 +36,7 @@ impl LineSplitter {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// Ends a last line that has no line break.
+    /// Signals the end of input, so that a final line without a line break is returned too.
     pub fn finish(&mut self) {
         let is_open = self.buffer.last().map_or(self.is_too_long, |byte| !matches!(byte, b'\n' | b'\r'));
         if is_open && (self.number > 0 || self.buffer != BYTE_ORDER_MARK) {

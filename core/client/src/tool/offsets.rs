@@ -85,7 +85,7 @@ fn partitions(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<(Topic
     Ok(all)
 }
 
-/// The selection, as topic patterns with ranges of partitions.
+/// Parses the selection flags into topic patterns, each with a range of partitions.
 fn rules(flags: &Flags) -> Result<Vec<(Pattern, Range<i64>)>, Stop> {
     let mut rules = Vec::new();
     if let Some(list) = flags.value("topic-partitions") {
@@ -109,7 +109,8 @@ fn rules(flags: &Flags) -> Result<Vec<(Pattern, Range<i64>)>, Stop> {
     Ok(rules)
 }
 
-/// `3`, or `0-3`, which excludes its end. A missing bound is open.
+/// Parses one partition, such as `3`, or a range such as `0-3`, which excludes its end. A missing bound leaves that
+/// side open.
 fn range(text: &str) -> Option<Range<i64>> {
     let bound = |text: &str, open| if text.is_empty() { Some(open) } else { text.parse::<u32>().ok().map(i64::from) };
     match text.trim().split_once('-') {

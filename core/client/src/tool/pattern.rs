@@ -4,7 +4,8 @@ use lab_common::pattern::Pattern;
 
 use super::cluster::{Stop, failed};
 
-/// Compiles a topic filter, in which a comma is another `|`, and spaces and enclosing quotes are dropped.
+/// Compiles a topic filter into a regular expression. Commas are treated as `|`, and spaces and enclosing quotes are
+/// dropped.
 pub(super) fn topic_filter(text: &str) -> Result<Pattern, Stop> {
     let regex = text.trim().replace(',', "|").replace(' ', "");
     let regex = regex.trim_matches(['"', '\'']);

@@ -39,7 +39,7 @@ pub(super) const CONSOLE_PRODUCER: Spec = Spec {
 const DEPRECATED: [(&str, &str); 3] =
     [("producer.config", "command-config"), ("producer-property", "command-property"), ("property", "reader-property")];
 
-/// Flags that stand for a property and override it (`CommandLineUtils.maybeMergeOptions`).
+/// Flags that set a producer property, each with the property that it overrides (`CommandLineUtils.maybeMergeOptions`).
 const PROPERTY_FLAGS: [(&str, &str); 9] = [
     ("request-required-acks", "acks"),
     ("batch-size", "batch.size"),
@@ -52,7 +52,8 @@ const PROPERTY_FLAGS: [(&str, &str); 9] = [
     ("retry-backoff-ms", "retry.backoff.ms"),
 ];
 
-/// Input waits while this many records are unacknowledged, so that none spends its `delivery.timeout.ms` in the queue.
+/// The number of unacknowledged records at which input pauses, so that no record uses up its `delivery.timeout.ms` in
+/// the queue.
 const MAX_UNACKNOWLEDGED: u64 = 50_000;
 
 #[derive(Clone)]
@@ -61,11 +62,11 @@ pub(super) struct ConsoleProducer {
     topic: String,
     lines: LineSplitter,
     reader: Reader,
-    /// `--sync`: one record at a time, and the first failure ends the input.
+    /// Whether `--sync` is set: records are sent one at a time, and the first failure ends the input.
     is_sync: bool,
-    /// The `aborts` property is set, so an aborted transaction is not an error.
+    /// Whether the `aborts` property is set. If so, an aborted transaction is not an error.
     expects_aborts: bool,
-    /// Input comes from a process's standard input, not from the page's console.
+    /// Whether input comes from a process's standard input rather than the page's console.
     is_piped: bool,
     /// The next record, for which the producer has no capacity yet.
     held: Option<Record>,
@@ -80,7 +81,7 @@ type Sizes = [Option<usize>; 2];
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
     Reading,
-    /// No more input comes, and the lines that were read are being sent.
+    /// Input has ended, and the lines already read are being sent.
     Draining,
     /// The producer is flushing.
     Closing,
@@ -155,7 +156,7 @@ impl ConsoleProducer {
         }
         self.report(ctx, out);
         if (self.send_lines(ctx, out) || self.held.is_some()) && self.is_piped {
-            // Full batches leave now. If the buffer is full, the others do not linger either.
+            // Send full batches now. If the buffer is full, flush the other batches too.
             self.producer.handle(ctx, if self.held.is_some() { Input::Command(Command::Flush) } else { Input::Wake });
         }
         if self.phase == Phase::Draining && self.held.is_none() {
@@ -201,7 +202,7 @@ impl ConsoleProducer {
         }
     }
 
-    /// Hands lines to the producer until it has no capacity. Returns whether it accepted any.
+    /// Passes lines to the producer until its buffer is full. Returns whether the producer accepted any record.
     fn send_lines(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> bool {
         let before = self.producer.records();
         while let Some(record) = self.held.take().or_else(|| self.next_record(ctx, out)) {
@@ -222,7 +223,8 @@ impl ConsoleProducer {
         self.producer.records() > before
     }
 
-    /// A line that cannot be parsed ends the input, and the records before it are flushed.
+    /// Parses the next line into a record. A line that cannot be parsed ends the input, and the records before it are
+    /// flushed.
     fn next_record(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<Record> {
         while self.phase != Phase::Closing {
             let Line::Text(line) = self.lines.next_line()? else {

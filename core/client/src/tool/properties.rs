@@ -1,4 +1,4 @@
-//! Client properties from `--command-config` and `--command-property`. A property takes effect or is rejected.
+//! Client properties from `--command-config` and `--command-property`. No property is ignored silently.
 
 use std::str::FromStr;
 
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::client::{ConsumerConfig, ProducerConfig};
 
-/// The flags that give client properties, in rising precedence. The first four name files.
+/// The flags that supply client properties, from lowest to highest precedence. The first four take a file name.
 const SOURCES: [&str; 7] = [
     "admin.config",
     "producer.config",
@@ -39,7 +39,7 @@ const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.of
 /// The configuration of one kind of client.
 pub(super) trait Configurable {
     const NAME: &'static str;
-    /// Its keys besides the common ones, separated by spaces.
+    /// The property keys that this client supports in addition to the common ones, separated by spaces.
     const KEYS: &'static str;
 
     fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop>;
@@ -50,7 +50,7 @@ pub(super) fn get<'a>(flags: &'a Flags, key: &str) -> Option<&'a str> {
     flags.properties(&SOURCES).into_iter().find(|(name, _)| *name == key).map(|(_, value)| value.trim())
 }
 
-/// The distinct values that the command gives to a client property in different places.
+/// Returns the value of a client property from each flag or file that sets it.
 pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
     let given = SOURCES.iter().flat_map(|source| flags.properties(&[*source]));
     given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim()).collect()
@@ -82,7 +82,7 @@ pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mu
     Ok(())
 }
 
-/// Rejects a property of `owner`, whose keys are `keys`, separated by spaces.
+/// Fails because `owner` does not support the property `key`. `keys` lists the supported keys, separated by spaces.
 pub(super) fn unsupported<T>(owner: &str, key: &str, keys: &str) -> Result<T, Stop> {
     failed(format!("The property '{key}' is not supported by {owner}. Supported: {}", keys.replace(' ', ", ")))
 }
@@ -91,18 +91,18 @@ pub(super) fn invalid<T>(key: &str, value: &str, expected: &str) -> Result<T, St
     failed(format!("Invalid value '{value}' for configuration {key}: expected {expected}"))
 }
 
-/// `true` or `false`, in any case (`ConfigDef.parseType`).
+/// Parses `true` or `false`, ignoring case (`ConfigDef.parseType`).
 pub(super) fn boolean(key: &str, value: &str) -> Result<bool, Stop> {
     value.trim().to_ascii_lowercase().parse().or_else(|_| invalid(key, value, "true or false"))
 }
 
-/// A number from 0 to Java's `Integer.MAX_VALUE`.
+/// Parses a number from 0 to Java's `Integer.MAX_VALUE`.
 fn number<T: FromStr>(key: &str, value: &str) -> Result<T, Stop> {
     let parsed = value.parse().ok().filter(|_| value.parse::<i32>().is_ok_and(|number| number >= 0));
     parsed.map_or_else(|| invalid(key, value, "a number from 0 to 2147483647"), Ok)
 }
 
-/// As [`number`], but a larger one counts as the maximum.
+/// Parses a non-negative number, and clamps it to Java's `Integer.MAX_VALUE`.
 fn clamped<T: FromStr>(key: &str, value: &str) -> Result<T, Stop> {
     number(key, if value.parse::<u64>().is_ok_and(|number| number > i32::MAX as u64) { "2147483647" } else { value })
 }
@@ -114,7 +114,8 @@ fn only(key: &str, value: &str, supported: &str) -> Result<(), Stop> {
     failed(format!("{key}={value} is not supported: the lab's tools have only {key}={supported}"))
 }
 
-/// The console tools handle bytes, so only the serializers that leave text unchanged are accepted.
+/// Checks that `class` is a string or byte array serializer or deserializer. The console tools handle raw bytes, so
+/// they accept only classes that leave the data unchanged.
 fn plain_bytes(key: &str, class: &str) -> Result<(), Stop> {
     match class.strip_prefix("org.apache.kafka.common.serialization.") {
         Some("StringSerializer" | "StringDeserializer" | "ByteArraySerializer" | "ByteArrayDeserializer") => Ok(()),
@@ -122,7 +123,7 @@ fn plain_bytes(key: &str, class: &str) -> Result<(), Stop> {
     }
 }
 
-/// Kafka's class names, or the names that assignors have on the wire.
+/// Parses a comma-separated list of assignors, given by Java class name or by protocol name.
 fn assignors(key: &str, value: &str) -> Result<Vec<Assignor>, Stop> {
     let assignor = |name: &str| match name.trim().trim_start_matches("org.apache.kafka.clients.consumer.") {
         "RangeAssignor" => Some(Assignor::Range),

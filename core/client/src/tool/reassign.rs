@@ -39,7 +39,7 @@ pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     refused: |refusal, _| format!("Error: {}", refusal.text),
 };
 
-/// The log directory that leaves the choice to the broker.
+/// The `log_dirs` value that lets the broker choose the directory.
 const ANY_DIR: &str = "any";
 
 /// The target replicas of one partition.
@@ -146,7 +146,8 @@ fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> 
     Some(found.replica_nodes.clone())
 }
 
-/// The log directory that holds a replica. For a replica that does not exist yet, the broker's only directory.
+/// Returns the log directory that holds a replica. If the replica does not exist yet and the broker has only one
+/// directory, returns that directory.
 fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
     let holds = dirs.iter().find(|dir| {
         let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);
@@ -232,7 +233,7 @@ fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resul
     Ok(())
 }
 
-/// A plural ending, and the partitions as a list.
+/// Returns the plural suffix (`s` or empty) and the comma-separated partition names, for a message.
 fn names(partitions: impl Iterator<Item = TopicPartition>) -> (&'static str, String) {
     let names: Vec<String> = partitions.map(|partition| partition.to_string()).collect();
     (if names.len() > 1 { "s" } else { "" }, printable(&names.join(",")).into())
@@ -246,7 +247,7 @@ fn change(request: &AlterPartitionReassignmentsRequest, cluster: &mut Cluster<'_
     all.try_for_each(|p| check(p.error_code, p.error_message.as_deref()))
 }
 
-/// Prints the status of each move, and returns whether the cluster has no reassignment in progress.
+/// Prints the status of each move. Returns `true` if the cluster has no reassignment in progress.
 fn verify(
     moves: &[Move],
     metadata: &MetadataResponse,

@@ -46,7 +46,7 @@ fn cluster_id(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
     Ok(writeln!(out, "Cluster ID: {}", printable(&id))?)
 }
 
-/// Fenced brokers are listed on request (KIP-1073).
+/// Prints the endpoints of the brokers. Fenced brokers are listed only with `--include-fenced-brokers` (KIP-1073).
 fn list_endpoints(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     flags.only("list-endpoints", "include-fenced-brokers")?;
     let include_fenced_brokers = flags.has("include-fenced-brokers");

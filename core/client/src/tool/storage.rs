@@ -1,4 +1,5 @@
-//! `kafka-storage` works on files and has no client, so the native program implements it. The console only knows its name.
+//! The entry for `kafka-storage`. The tool works on files and has no client, so the native program implements it. The
+//! page's console only recognizes its name.
 
 use super::{Run, Spec};
 

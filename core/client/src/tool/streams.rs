@@ -4,7 +4,7 @@ use std::{collections::VecDeque, fmt};
 
 use lab_common::printable::printable;
 
-/// The widest column of a table. Formatting panics at widths above 65535, which an escaped name can exceed.
+/// The maximum width of a table column. Formatting panics at widths above 65535, which an escaped name can exceed.
 pub(super) const MAX_WIDTH: usize = 1000;
 
 /// One of a process's two output streams.
@@ -14,7 +14,7 @@ pub enum Stream {
     Stderr,
 }
 
-/// Output that has not been handed to the driver yet. As a [`fmt::Write`] it is standard output.
+/// Buffered output that the driver has not taken yet. Text written through [`fmt::Write`] goes to standard output.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Out {
     chunks: VecDeque<(Stream, Vec<u8>)>,
@@ -57,13 +57,13 @@ impl Out {
         self.chunks.iter().any(|(stream, _)| *stream == Stream::Stdout)
     }
 
-    /// Drops the bytes that wait for standard output, which can no longer be written.
+    /// Discards the buffered standard output, because it can no longer be written.
     pub fn close_stdout(&mut self) {
         self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
     }
 
-    /// Escapes every control character but the tab and the line feed, which are layout. Callers pass names through
-    /// [`printable`] so that a name cannot forge a row or a column.
+    /// Writes text to a stream, escaping every control character except tab and line feed. Callers pass names through
+    /// [`printable`] first, so that a name cannot forge a row or a column.
     fn text(&mut self, stream: Stream, text: &str) {
         for piece in text.split_inclusive(['\n', '\t']) {
             let (content, layout) = piece.split_at(piece.trim_end_matches(['\n', '\t']).len());

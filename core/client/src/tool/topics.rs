@@ -78,7 +78,7 @@ fn topics(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, S
     Ok(names)
 }
 
-/// Like `topics`, but fails if `--topic` matches nothing, unless `--if-exists` is given.
+/// Returns the topics that match `--topic`. Fails if there are none, unless `--if-exists` is given.
 fn existing(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<String>, Stop> {
     let topics = topics(flags, cluster)?;
     match flags.value("topic") {

@@ -74,7 +74,7 @@ impl Reader {
         Ok(())
     }
 
-    /// The record of line `number`, without a topic.
+    /// Parses a line into a record without a topic. `number` is the line number for error messages.
     pub fn record(&self, line: &Bytes, number: u64) -> Result<Record, String> {
         let mut rest = &line[..];
         let mut field =
@@ -137,7 +137,8 @@ fn quote(text: &[u8]) -> String {
     format!("{}{ellipsis}", String::from_utf8_lossy(&text[..text.len().min(QUOTED_BYTES)]))
 }
 
-/// Kafka reads `headers.separator` as a regular expression. One that stands for a fixed text, such as `\|`, is accepted.
+/// Converts a regular expression that matches only one fixed text, such as `\|`, into that text. Rejects any other
+/// expression. Kafka reads `headers.separator` as a regular expression.
 fn literal(key: &str, regex: &str) -> Result<String, Stop> {
     let reject = || invalid(key, regex, "a fixed text, with a backslash before each regular expression operator");
     let (mut text, mut chars) = (String::new(), regex.chars());

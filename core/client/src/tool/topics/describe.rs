@@ -92,8 +92,8 @@ fn by_id(id: &str, flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     }
 }
 
-/// For brokers without DescribeTopicPartitions, which have no eligible leader replicas either
-/// (`KafkaAdminClient.handleDescribeTopicsByNames`).
+/// Describes topics with a Metadata request, for brokers that lack DescribeTopicPartitions
+/// (`KafkaAdminClient.handleDescribeTopicsByNames`). Such brokers have no eligible leader replicas.
 fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
     let partition = |p: MetadataResponsePartition| Partition {
         partition_index: p.partition_index,
