@@ -46,8 +46,9 @@ impl Shard {
         &self.offsets
     }
 
-    /// Removes a group. If it still has offsets, a simple group takes its place, because expiration and DeleteGroups find
-    /// offsets only through their group. Release 0.2.0 wrote such logs when a deleted group had offsets in an open transaction.
+    /// Removes a group and returns it. If the group still has offsets, a simple group takes its place, because
+    /// expiration and DeleteGroups find offsets only through their group. This happens with logs from release 0.2.0, in
+    /// which a deleted group could have offsets in an open transaction.
     fn remove_group(&mut self, id: &str, now_ms: i64) -> Option<ClassicGroup> {
         if self.offsets.partitions_of(id).is_empty() {
             self.groups.remove(id)
@@ -115,7 +116,7 @@ impl CoordinatorShard for Shard {
         self.offsets.commit(high_watermark);
     }
 
-    /// Starts each member's session timer, so that it has one session timeout to heartbeat
+    /// Starts each member's session timer, which gives the member one session timeout to send a heartbeat
     /// (`GroupMetadataManager.onLoaded`).
     fn loaded(&mut self, env: &mut Env, records: u64) {
         let (partition, groups) = (env.partition, self.groups.len() as u32);

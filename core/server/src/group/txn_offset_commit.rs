@@ -29,7 +29,7 @@ pub struct MarkerPart {
 
 impl GroupCoordinator {
     /// Handles TxnOffsetCommit. `response` lists the request's partitions in the same order; those that already have an
-    /// error are skipped. For `guard`, see [`WriteKind`].
+    /// error are skipped. `guard` is set if the partition was verified with the transaction coordinator.
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -109,7 +109,8 @@ impl Shard {
         env.append_within(within, records, Continuation::Answer(reply, response.into()));
     }
 
-    /// `OffsetMetadataManager.validateTransactionalOffsetCommit`.
+    /// Checks that the request may commit offsets for its group
+    /// (`OffsetMetadataManager.validateTransactionalOffsetCommit`).
     fn check_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
         match self.groups.get(&request.group_id) {
             Some(group) => group.check_txn_offset_commit(request),
@@ -121,8 +122,9 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// Validates like a regular offset commit, except that older producers send no member identity and that a rebalance
-    /// in progress does not block the commit (`ClassicGroup.validateOffsetCommit`).
+    /// Validates the member and generation of a transactional offset commit (`ClassicGroup.validateOffsetCommit`).
+    /// Unlike a regular commit, it is allowed during a rebalance, and may omit the member's identity, which older
+    /// producers do not send.
     fn check_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
         let (generation, instance_id) = (request.generation_id, request.group_instance_id.as_deref());
         if self.is_in(State::Dead) {
@@ -137,5 +139,6 @@ impl ClassicGroup {
     }
 }
 
-/// Pending offsets of open transactions.
+/// The pending offsets of one open transaction, by group and partition. Each is stored with the log offset of its
+/// record.
 pub(super) type PendingOffsets = std::collections::BTreeMap<(String, TopicPartition), (i64, OffsetCommitValue)>;

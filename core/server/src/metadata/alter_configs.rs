@@ -24,7 +24,7 @@ pub struct KeyChange {
 /// The requested changes to one resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceChange {
-    /// Kafka: `ConfigResource.Type`.
+    /// The resource type code (Kafka: `ConfigResource.Type`).
     pub kind: i8,
     pub name: String,
     pub keys: Vec<KeyChange>,

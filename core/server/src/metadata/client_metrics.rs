@@ -23,7 +23,7 @@ const PARAMETERS: [&str; 6] = [
     "client_source_port",
 ];
 
-/// Kafka: `ClientMetricsConfigs.validate`.
+/// Validates a subscription's name and its complete configuration (Kafka: `ClientMetricsConfigs.validate`).
 pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Rejection> {
     let request = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let invalid = |why: String| (ErrorCode::InvalidConfig, Some(why));
@@ -66,8 +66,8 @@ fn is_match(pattern: &str) -> bool {
     !pattern.contains('=') && PARAMETERS.contains(&trim(name)) && is_regular_expression(trim(pattern))
 }
 
-/// Kafka compiles the pattern with `java.util.regex`, which has more constructs than [`Pattern`]. The lab never runs the
-/// pattern, so it rejects only syntax errors.
+/// Whether `text` is a syntactically valid regular expression. Kafka's `java.util.regex` has more constructs than
+/// [`Pattern`]. Those are accepted, because the lab never runs the pattern.
 fn is_regular_expression(text: &str) -> bool {
     !matches!(Pattern::new(text), Err(PatternError::Syntax(_)))
 }

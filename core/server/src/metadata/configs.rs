@@ -20,8 +20,8 @@ pub const ELR_VERSION: &str = "eligible.leader.replicas.version";
 pub const KRAFT_VERSION: &str = "kraft.version";
 pub const TRANSACTION_VERSION: &str = "transaction.version";
 
-/// Returns Kafka's default for a broker or topic key. A broker key that Kafka derives from a coarser unit takes the
-/// default of its topic key.
+/// Returns Kafka's default for a broker or topic key. A broker key with no default of its own, such as
+/// `log.retention.ms`, takes the default of the corresponding topic key.
 pub fn default_value(key: &str) -> Option<String> {
     let of_broker = table::key(Scope::Broker, key).and_then(|key| key.default);
     let of_topic = || table::key(Scope::Topic, key).and_then(|key| key.default);
@@ -77,8 +77,8 @@ pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeCon
         .or_else(|| inherited(image, key, node))
 }
 
-/// Returns the value that a topic or group inherits from the broker if it has no override, or `None` if there is none
-/// (Kafka: `extractLogConfigMap`, `GroupCoordinatorConfig.extractGroupConfigMap`).
+/// Returns the value that a topic or group without an override inherits from the broker, or `None` if the key is unset
+/// and has no default (Kafka: `extractLogConfigMap`, `GroupCoordinatorConfig.extractGroupConfigMap`).
 pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> Option<String> {
     match inherited_raw(image, key, node) {
         (Some(value), Source::Default) => Some(value),
@@ -105,7 +105,8 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// Converts a synonym's value to the finer unit. A negative time means unlimited (Kafka: `logRetentionTimeMillis`).
+/// Converts a synonym's value to the unit of the main key, for example from hours to milliseconds. A negative time
+/// becomes -1, which means unlimited (Kafka: `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -182,7 +183,7 @@ impl<'a> Layers<'a> {
         Value { value: self.value(name), synonyms: self.candidates(name) }
     }
 
-    /// Returns the effective value.
+    /// Returns the effective value of the broker key `name`.
     pub fn value(&self, name: &str) -> Option<String> {
         let key = table::key(Scope::Broker, name);
         let default = || key.and_then(|key| key.default).map(str::to_owned);

@@ -1,5 +1,5 @@
-//! DescribeConfigs (key 32), which every broker and controller serves from its metadata image and its own
-//! configuration, and ListConfigResources (key 74) (KIP-226, KIP-1142; Kafka: `ConfigHelper`,
+//! DescribeConfigs (key 32) and ListConfigResources (key 74). Every broker and controller serves DescribeConfigs from
+//! its metadata image and its own configuration (KIP-226, KIP-1142; Kafka: `ConfigHelper`,
 //! `KafkaApis.handleListConfigResources`).
 
 use lab_protocol::{

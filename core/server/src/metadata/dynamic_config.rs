@@ -66,8 +66,8 @@ pub(super) fn require(holds: bool, why: impl Into<String>) -> Result<(), String>
     if holds { Ok(()) } else { Err(format!("requirement failed: {}", why.into())) }
 }
 
-/// Returns the first of `names` that is set, converted to milliseconds (Kafka: `AbstractKafkaConfig.logRollTimeMillis`
-/// and similar methods).
+/// Returns the value of the first key in `names` that is set, in milliseconds. Each key is paired with the milliseconds
+/// in its unit (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
 fn time_ms(layers: &Layers<'_>, names: &[(&str, i64)]) -> Option<i64> {
     names.iter().find_map(|(name, unit_ms)| layers.number(name).map(|number| number.saturating_mul(*unit_ms)))
 }
@@ -133,7 +133,7 @@ pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
     require(idle < 0 || delay < idle, why)
 }
 
-/// Validates the per-address connection limits and returns their number (Kafka:
+/// Validates the per-address connection limits and returns the number of addresses (Kafka:
 /// `KafkaConfig.maxConnectionsPerIpOverrides`).
 fn connection_overrides(text: &str) -> Result<usize, String> {
     let mut addresses = BTreeSet::new();
@@ -260,7 +260,8 @@ fn check_threads(name: &str, old: Option<i64>, new: Option<String>, what: &str) 
     }
 }
 
-/// Kafka: `LogCleaner.validateReconfiguration`.
+/// Checks that the new number of log cleaner threads is at least 1, and between half and double the current number
+/// (Kafka: `LogCleaner.validateReconfiguration`).
 fn check_cleaner(old: Option<i64>, new: Option<i64>) -> Result<(), String> {
     let (Some(old), Some(new)) = (old, new) else { return Ok(()) };
     if new == old {
@@ -276,7 +277,8 @@ fn check_cleaner(old: Option<i64>, new: Option<i64>) -> Result<(), String> {
     }
 }
 
-/// Kafka: `DynamicLogConfig.validateReconfiguration`.
+/// Checks that local retention does not exceed total retention, in time or in bytes (Kafka:
+/// `DynamicLogConfig.validateReconfiguration`).
 fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     let size = new.number("log.retention.bytes").unwrap_or(-1);
     let pairs = [

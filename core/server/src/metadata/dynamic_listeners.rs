@@ -49,8 +49,8 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// Returns the keys and values that would be set with the prefix of one of the broker's listeners. The listener name in
-/// the prefix must be lowercase (Kafka: `ListenerName.configPrefix`).
+/// Returns the keys and values that `new` sets for individual broker listeners, with the prefix `listener.name.NAME.`
+/// removed. The listener name in the prefix must be lowercase (Kafka: `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
@@ -70,11 +70,12 @@ pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static st
         .collect()
 }
 
-/// An existing listener keeps its protocol, as in Kafka. Beyond that, the listeners may only return to those of the
-/// node's file: accepting a secured or removed listener would leave the plaintext port open without any sign.
+/// Rejects listener changes that a running node cannot apply. As in Kafka, an existing listener must keep its protocol.
+/// In addition, the listeners may only revert to those in the node's properties file, because accepting a secured or
+/// removed listener would silently leave the plaintext port open.
 ///
 /// # Errors
-/// As [`check`].
+/// The message for the first violation.
 pub(super) fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), String> {
     let (Ok(before), Ok(after)) = (protocols(old), protocols(new)) else { return Ok(()) };
     for (name, protocol) in &before {
