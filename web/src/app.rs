@@ -55,7 +55,7 @@ pub fn App() -> Html {
     html! { <OneTab key={address.to_string()} address={(*address).clone()}><Opening address={(*address).clone()} /></OneTab> }
 }
 
-/// A page without a cluster. Scripts still find `window.lab`, whose cluster starts when it is first used.
+/// Renders a page that has no cluster. It still installs `window.lab` for scripts, which starts a cluster on first use.
 #[component]
 fn WithoutCluster(props: &DocumentProps) -> Html {
     use_effect_with(props.document.clone(), |_| {
@@ -168,7 +168,7 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
-/// The UI state, whose focused partition follows the cluster and the lesson.
+/// Returns the UI state, and keeps its focused partition in step with the cluster and the lesson.
 #[hook]
 fn use_ui(snapshot: &Snapshot) -> UiHandle {
     let first = opening_partition(snapshot);
@@ -199,7 +199,7 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
     ui
 }
 
-/// Focuses a newly created topic, since its creator will look for it.
+/// Focuses a newly created topic, because the user who created it will look for it.
 #[hook]
 fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     let headlines = model::headlines(&snapshot.view);
@@ -274,7 +274,7 @@ struct DeskProps {
     ui: Rc<Ui>,
 }
 
-/// Restores the layout and the dock that this cluster was left with, and records later changes.
+/// Restores the layout and the dock that were last used with this cluster, and saves later changes.
 #[hook]
 fn use_saved_panels(ui: &Ui) {
     let (lab, choose) = (use_lab(), use_choose());

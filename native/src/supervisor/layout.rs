@@ -39,9 +39,9 @@ pub struct ClusterSpec {
     pub combined: bool,
     pub port: u16,
     pub config: Vec<(String, String)>,
-    /// The host that brokers advertise. The default is 127.0.0.1, or what an existing cluster has.
+    /// The host that brokers advertise. Defaults to 127.0.0.1 for a new cluster; an existing cluster keeps its host.
     pub host: Option<String>,
-    /// The address that brokers bind, if it does not follow from `host`.
+    /// The address that brokers bind. If `None`, it is derived from `host`.
     pub bind: Option<String>,
 }
 
@@ -62,14 +62,16 @@ impl ClusterSpec {
         }
     }
 
-    /// The address that a broker advertises. For the wildcard address that is this machine's name.
+    /// Returns the address that a broker advertises. If `host` is a wildcard address, this machine's name is used
+    /// instead.
     fn advertised(&self, port: u16) -> Endpoint {
         let host = self.host.as_deref().unwrap_or(HOST);
         let is_wildcard = host.parse::<IpAddr>().is_ok_and(|ip| ip.is_unspecified());
         properties::reachable(&Endpoint { host: if is_wildcard { String::new() } else { host.into() }, port })
     }
 
-    /// The address that a broker binds: the one that it advertises, or all addresses for a name other than `localhost`.
+    /// Returns the address that a broker binds. Unless `bind` is set, that is the advertised host if it is an IP
+    /// address or `localhost`, and all interfaces otherwise.
     fn bound(&self, port: u16) -> Endpoint {
         let advertised = self.advertised(port).host;
         let is_address = advertised == "localhost" || advertised.parse::<IpAddr>().is_ok();
@@ -114,7 +116,8 @@ pub struct NodeEntry {
     pub kind: NodeKind,
     /// `HOST:PORT` of the first listener.
     pub address: String,
-    /// Always `node-ID` in the cluster directory. The file stores it as a relative path.
+    /// The node's directory, which is always `node-ID` in the cluster directory. `cluster.json` stores it as a relative
+    /// path.
     pub dir: PathBuf,
     /// The process ID, while the node is running.
     pub pid: Option<u32>,
@@ -176,8 +179,10 @@ pub fn default_dir() -> PathBuf {
     base.unwrap_or_else(|| PathBuf::from(".")).join("kafka-lab")
 }
 
-/// Reads `cluster.json`; `None` when there is no cluster in `dir`. Process ids and the page's address are left out unless
-/// a supervisor is running in this very directory: a copy holds those of the original.
+/// Reads `cluster.json`, or returns `None` if there is no cluster in `dir`.
+///
+/// Process IDs and the page's address are cleared unless a supervisor is running in `dir`, because a copied directory
+/// still has the original's values.
 pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
     let path = dir.join(CLUSTER_FILE);
     if !path.exists() {
@@ -252,7 +257,8 @@ impl Layout {
                 replace_file(&path, &config)?;
             }
         }
-        // Last, because the old locations in this file identify the absolute paths that were just replaced.
+        // Save `cluster.json` last, because its old node locations are needed to recognize the absolute paths replaced
+        // above.
         layout.save()?;
         Ok(layout)
     }
@@ -321,7 +327,8 @@ impl Layout {
         Ok(())
     }
 
-    /// The `server.properties` of a node of a new cluster.
+    /// Returns the initial `server.properties` for a node of a new cluster. Fails if the node's directory already holds
+    /// data.
     fn first_config(&self, entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
         if entry.dir.join(DATA).join(lab_core::node::META_PROPERTIES).exists() {
             let (node, dir) = (entry.dir.display(), self.dir.display());
@@ -358,7 +365,8 @@ impl Layout {
     }
 }
 
-/// The validated `server.properties` of an existing node, with `--host` and `--config` applied.
+/// Returns the `server.properties` of an existing node with `--host` and `--config` applied, after validating the
+/// result.
 fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
     let path = entry.dir.join(CONFIG_FILE);
     let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;

@@ -40,7 +40,8 @@ pub(crate) fn free_ports(brokers: u16, controllers: u16, clusters: u16) -> Outco
     tried.find(|&port| free(port)).ok_or_else(|| Failure::new("no free ports were found on 127.0.0.1"))
 }
 
-/// Replaces the practice cluster with an empty one, and returns when it is ready. `options` are those of `up`.
+/// Replaces the practice cluster with an empty one, and waits until it is ready. `options` are passed to `kafka-lab
+/// up`.
 pub(crate) fn start(dir: &Path, options: &[String]) -> Outcome {
     remove(dir)?;
     let what = || format!("cannot start a practice cluster in {}", dir.display());

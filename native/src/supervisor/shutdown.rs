@@ -35,8 +35,8 @@ impl Supervisor {
         nodes.for_each(super::process::NodeProcess::ask_to_stop);
     }
 
-    /// Keeps processing messages until the selected nodes have exited or the deadline passes. `which` receives whether
-    /// a node is a broker.
+    /// Processes messages until the selected nodes have exited or the deadline passes. `which` selects a node, given
+    /// whether it is a broker.
     async fn wait_until(&mut self, deadline: Instant, which: impl Fn(bool) -> bool) {
         while self.nodes.values().any(|node| node.runs() && which(node.is_broker())) {
             match timeout_at(deadline, self.inbox.recv()).await {

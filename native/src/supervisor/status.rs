@@ -37,9 +37,9 @@ pub struct NodeStatus {
     pub address: String,
     /// One of: alive, fenced, down, paused, stopping.
     pub state: String,
-    /// Partitions it leads, according to the active controller.
+    /// The number of partitions that the node leads, according to the active controller.
     pub leaders: usize,
-    /// Replicas it holds, according to the active controller.
+    /// The number of replicas that the node hosts, according to the active controller.
     pub replicas: usize,
     pub rss_bytes: u64,
 }

@@ -1,4 +1,5 @@
-//! The temporary directory of a test cluster. A process that is killed cannot remove its own, so the next cluster does.
+//! The temporary directory of a test cluster. A killed process leaves its directory behind, so each new cluster removes
+//! abandoned directories.
 
 use std::{
     fs::{self, File},
@@ -12,7 +13,7 @@ use tempfile::TempDir;
 use crate::failure::{Failure, Outcome};
 
 const PREFIX: &str = "kafka-lab-dev-";
-/// Locked for as long as the directory is in use.
+/// The name of the file that stays locked while the directory is in use.
 const LOCK_FILE: &str = "kafka-lab-dev.lock";
 
 pub(super) struct Directory {

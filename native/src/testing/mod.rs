@@ -31,7 +31,7 @@ const HOST: &str = "127.0.0.1";
 const CONTROLLER_ID: u16 = 101;
 const MAX_BROKERS: u16 = 99;
 const MAX_PARTITIONS: i32 = 10_000;
-/// The cluster chooses these itself.
+/// The config keys that the test cluster sets itself, and that callers therefore cannot set.
 const FIXED_KEYS: &str = "process.roles node.id broker.id listeners advertised.listeners controller.listener.names \
                           inter.broker.listener.name controller.quorum.voters log.dir log.dirs";
 
@@ -51,7 +51,7 @@ impl Builder {
         Self { brokers, ..self }
     }
 
-    /// The port of broker 1; the others follow it. The default, 0, picks free ports.
+    /// Sets the port of broker 1. The other brokers use the following ports. The default, 0, picks free ports.
     pub fn port(self, port: u16) -> Self {
         Self { port, ..self }
     }
@@ -61,7 +61,7 @@ impl Builder {
         self.topic_with(name, Some(partitions))
     }
 
-    /// Without a number, the topic has `num.partitions` partitions.
+    /// Adds a topic to create. If `partitions` is `None`, the topic has `num.partitions` partitions.
     pub(crate) fn topic_with(mut self, name: &str, partitions: Option<i32>) -> Self {
         self.topics.push((name.into(), partitions));
         self
@@ -73,10 +73,12 @@ impl Builder {
         self
     }
 
-    /// Returns when every topic has leaders, and the group and transaction coordinators are loaded.
+    /// Starts the cluster, and waits until every topic has leaders and the group and transaction coordinators are
+    /// loaded.
     ///
     /// # Errors
-    /// An option is invalid, a port is in use, or the temporary directory cannot be written. Nothing is left behind.
+    /// Fails if an option is invalid, a port is in use, or the temporary directory cannot be written. A failed start
+    /// leaves nothing behind.
     pub fn start(self) -> Outcome<TestCluster> {
         self.check()?;
         let directory = Directory::create()?;
@@ -158,7 +160,7 @@ impl Builder {
     }
 }
 
-/// Brokers and one controller. Dropping it stops them and deletes their data.
+/// A running cluster of brokers and one controller, for tests. Dropping it stops the nodes and deletes their data.
 pub struct TestCluster {
     bootstrap: String,
     // Fields are dropped in this order: the directory must outlast the nodes.
@@ -170,7 +172,7 @@ pub struct TestCluster {
 struct Broker {
     config: ServerConfig,
     node: Option<EmbeddedNode>,
-    /// Held while the broker is down, so that no other test is given its port.
+    /// The broker's ports, reserved while it is down so that no other test is given them.
     ports: Option<Ports>,
 }
 
@@ -190,7 +192,7 @@ impl Broker {
 }
 
 impl TestCluster {
-    /// Options for a cluster, starting from one broker on a free port.
+    /// Returns a builder whose defaults are one broker on a free port.
     pub fn builder() -> Builder {
         Builder { brokers: 1, port: 0, topics: Vec::new(), config: Vec::new() }
     }
@@ -216,11 +218,11 @@ impl TestCluster {
         self.broker(id).map(Broker::kill)
     }
 
-    /// Starts a broker again with its data, after killing it if it is running. Returns when it serves clients, which is not
-    /// before its previous session has expired.
+    /// Restarts a broker with its data, killing it first if it is running. Waits until the broker serves clients, which
+    /// requires its previous broker session to expire.
     ///
     /// # Errors
-    /// There is no such broker, or it does not start.
+    /// Fails if there is no such broker, or if it does not start.
     pub fn restart_broker(&mut self, id: i32) -> Outcome {
         let broker = self.broker(id)?;
         broker.kill();

@@ -1,4 +1,4 @@
-//! Brings a new cluster to the point where no client's first request has to be retried.
+//! Prepares a new cluster so that clients do not have to retry their first requests.
 
 use std::time::{Duration, Instant};
 
@@ -96,7 +96,8 @@ fn until(what: &str, mut is_ready: impl FnMut() -> Outcome<bool>) -> Outcome {
     retry(what, TIMEOUT, || Ok(is_ready()?.then_some(())))
 }
 
-/// Repeats `attempt` until it has a result. After `limit`, the failure includes the last error.
+/// Calls `attempt` until it returns a value, and returns that value. Fails after `limit` with a message that includes
+/// the last error.
 fn retry<T>(what: &str, limit: Duration, mut attempt: impl FnMut() -> Outcome<Option<T>>) -> Outcome<T> {
     let began = Instant::now();
     loop {

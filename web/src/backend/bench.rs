@@ -21,7 +21,8 @@ impl Default for Run {
     }
 }
 
-/// The same metrics as `kafka-lab sim --json`, including the hash, so that the two can be compared.
+/// The benchmark's results. They have the same metrics and hash as `kafka-lab sim --json`, so that the two can be
+/// compared.
 #[derive(Debug, Serialize)]
 pub struct Outcome {
     scenario: String,

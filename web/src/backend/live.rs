@@ -63,7 +63,8 @@ struct Shared {
     typed: Option<TerminalCommand>,
     socket: Option<WebSocket>,
     next_id: u64,
-    /// The lesson whose topics and clients are to be set up, with the id and result of that request.
+    /// The lesson whose topics and clients the server should set up. The next two fields hold the ID and the result of
+    /// that request.
     lesson: Option<String>,
     lesson_asked: Option<u64>,
     lesson_begun: Option<Result<(), String>>,
@@ -142,7 +143,8 @@ impl Live {
         self.shared.borrow().now()
     }
 
-    /// Returns the bytes of a frame. The first call requests them and returns `None`; they arrive with a later change.
+    /// Returns the bytes of a frame if they are cached. Otherwise requests them from the server and returns `None`; the
+    /// `changed` callback runs when they arrive.
     pub fn frame(&self, id: EventId) -> Option<Bytes> {
         let mut shared = self.shared.borrow_mut();
         if let Some(known) = shared.frames.get(&id) {
@@ -214,8 +216,8 @@ impl Shared {
         Ok(self.next_id)
     }
 
-    /// Removes messages whose animation has ended. Returns whether a redraw is needed, which is when a non-background
-    /// message is or just was in flight. Background messages move only with view updates.
+    /// Removes messages whose animation has ended. Returns whether a redraw is needed, that is, whether any
+    /// non-background message was in flight. Background messages are redrawn only on view updates.
     fn expire_in_flight(&mut self) -> bool {
         let now = self.now();
         let flew = self.flying.iter().any(|frame| !frame.facts.background);

@@ -157,8 +157,8 @@ impl Backend {
         }
     }
 
-    /// Computes a quiz question on a copy of the world. A live cluster cannot be copied, so a simulated stand-in is
-    /// used and described in the result.
+    /// Computes a quiz question on a copy of the world. A live cluster cannot be copied, so a simulated cluster stands
+    /// in for it, and the returned `StandInNote` describes that simulation.
     pub fn compute_question(
         &self,
         lesson: &Lesson,
@@ -264,8 +264,8 @@ impl Backend {
         }
     }
 
-    /// Reruns the same seed with another setting, in scenario syntax, on a new branch that becomes current. The branch
-    /// is positioned at its start, and the caller plays it to the returned time.
+    /// Starts a new current branch that reruns the same seed with `setting`, given in scenario syntax. The branch is
+    /// positioned at its start. Returns the time to which the caller should play it.
     pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
@@ -281,7 +281,8 @@ impl Backend {
         }
     }
 
-    /// Returns the current session in link form if it can be rerun with this setting.
+    /// Checks that the current session can be rerun with `setting`. Returns the session in link form, or the reason
+    /// that it cannot be rerun.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -297,7 +298,8 @@ impl Backend {
         }
     }
 
-    /// Returns the baseline branch that the current one is a variation of, and its number of actions.
+    /// If the current branch is a variation, returns the index of its baseline branch and the baseline's number of
+    /// actions.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
