@@ -25,7 +25,7 @@ impl Fold {
     }
 }
 
-/// Derives a child seed from `seed`. `what` identifies the child within its parent.
+/// Derives a child seed from `seed`. `what` distinguishes the children of the same parent seed.
 pub fn child_seed(seed: u64, what: u64) -> u64 {
     mix(seed ^ mix(what))
 }
@@ -43,8 +43,8 @@ pub fn java_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }
 
-/// Returns the string's bucket in a Java `HashMap` of up to 12 entries, which determines iteration order. Kafka breaks
-/// ties in this order.
+/// Returns the string's bucket in a Java `HashMap` of up to 12 entries. Buckets determine the map's iteration order,
+/// which Kafka uses to break ties.
 pub fn hash_map_slot(text: &str) -> i32 {
     let hash = java_hash(text);
     (hash ^ ((hash as u32) >> 16) as i32) & 15

@@ -172,7 +172,8 @@ impl Uuid {
     }
 }
 
-/// 22 characters carry 132 bits. Java's decoder ignores the last four, so a hand-written cluster ID may have them set.
+/// The base64 codec for UUIDs. It tolerates the four spare bits of the 22 characters, as Java's decoder does, because a
+/// hand-written cluster ID may have them set.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 impl fmt::Display for Uuid {

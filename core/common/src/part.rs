@@ -1,4 +1,5 @@
-//! The pieces of an outgoing frame. They may refer to a file, so the protocol and the disk both use them.
+//! The parts of an outgoing frame. A part may refer to a file range, so both the protocol and the disk interface use
+//! these types.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -12,8 +13,8 @@ impl FileId {
     pub const NONE: Self = Self(u32::MAX);
 }
 
-/// A byte range of a file. The file's `generation` changes on every truncation. If it differs at send time, the driver
-/// must close the connection rather than send torn batches.
+/// A byte range of a file. `generation` changes whenever the file is truncated. If it has changed by the time the range
+/// is sent, the driver must close the connection rather than send torn batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileSlice {
     pub file: FileId,

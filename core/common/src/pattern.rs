@@ -16,7 +16,8 @@ pub struct Pattern(Regex);
 pub enum PatternError {
     #[error("the pattern is too large")]
     TooLarge,
-    /// Java's `java.util.regex` has the construct, such as look-around or a backreference.
+    /// The pattern uses a construct that Java's `java.util.regex` supports but this engine does not, such as
+    /// look-around or a backreference.
     #[error("{0}")]
     Unsupported(String),
     #[error("{0}")]
@@ -29,7 +30,8 @@ impl Pattern {
             return Err(PatternError::TooLarge);
         }
         let pattern = expand_quotes(pattern);
-        // Checked alone first, because the anchors' group would balance a pattern such as `a)|(b`.
+        // Compile the bare pattern first, because the anchoring group would make an unbalanced pattern such as `a)|(b`
+        // valid.
         compile(&pattern)?;
         compile(&format!(r"\A(?:{pattern})\z")).map(Self)
     }

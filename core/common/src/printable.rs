@@ -18,7 +18,8 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     Cow::Owned(escaped)
 }
 
-/// Control characters, Unicode's line and paragraph separators, and the overrides that reorder the rest of a line.
+/// Whether `c` must be escaped: a control character, a Unicode line or paragraph separator, or a bidirectional override
+/// that reorders the rest of a line.
 fn needs_escape(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }

@@ -251,8 +251,8 @@ fn inner_of_option(ty: &Type) -> Option<&Type> {
 }
 
 impl FieldAttributes {
-    /// Generates Kafka's default: the schema's value, or else zero, empty or false. It is null only if the schema
-    /// specifies null.
+    /// Generates the field's default value, as Kafka does: the value from the schema, or else zero, empty or false. The
+    /// default is null only if the schema specifies null.
     fn default_value(&self) -> TokenStream {
         let explicit = self.default.as_ref().map(LitStr::value);
         match explicit.as_deref() {

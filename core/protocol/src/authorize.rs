@@ -102,7 +102,8 @@ pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Re
     allowed.fold(0, |bits, &operation| bits | 1 << operation as i8)
 }
 
-/// The authorization decision, and the extension point for an authorizer (`Authorizer.authorize`).
+/// Whether `principal` may perform the operation on `resource` (`Authorizer.authorize`). This is the extension point
+/// for a real authorizer.
 pub fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))

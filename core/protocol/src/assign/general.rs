@@ -10,7 +10,7 @@ use super::{Assignment, Member};
 
 pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,
-    /// The potential consumers of each topic, and (`wanted`) the topics of each consumer.
+    /// The potential consumers of each topic. `wanted` is the inverse mapping.
     takers: BTreeMap<&'a str, Vec<&'a str>>,
     wanted: BTreeMap<&'a str, Vec<&'a str>>,
     /// The assignment by consumer. Consumers that cannot take part in reassignment are removed while balancing.
@@ -182,7 +182,8 @@ fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     pairs.sum()
 }
 
-/// Returns the owners claimed in generations before the newest (`prepopulateCurrentAssignments`).
+/// Returns each partition's previous owner, from the claims of generations older than the newest
+/// (`prepopulateCurrentAssignments`).
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
@@ -231,7 +232,8 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// The partition's bucket in a Java `HashSet`. Java takes the set's first element, which is in the lowest bucket.
+/// Returns the partition's bucket in a Java `HashSet`. This decides ties, because Java takes the set's first element,
+/// which is in the lowest bucket.
 fn bucket(partition: &TopicPartition) -> u32 {
     let hash = 31_i32.wrapping_mul(31_i32.wrapping_add(partition.partition)).wrapping_add(java_hash(&partition.topic));
     let hash = hash as u32;

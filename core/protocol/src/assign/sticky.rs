@@ -1,7 +1,8 @@
 //! The sticky and cooperative-sticky assignors (`AbstractStickyAssignor`, KIP-54, KIP-429): members keep their
 //! partitions as far as balance allows, and only the rest is reassigned.
 //!
-//! If all members subscribe to the same topics, quotas are enough. Otherwise see `general`.
+//! If all members subscribe to the same topics, each member is filled up to a quota. The `general` module handles
+//! differing subscriptions.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -18,8 +19,8 @@ struct Computed {
     moving: BTreeMap<TopicPartition, String>,
 }
 
-/// Leaves partitions that transfer ownership unassigned: the owner revokes them first, and the next rebalance assigns
-/// them.
+/// Computes the cooperative-sticky assignment. A partition that changes owner is left unassigned: its old owner revokes
+/// it first, and the next rebalance assigns it.
 pub(super) fn assign_cooperatively(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
     let Computed { mut assignment, moving } = compute(topics, members, false);
     for (partition, to) in moving.into_iter().filter(|_| !bug!(MoveWithoutRevocation)) {
@@ -57,8 +58,8 @@ struct Claims {
 }
 
 impl Claims {
-    /// Resolves the members' claims. Java reads the earlier claim's generation from a field that eager members leave
-    /// unset, so with `eager` the later claim wins.
+    /// Resolves conflicting ownership claims by generation. With `eager`, the claim processed later wins instead,
+    /// because Java reads the earlier claim's generation from a field that eager members leave unset.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
@@ -101,7 +102,7 @@ impl Claims {
 struct Constrained {
     min_quota: usize,
     max_quota: usize,
-    /// The number of members that should exceed the minimum quota, and (`over_min`) the number that already do.
+    /// The number of members that should end up above the minimum quota. `over_min` counts those that already are.
     over_min_expected: usize,
     over_min: usize,
     assignment: Assignment,

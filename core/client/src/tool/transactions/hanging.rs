@@ -15,7 +15,7 @@ use crate::tool::{
     streams::Out,
 };
 
-/// The default `transaction.max.timeout.ms`. A coordinator never keeps a transaction open for longer.
+/// The default `transaction.max.timeout.ms`, in minutes. A coordinator never keeps a transaction open for longer.
 const MAX_TIMEOUT_MINUTES: i64 = 15;
 const MINUTE_MS: i64 = 60_000;
 
