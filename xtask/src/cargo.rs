@@ -1,18 +1,21 @@
 //! The Cargo commands that several tasks share.
 //!
-//! Cargo resolves a dependency's features from the selected packages and compiles it again for each set. So these
-//! commands all select the same packages, and the test binary and the tests share one optimized build of core.
+//! Cargo resolves a dependency's features from the selected packages, and compiles the dependency again for each set of
+//! features. These commands therefore all select the same packages, so that the test binary and the tests share one
+//! optimized build of core.
 
 use xshell::{Cmd, Shell, cmd};
 
-/// The packages and features for the host. Core includes its mutations (`zoo`), with none enabled.
+/// The Cargo arguments that select the packages and features of a host build. The `zoo` feature compiles in the bugs
+/// for mutation testing, but enables none of them.
 pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask", "--features=kafka-lab/zoo"];
 
-/// Tells `native/build.rs` that xtask builds the page. A different value would compile the native package again.
+/// The environment variable that tells `native/build.rs` that xtask builds the page. Changing its value would recompile
+/// the native package.
 pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
 
-/// Returns `cargo build` in the `checked` profile. Selecting an example enables the features that the tests'
-/// dependencies need, without which `cargo test` would compile core again.
+/// Returns `cargo build` in the `checked` profile. It selects an example to enable the features of the tests'
+/// dependencies; otherwise `cargo test` would compile core again.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo build --profile checked {HOST...} --example schemas").envs([PAGE]).quiet()
 }

@@ -120,7 +120,8 @@ pub fn compare(args: &[String]) -> Result<()> {
     });
     drop((kafka, ours));
     let failed = failed.map_or(Ok(()), Err).and_then(|()| {
-        // Only one per 100 seeds, because each needs its own clusters and Java starts slowly.
+        // Run only one cluster-wide round per 100 seeds, because each round needs its own clusters and Java starts
+        // slowly.
         let count = if options.api.is_some() { 0 } else { options.seeds.div_ceil(100) };
         for seed in options.start..options.start + count {
             let (kafka, ours) = start_pair(&libs, &binary)?;

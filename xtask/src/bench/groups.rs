@@ -25,7 +25,7 @@ use crate::{
 };
 
 const NODES: usize = 3;
-/// Kafka Lab presets this value, so Apache Kafka is given it too.
+/// Kafka Lab presets this setting, so the benchmark also applies it to Apache Kafka.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
 /// Number of groups that lose a member at the same time. The median is reported.
 const GROUPS: usize = 5;
@@ -176,8 +176,8 @@ fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64
     Ok(Some(silences[GROUPS / 2]))
 }
 
-/// Measures the duration of a rebalance when one member joins 100 others, and the broker CPU time beyond that of the
-/// stable group.
+/// Measures a rebalance in which one member joins 100 others. Returns its mean duration and the broker CPU time beyond
+/// that of the stable group, both in seconds.
 fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &[u32]) -> Result<(f64, f64)> {
     let partitions = MEMBERS + 2 * REBALANCES;
     create_topic(binary, bootstrap, "many", partitions, 3)?;

@@ -1,6 +1,6 @@
-//! Partition count benchmark: the cost of creating and deleting many partitions, of idling with them and of a full
-//! Metadata response, and a node's recovery time after `kill -9`. CPU time is reported alongside wall time because it
-//! barely depends on other load.
+//! Partition count benchmark. It measures creating and deleting many partitions, idling with them, a full Metadata
+//! response, and a node's recovery time after `kill -9`. CPU time is reported alongside wall time because it barely
+//! depends on other load.
 
 use std::{
     path::Path,
@@ -28,7 +28,8 @@ const PER_TOPIC: usize = 1000;
 const IDLE: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(900);
 
-/// 1,000 partitions on one node, and on three with three replicas each.
+/// Runs the benchmark with 1,000 partitions, first on one node and then on three nodes with three replicas per
+/// partition.
 pub fn partitions(binary: &Path) -> Result<()> {
     compare(binary, 1000)
 }

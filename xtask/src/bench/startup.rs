@@ -13,14 +13,15 @@ use crate::{
     tools,
 };
 
-/// Kafka Lab presets this value, so Apache Kafka is given it too.
+/// Kafka Lab presets this setting, so the benchmark also applies it to Apache Kafka.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
 const RUNS: usize = 5;
 /// Shell command that produces and consumes one record. `$0` is the bootstrap address.
 const ROUND_TRIP: &str =
     "echo coffee | kcat -b $0 -t orders -P && kcat -b $0 -q -c 1 -X auto.offset.reset=earliest -G billing orders";
 
-/// One broker with a topic, then kcat writes a record and reads it in a group. Kafka's time includes formatting.
+/// Starts one broker with a topic, then writes a record with kcat and reads it in a group. Apache Kafka's time includes
+/// formatting its storage.
 pub fn startup(binary: &Path) -> Result<()> {
     tools::which("kcat").context("this benchmark needs kcat")?;
     let ours = measure("kafka-lab dev", || {
@@ -40,7 +41,8 @@ pub fn startup(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Seconds until the topic existed, seconds until the record was read, and the memory in MiB.
+/// Produces and consumes one record. Returns the seconds from `began` until the topic existed, the seconds until the
+/// record was read, and the resident memory in MiB.
 fn first_record(began: Instant, bootstrap: &str, pids: &[u32]) -> Result<[f64; 3]> {
     let ready = began.elapsed().as_secs_f64();
     let output = Command::new("sh").args(["-c", ROUND_TRIP, bootstrap]).output()?;

@@ -15,7 +15,8 @@ const PARTITIONS: usize = 6;
 const RUNS: usize = 5;
 const RECORDS: u32 = 3_000_000;
 
-/// `kafka-lab perf` with 100-byte records and `acks=all`, then the Java client's latency right after that load.
+/// Runs `kafka-lab perf` with 100-byte records and `acks=all`, and measures the Java client's latency right after the
+/// produce load.
 pub fn throughput(binary: &Path, nodes: usize) -> Result<()> {
     let libs = peer::jars()?;
     let ours = {
@@ -72,7 +73,8 @@ fn measure(who: &str, binary: &Path, libs: Option<&Path>, bootstrap: &str, pids:
     Ok(figures)
 }
 
-/// Kafka's `ProducerPerformance` at 1,000 records a second for 30 seconds.
+/// Runs Kafka's `ProducerPerformance` at 1,000 records a second for 30 seconds, and returns the p99 latency in
+/// milliseconds.
 fn java_p99_ms(libs: &Path, bootstrap: &str) -> Result<f64> {
     let mut tool = peer::java(libs, "org.apache.kafka.tools.ProducerPerformance");
     tool.args("--topic paced --num-records 30000 --throughput 1000 --record-size 100".split(' '));

@@ -1,6 +1,6 @@
 //! Process resource usage, as reported by the kernel.
 
-/// User and system time of the processes so far.
+/// Returns the total user and system CPU time that the processes have used so far, in seconds.
 pub fn cpu_seconds(pids: &[u32]) -> f64 {
     let ticks = pids.iter().filter_map(|pid| {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;

@@ -27,7 +27,7 @@ pub struct Batch {
     pub base_sequence: i32,
     pub count: Option<i32>,
     pub records: Vec<Record>,
-    /// Corruption applied to the records before compression (`plain`) and after it (`packed`).
+    /// Corruption applied to the records before compression. `packed` is applied after compression.
     pub plain: Vec<Damage>,
     pub packed: Vec<Damage>,
 }

@@ -8,7 +8,7 @@ use super::{
     value::Value,
 };
 
-/// Returns the correlation id and the body.
+/// Decodes a response frame, and returns its correlation id and body.
 pub fn response(api: &Api, version: i16, frame: &[u8]) -> Result<(i32, Value)> {
     let mut reader = Reader { bytes: frame, version };
     let correlation_id = reader.int(4)? as i32;

@@ -31,7 +31,7 @@ pub fn frame(api: &Api, request: &Request, correlation_id: i32, names: &Names) -
 struct Writer<'a> {
     version: i16,
     names: &'a Names,
-    /// An unknown tagged field in the outermost struct.
+    /// Whether to add an unknown tagged field to the outermost struct.
     unknown_tag: bool,
 }
 

@@ -12,7 +12,8 @@ use super::{
     value::Value,
 };
 
-/// Topics of a round, in the order in which their ids get symbols. Topic `u` is never created.
+/// The topics of a round, in the order in which their ids are assigned symbols. Requests also name a topic `u`, which
+/// is never created.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 pub struct Generator<'a> {
@@ -77,7 +78,7 @@ impl Generator<'_> {
         }
     }
 
-    /// Lists that are empty in most requests.
+    /// Whether the field is a list that is empty in most requests.
     fn seldom_listed(&self, field: &Field) -> bool {
         matches!(
             (self.api.name(), field.name.as_str()),
@@ -288,7 +289,7 @@ impl Generator<'_> {
     }
 }
 
-/// Replaces a configuration entry, or a key alone, with a random one for this resource type.
+/// Replaces `config`, which is a configuration entry or a bare key, with a random one for this resource type.
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {
