@@ -39,8 +39,9 @@ impl Row {
     }
 }
 
-/// Whether the request leaves the two sides in different states even if the responses match. On Kafka, a group whose
-/// members list a protocol twice stays in its rebalance, and a rejected WriteTxnMarkers is partly written.
+/// Whether the request leaves the two clusters in different states even if their responses match. On Kafka, a group
+/// stays in its rebalance if its members list a protocol twice, and a rejected WriteTxnMarkers request is partly
+/// written.
 pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     match api.name() {
         "JoinGroup" => meets_condition("nothing-once", api, request),

@@ -9,12 +9,13 @@
 /// [`prefix`], so that it can be replaced in an encoded frame.
 pub const PREFIX: &str = "cmp-000000-";
 
-/// Base of the producer id symbols, which are numbered in the order that the broker assigned the ids in this round.
+/// The first producer id symbol. Symbols count up from it, in the order in which the broker assigned the ids in this
+/// round.
 pub const PRODUCER: i64 = 7_000_000;
 /// Base of the fetch session symbols.
 pub const SESSION: i64 = 7_700_000;
 
-/// The prefix of a round.
+/// Returns the prefix for the names of a round's topics, groups and transactional ids.
 pub fn prefix(round: u64) -> String {
     const DIGITS: &[u8] = b"abcdefghijklmnopqrstuvwxyz123456";
     let digits: String = (0..6).rev().map(|i| DIGITS[(round >> (5 * i)) as usize % 32] as char).collect();
@@ -31,7 +32,7 @@ pub fn topic_id(n: usize) -> [u8; 16] {
     format!("topic-id-{n:07}").into_bytes().try_into().expect("16 bytes")
 }
 
-/// The real values of the symbols on one side.
+/// The real values that the symbols have on one of the two clusters.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
     prefix: String,
@@ -50,13 +51,14 @@ impl Names {
         &self.prefix
     }
 
-    /// Returns the number of known values of each kind. See [`Self::forget`].
+    /// Returns the numbers of known topic ids, member ids, producer ids and fetch sessions, for a later call to
+    /// [`Self::forget`].
     pub fn known(&self) -> [usize; 4] {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Rolls back to earlier counts. Used when the two sides learned different values, so that their symbols would no
-    /// longer correspond.
+    /// Discards the values learned since [`Self::known`] returned `known`. Used when the two clusters learned different
+    /// numbers of values, because their symbols would no longer correspond.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
@@ -159,7 +161,7 @@ fn is_reserved(id: [u8; 16]) -> bool {
     id[..15] == [0; 15]
 }
 
-/// Finds the random part of a member id, which may be followed by a suffix.
+/// Returns the position of the UUID in a member id. The UUID may be followed by a suffix.
 fn uuid_in(text: &[u8]) -> Option<usize> {
     text.windows(36).rposition(is_uuid)
 }

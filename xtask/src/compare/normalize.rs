@@ -21,7 +21,7 @@ const LIST_OFFSETS: i16 = 2;
 const LIST_GROUPS: i16 = 16;
 const DESCRIBE_USERS: i16 = 50;
 
-/// Configuration keys whose values are specific to a node's location.
+/// Configuration keys whose values hold a node's own addresses or directories.
 const NODE_SPECIFIC_KEYS: [&[u8]; 4] =
     [b"advertised.listeners", b"controller.quorum.voters", b"listeners", b"log.dirs"];
 
@@ -87,7 +87,7 @@ impl Normalizer<'_> {
         }
     }
 
-    /// Returns an element's sort key: all of its content that has the same name on both sides.
+    /// Returns an element's sort key, built from the parts of its content that are the same on both clusters.
     fn sort_key(&self, item: &Value) -> String {
         match item {
             Value::Array(items) | Value::Struct(items) => items.iter().map(|item| self.sort_key(item) + ",").collect(),
@@ -104,8 +104,8 @@ impl Normalizer<'_> {
         let is_own = values
             .iter()
             .any(|value| matches!(value, Value::Text(text) if NODE_SPECIFIC_KEYS.contains(&text.as_slice())));
-        // Generated records are years old, so this timestamp is the broker's (`LogAppendTime`). Which batch has the
-        // latest one depends on how many the broker appends within a millisecond.
+        // Generated records are years old, so a recent timestamp is the broker's (`LogAppendTime`). Ignore the offset
+        // found for it, which depends on how many batches the broker appends within a millisecond.
         let is_appended = self.key == LIST_OFFSETS
             && fields
                 .iter()

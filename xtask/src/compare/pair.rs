@@ -72,7 +72,7 @@ impl<'a> Pair<'a> {
         Self { apis, kafka: Side::new(kafka), lab: Side::new(lab), correlation_id: 0 }
     }
 
-    /// Switches the symbols to a new round.
+    /// Starts a new round by resetting the symbols of both clusters.
     pub fn begin(&mut self, round: u64) {
         (self.kafka.names, self.lab.names) = (Names::new(round), Names::new(round));
     }

@@ -21,7 +21,7 @@ pub struct Request {
     pub body: Value,
     /// Whether to add an unknown tagged field to the header and the body.
     pub unknown_tag: bool,
-    /// Number of bytes removed from the end of the frame (`cut`), and of zeros appended to it (`trailing`).
+    /// Number of bytes removed from the end of the frame. `trailing` is the number of zero bytes appended to it.
     pub cut: usize,
     pub trailing: usize,
 }

@@ -18,7 +18,7 @@ fn of_round(name: &str) -> String {
     format!("{PREFIX}{name}")
 }
 
-/// Creates the state that generated requests refer to (see `draw`):
+/// Creates the state that generated requests refer to (see the `generate` module):
 /// - topic `a` with two partitions and records, `b` with its first records deleted, compacted `c`, `t` with
 ///   `LogAppendTime`, and `x` and `y` for deletion;
 /// - two producers;

@@ -163,7 +163,7 @@ fn mentions_internal(value: &Value) -> bool {
     }
 }
 
-/// Whether every resource name belongs to the round. Brokers and defaults do not.
+/// Whether every resource in the request is named with the round's prefix. Brokers and cluster defaults never are.
 fn mentions_only_round(body: &Value) -> bool {
     let Value::Struct(values) = body else { return true };
     let of_round = |resource: &Value| match resource {

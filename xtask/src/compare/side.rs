@@ -1,4 +1,4 @@
-//! One of the two clusters: the connection to its broker, and its values for the round's symbols.
+//! One of the two compared clusters: the connection to its broker, and the real values of the round's symbols on it.
 
 use std::{
     io::{ErrorKind, Read, Write},
@@ -13,13 +13,13 @@ use super::names::Names;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReadResult {
     Frame(Vec<u8>),
-    /// The connection was closed instead.
+    /// The broker closed the connection without responding.
     Closed,
     /// No response arrived before the deadline.
     Silence,
 }
 
-/// Longer than any generated request may wait.
+/// The response timeout, which is longer than any generated request may be delayed.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(6);
 
 pub struct Side {
@@ -53,7 +53,7 @@ impl Side {
 
     pub fn receive(&mut self, until: Instant) -> Result<ReadResult> {
         let stream = self.connected()?;
-        // The second side still gets a short read if the first used up the deadline.
+        // If the first cluster used up the deadline, still allow a short read from the second.
         let left = until.saturating_duration_since(Instant::now()).max(Duration::from_millis(20));
         stream.set_read_timeout(Some(left))?;
         let mut read = || {

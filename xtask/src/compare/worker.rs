@@ -17,7 +17,8 @@ use super::{
     value::Value,
 };
 
-/// Shrinking budgets: rounds for minimizing the preceding requests, and requests for simplifying the last one.
+/// The maximum number of rounds spent on removing preceding requests while shrinking. `MAX_SHRINK_REQUESTS` limits the
+/// attempts to simplify the last request.
 const ROUNDS: usize = 16;
 const MAX_SHRINK_REQUESTS: usize = 300;
 
@@ -31,7 +32,8 @@ pub struct Worker<'a> {
     pub only: Option<String>,
 }
 
-/// The version ranges of the APIs that both sides support, and of those that only Kafka supports.
+/// The version ranges of the APIs that both clusters support (`built`), and of those that only Kafka supports
+/// (`unbuilt`).
 pub struct BothServed {
     pub built: Served,
     pub unbuilt: Served,
@@ -138,7 +140,8 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Runs a round up to its first unexplained difference.
+    /// Runs a round until its first unexplained difference, and returns that difference if there is one. With `counts`,
+    /// the requests are counted in the report.
     fn run(&mut self, requests: &[Request], counts: bool) -> Result<Option<Stop>> {
         self.prepare()?;
         let mut stopped = None;
