@@ -164,7 +164,7 @@ pub fn bootstrap_records() -> Vec<MetadataRecord> {
     ]
 }
 
-/// A snapshot of an empty log: header, records, footer (Kafka: `BatchFileWriter`).
+/// Encodes the bootstrap checkpoint in snapshot format: a header, `records` and a footer (Kafka: `BatchFileWriter`).
 fn bootstrap_checkpoint(records: &[MetadataRecord]) -> Bytes {
     let control = |kind: ControlType, value: Bytes, offset: i64| {
         let mut batch = BatchBuilder::new().control().at(offset, 0);
@@ -244,7 +244,7 @@ mod tests {
         assert!(matches!(read_bootstrap(&disk), Err(StartError::Damaged { .. })));
     }
 
-    /// Written by `kafka-storage format` of Kafka 4.3.1.
+    /// The file was written by `kafka-storage format` of Kafka 4.3.1.
     #[test]
     fn kafkas_own_file_is_read() {
         let text = "#\n#Sat Nov 21 08:52:35 UTC 2026\nnode.id=1\ndirectory.id=T8NU0swS8KGDkArwk9_g0Q\nversion=1\n\

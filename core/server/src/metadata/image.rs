@@ -251,7 +251,8 @@ impl MetadataImage {
         self.topic_by_id(id)?.partitions.get(&partition)
     }
 
-    /// Partitions with a reassignment under way, by topic (Kafka: `ReplicationControlManager.reassigningTopics`).
+    /// Returns the topic id and index of each partition that is being reassigned (Kafka:
+    /// `ReplicationControlManager.reassigningTopics`).
     pub fn reassigning(&self) -> impl Iterator<Item = (Uuid, i32)> {
         self.reassigning.iter().copied()
     }
@@ -295,7 +296,7 @@ impl MetadataImage {
         self.topic_config(topic, configs::UNCLEAN_LEADER_ELECTION_ENABLE, node).as_deref() == Some("true")
     }
 
-    /// `transaction.partition.verification.enable` in force on `node` (KIP-890).
+    /// Whether `transaction.partition.verification.enable` is in effect on `node` (KIP-890).
     pub(crate) fn verifies_transactions(&self, node: &NodeConfig) -> bool {
         configs::Layers::of(self, node).value("transaction.partition.verification.enable").as_deref() != Some("false")
     }

@@ -36,7 +36,8 @@ impl EntityType {
     }
 }
 
-/// A user, a client id, both, or an IP address. A name of `None` is the default for entities without their own quota.
+/// The entity that a quota applies to: a user, a client id, both, or an IP address. A name of `None` denotes the
+/// default for entities without their own quota.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct QuotaEntity(pub BTreeMap<EntityType, Option<String>>);
 
@@ -88,7 +89,7 @@ enum NameFilter {
 
 type Rejection = (ErrorCode, String);
 
-/// Kafka: `ClientQuotasImage.describe`.
+/// Returns the quotas of the entities that match the request's filter (Kafka: `ClientQuotasImage.describe`).
 pub fn describe(
     quotas: &Quotas,
     request: &describe::DescribeClientQuotasRequest,

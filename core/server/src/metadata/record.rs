@@ -110,8 +110,9 @@ metadata_records! {
 }
 
 impl MetadataRecord {
-    /// Returns the record version that Kafka 4.3.1 writes at metadata version 4.3, as observed in its log: the latest
-    /// if the metadata version determines it, otherwise the oldest that has the fields in use.
+    /// Returns the record version that Kafka 4.3.1 writes at metadata version 4.3, as observed in its log. If the
+    /// metadata version determines it, this is the record's latest version. Otherwise it is the oldest version that has
+    /// the fields in use.
     pub fn version(&self) -> i16 {
         match self {
             Self::RegisterBroker(_) => 4,
@@ -170,7 +171,7 @@ mod tests {
         digits.chunks(2).map(byte).collect::<Vec<_>>().into()
     }
 
-    /// Read from the bootstrap checkpoint of Kafka 4.3.1.
+    /// The expected bytes come from the bootstrap checkpoint of Kafka 4.3.1.
     #[test]
     fn a_feature_level_is_written_as_kafka_writes_it() {
         let kafka = bytes("01 0c 00 11 6d65746164617461 2e76657273696f6e 001e 00");
@@ -179,7 +180,7 @@ mod tests {
         assert_eq!(MetadataRecord::decode(&kafka), Ok(record));
     }
 
-    /// Read from the metadata log of Kafka 4.3.1.
+    /// The expected bytes come from the metadata log of Kafka 4.3.1.
     #[test]
     fn quotas_and_credentials_are_written_as_kafka_writes_them() {
         let part = |kind: &str, name: Option<&str>| EntityData {

@@ -11,7 +11,8 @@ use lab_protocol::wire::metadata_records::{
 
 /// The leader id of a partition that has no leader (Kafka: `LeaderConstants.NO_LEADER`).
 pub const NO_LEADER: i32 = -1;
-/// In a change record, leaves the leader and the leader epoch unchanged (Kafka: `LeaderConstants.NO_LEADER_CHANGE`).
+/// The `leader` value of a change record that leaves the leader and the leader epoch unchanged (Kafka:
+/// `LeaderConstants.NO_LEADER_CHANGE`).
 pub const NO_LEADER_CHANGE: i32 = -2;
 /// The leader has all committed records (Kafka: `LeaderRecoveryState.RECOVERED`).
 pub const RECOVERED: i8 = 0;
@@ -46,7 +47,7 @@ pub struct BrokerRegistration {
     pub endpoints: Vec<NamedEndpoint>,
     pub features: Vec<SupportedFeature>,
     pub rack: Option<String>,
-    /// A fenced broker cannot lead or be in an ISR, and is hidden from clients.
+    /// Whether the broker is fenced. A fenced broker cannot lead or be in an ISR, and is hidden from clients.
     pub fenced: bool,
     pub in_controlled_shutdown: bool,
     pub log_dirs: Vec<Uuid>,
@@ -58,8 +59,9 @@ impl BrokerRegistration {
         !self.fenced && !self.in_controlled_shutdown
     }
 
-    /// The address of the listener with that name, or else the first. Brokers use this to reach each other, because
-    /// releases up to 0.2.0 register their one listener as `PLAINTEXT`, whatever its name.
+    /// Returns the address of the named listener, or of the first listener if none has that name. Brokers need this
+    /// fallback to reach each other, because releases up to 0.2.0 register their only listener as `PLAINTEXT`, whatever
+    /// its name.
     pub fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
         self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
     }
@@ -218,12 +220,13 @@ impl ControllerRegistration {
 /// The controller's current state of one partition (Kafka: `PartitionRegistration`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionRegistration {
-    /// In assignment order: the first is the preferred leader.
+    /// The replicas in assignment order. The first is the preferred leader.
     pub replicas: Vec<NodeId>,
-    /// Parallel to `replicas`.
+    /// The log directory of each replica, in the order of `replicas`.
     pub directories: Vec<Uuid>,
     pub isr: Vec<NodeId>,
-    /// Eligible leader replicas: left the ISR when it fell below the minimum, and have all committed records (KIP-966).
+    /// The eligible leader replicas (KIP-966). They left the ISR when it fell below the minimum size, and so have all
+    /// committed records.
     pub elr: Vec<NodeId>,
     /// The last known leader, if the ISR is empty.
     pub last_known_elr: Vec<NodeId>,

@@ -17,7 +17,8 @@ use super::{
 };
 
 impl Raft {
-    /// Sends BeginQuorumEpoch to every voter that has not fetched recently. It takes the place of Raft's heartbeat.
+    /// Sends BeginQuorumEpoch to every voter that has not fetched recently. This request takes the place of Raft's
+    /// heartbeat.
     pub(super) fn announce_epoch(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leader) = &self.role else { return };
         let due = leader.voters.iter().filter(|(_, progress)| progress.begin_at <= self.now);
@@ -65,7 +66,7 @@ impl Raft {
         }
     }
 
-    /// `KafkaRaftClient.handleBeginQuorumEpochRequest`, on the voter's side.
+    /// Handles a new leader's announcement of its epoch (`KafkaRaftClient.handleBeginQuorumEpochRequest`).
     pub(super) fn handle_begin_quorum_epoch(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -206,8 +207,8 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Handles the leader epoch, leader id and error code of a BeginQuorumEpoch or EndQuorumEpoch response. Returns
-    /// whether the voter acknowledged the request.
+    /// Handles a BeginQuorumEpoch or EndQuorumEpoch response, given in `heard` as its leader epoch, leader id and error
+    /// code. Returns whether the voter acknowledged the request.
     fn handle_announcement_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -257,7 +258,8 @@ impl Raft {
     }
 }
 
-/// `KafkaRaftClient.strictExponentialElectionBackoffMs`.
+/// Returns the election backoff of the successor at `position` among `count`: zero for the first, then doubling up to
+/// `max_ms` (`KafkaRaftClient.strictExponentialElectionBackoffMs`).
 fn succession_backoff_ms(position: usize, count: usize, max_ms: u64) -> u64 {
     if position == 0 {
         return 0;

@@ -70,7 +70,7 @@ use crate::node::StartError;
 #[derive(Clone, Debug)]
 pub struct Raft {
     config: Arc<NodeConfig>,
-    /// Only voters vote, campaign and lead.
+    /// Whether this replica is a voter. Only voters vote, campaign and lead.
     is_voter: bool,
     rng: fastrand::Rng,
 
@@ -80,9 +80,10 @@ pub struct Raft {
     log: MetadataLog,
 
     role: Role,
-    /// Counts role transitions. A response to a request from an earlier round can only reveal a newer epoch or leader.
+    /// The number of role transitions so far. A response to a request from an earlier round is used only to learn of a
+    /// newer epoch or leader.
     round: u64,
-    /// Never decreases while the process runs. As in Kafka, it is not persisted.
+    /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
 
     /// The other voters.
@@ -167,8 +168,8 @@ impl Raft {
         self.store.owns(token) || self.log.owns(token)
     }
 
-    /// Handles `Wake`, `Closed` for any connection, `Opened` and `Frame` for its own connections, and `Synced` for its
-    /// own tokens. Ignores other inputs.
+    /// Handles `Wake`, `Closed` for any connection, `Opened` and `Frame` for this replica's connections, and `Synced`
+    /// for this replica's tokens. Ignores other inputs.
     pub fn handle_input(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
             Input::Opened { .. } | Input::Closed { .. } | Input::Frame { .. } => self.handle_connection(ctx, input),
@@ -184,17 +185,17 @@ impl Raft {
         self.drive(ctx);
     }
 
-    /// Returns the time at which it must next be woken.
+    /// Returns the time at which this replica must next be woken.
     pub fn deadline(&self) -> Option<Time> {
         self.next_deadline()
     }
 
-    /// Appends the records as one atomic batch and returns the offset of the last. They are committed once delivered in
-    /// [`RaftEvent::Committed`], and must be treated as lost if [`RaftEvent::LostLeadership`] comes first.
+    /// Appends the records as one atomic batch and returns the last offset. The records are committed once they are
+    /// delivered in [`RaftEvent::Committed`], and must be treated as lost if [`RaftEvent::LostLeadership`] comes first.
     ///
     /// # Errors
-    /// [`NotLeader`] if this node is not the leader of `epoch`, or if the disk write fails, in which case it has
-    /// resigned.
+    /// [`NotLeader`] if this node is not the leader of `epoch`, or if the disk write fails, in which case the node
+    /// resigns.
     pub fn append(&mut self, ctx: &mut Ctx<'_>, epoch: i32, records: Vec<Bytes>) -> Result<i64, NotLeader> {
         let result = self.append_as_leader(ctx, epoch, &records);
         self.drive(ctx);
