@@ -27,7 +27,7 @@ pub fn install(lab: &Lab) {
     install_with(move || lab);
 }
 
-/// As [`install`], for a cluster that is opened by the first call.
+/// Like [`install`], but opens the cluster lazily: `open` runs when a script first uses the cluster.
 pub(crate) fn install_with(open: impl FnOnce() -> Lab + 'static) {
     let lab = Rc::new(LazyCell::new(open));
     let Some(window) = web_sys::window() else { return };

@@ -21,17 +21,17 @@ use crate::luck;
 
 /// How much simulated time a step searches for the next event before reporting that there is none.
 const LOOK_AHEAD_MS: u64 = 30_000;
-/// The maximum simulator steps per call. The next animation frame continues, so the page stays responsive however busy
-/// a simulated millisecond is.
+/// The maximum number of simulator steps per call. The remaining steps run in the next animation frame, so that a busy
+/// simulation cannot freeze the page.
 const MAX_STEPS_PER_CALL: usize = 20_000;
-/// The maximum steps replayed before a link is shown, a few seconds of work. A longer session continues while the page
-/// is interactive.
+/// The maximum number of steps replayed before a linked session is shown, which takes a few seconds. The rest of a
+/// longer session is replayed while the page is interactive.
 const OPENING_STEPS: usize = 200_000;
-/// The maximum steps of a session that must be replayed in one call: a saved lesson position, or a link that compares
-/// two runs.
+/// The maximum number of steps for a session that must be replayed in one call, such as a saved lesson position or a
+/// link that compares two runs.
 const MAX_REPLAY_STEPS: usize = 2_000_000;
-/// How many recent events are searched for frames in flight. Older frames have arrived or are held back for a long
-/// time.
+/// The number of recent events that are searched for frames in flight. Older frames have either arrived or are stalled
+/// for a long time.
 const LOOK_BACK_EVENTS: usize = 600;
 /// The maximum number of characters of an action in a branch name.
 const MAX_ACTION_CHARS: usize = 60;
@@ -44,11 +44,11 @@ pub struct Sim {
     unreached: Option<Time>,
 }
 
-/// A cache of the frames in flight, so that each event is scanned once. It is queried hundreds of times per animation
-/// frame.
+/// A cache of the frames in flight, so that each event is scanned only once. The page queries the cache hundreds of
+/// times per animation frame.
 #[derive(Default)]
 struct InFlightCache {
-    /// The branch, the number of its events scanned, and the time of that scan.
+    /// The branch that was last scanned, the number of its events scanned, and the simulated time of the scan.
     seen: (usize, usize, Time),
     /// The frames in flight, each with its send time.
     frames: Vec<(Time, FrameFacts)>,
@@ -59,7 +59,7 @@ struct Original {
     /// The baseline's branch index and number of actions.
     run: (usize, usize),
     timeline: Timeline,
-    /// The number of its events already returned.
+    /// The number of baseline events that `play_original` has already returned.
     told: usize,
 }
 
@@ -82,8 +82,8 @@ impl Sim {
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
-    /// Restores a lesson's cluster from `link`, with its view at the start of the lesson. Returns `None` if the link is
-    /// invalid or the lesson has changed since.
+    /// Restores a lesson's cluster from `link`. Returns the cluster and its view as of the start of the lesson, or
+    /// `None` if the link is invalid or the lesson has changed.
     pub fn resume(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
         if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
@@ -111,12 +111,14 @@ impl Sim {
         Ok(Self { timeline, original: None, flying: InFlightCache::default(), unreached })
     }
 
-    /// The time to which the caller still has to play a session that was just opened.
+    /// Returns the time to which the caller must still play a newly opened session, or `None` if the replay is
+    /// complete.
     pub fn unreached(&self) -> Option<Time> {
         self.unreached
     }
 
-    /// Plays to `head`, for at most `OPENING_STEPS`, and returns to the cursor.
+    /// Restores the history after the cursor: plays to `head`, for at most `OPENING_STEPS` steps, then seeks back to
+    /// the cursor.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -157,7 +159,8 @@ impl Sim {
         self.timeline.session().to_link()
     }
 
-    /// The link, unless it exceeds the limits and could not be opened.
+    /// Returns the session's link. Fails if the session exceeds the limits for links, because the link could not be
+    /// opened.
     pub fn shareable_link(&self) -> Result<String, String> {
         let link = self.link();
         Session::from_link(&link).map_err(|error| format!("This session cannot be shared: {error}."))?;

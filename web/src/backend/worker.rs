@@ -21,7 +21,8 @@ pub struct Task {
 /// A seed and its two outcomes: unchanged and with the setting.
 pub type SeedResult = (u64, [Outcome; 2]);
 
-/// Installs the worker's message handler if this code runs in a web worker. Returns whether it does.
+/// Installs the worker's message handler if this code runs in a web worker. Returns `true` in a worker, and `false` on
+/// the page.
 pub fn work() -> bool {
     let Ok(scope) = js_sys::global().dyn_into::<DedicatedWorkerGlobalScope>() else { return false };
     let tell = scope.clone();

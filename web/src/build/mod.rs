@@ -99,13 +99,13 @@ pub fn Builder(props: &BuilderProps) -> Html {
     }
 }
 
-/// The edits that were left in the dialog, or else the running scenario.
+/// Returns the builder's initial text: the draft left from its last use, or else the running scenario.
 fn opening_text(lab: &Lab) -> String {
     let edits = lab.workspace().draft.clone();
     edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
 }
 
-/// Opens a checked scenario at its address.
+/// Returns the callback that starts a validated scenario by navigating to its URL fragment.
 fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     let lab = lab.clone();
     Callback::from(move |(_, address): (String, String)| {

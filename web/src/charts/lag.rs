@@ -1,4 +1,4 @@
-//! Consumer lag over time, measured as the cards on the stage measure it.
+//! Consumer lag over time, computed in the same way as on the consumer cards in the cluster diagram.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +12,10 @@ use crate::model::{self, group::Group};
 
 type Points = Vec<(f64, f64)>;
 
-/// The title and points of one chart per group, and of one for all consumers without a group.
+/// Returns the title and points of each lag chart: one per group, and one for all consumers without a group.
 pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, Points)> {
-    // The view supplies the last point, unless it shows a later time. An offset commit's event slightly precedes its
-    // effect.
+    // Take the last point from the view, unless the view is from a later time. Events can differ from it, because an
+    // offset commit's event slightly precedes its effect.
     let ending_at = |mut points: Points, lag: Option<i64>| {
         points.extend(lag.filter(|_| past.after.is_empty()).map(|lag| (secs(past.now), lag as f64)));
         points
@@ -42,7 +42,8 @@ pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, P
     series
 }
 
-/// High watermark minus committed offset, summed over the group's partitions, as in `kafka-consumer-groups --describe`.
+/// Returns a group's lag over time: high watermark minus committed offset, summed over its partitions, as in
+/// `kafka-consumer-groups --describe`.
 fn group_lag(events: &[Event], group: &Group) -> Points {
     let (mut high_watermarks, mut committed) = (BTreeMap::new(), BTreeMap::new());
     // An offset that no retained event changes has had its current value throughout.
@@ -73,7 +74,8 @@ fn group_lag(events: &[Event], group: &Group) -> Points {
     points
 }
 
-/// High watermark minus position as of each consumer's last fetch, which is the client metric `records-lag`.
+/// Returns the total lag of `consumers` over time: high watermark minus position at each consumer's last fetch, like
+/// the client metric `records-lag`.
 fn fetch_lag(events: &[Event], consumers: &[NodeId]) -> Points {
     let (mut high_watermarks, mut lags, mut points) = (BTreeMap::new(), BTreeMap::new(), Points::new());
     for event in events {

@@ -87,7 +87,8 @@ fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source
     charts.into_iter().map(|chart| chart.with_baseline(&before)).collect()
 }
 
-/// The current time. During playback it is rounded down to invisibly small steps, to limit redraws.
+/// Returns the time that the charts end at. During playback it is rounded down to a multiple of a small step, to limit
+/// redraws.
 fn instant(s: &Snapshot) -> Time {
     if !s.playing {
         return s.now;

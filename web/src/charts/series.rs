@@ -66,12 +66,13 @@ pub struct Chart {
     pub least_top: f64,
 }
 
-/// The time range to chart, and a cluster view from its end or later.
+/// The time range of a chart, with a cluster view taken at or after the end of that range.
 pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// Known events after the range. The first ISR change among them gives the earlier ISR.
+    /// The known events after the range. If the range has no ISR change, the first one among these events shows what
+    /// the ISR was.
     pub after: &'a [Event],
 }
 
@@ -89,7 +90,7 @@ impl ChartWindow<'_> {
     }
 }
 
-/// The chart of a partition's log, as a list of one. `events` end at `past.now`.
+/// Returns a list with one chart: the leader's log end offset and high watermark. `events` must end at `past.now`.
 pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let Readings { end, high, .. } = Readings::of(events, partition);
     let lines =
@@ -97,7 +98,8 @@ pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWind
     vec![past.chart(format!("Leader's log of {partition}"), lines, 5.0)]
 }
 
-/// The partition's log, the lag of all consumers, the throughput and the partition's ISR. `events` end at `past.now`.
+/// Returns the charts of the partition's log, consumer lag, throughput and the partition's ISR. `events` must end at
+/// `past.now`.
 pub fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let mut charts = log(events, partition, past);
     for (title, points) in lag::series(events, past) {
@@ -167,7 +169,8 @@ impl Readings {
     }
 }
 
-/// Records acknowledged in each whole second. The unfinished last second is left out, because it would look like a drop.
+/// Returns the number of records acknowledged in each whole second. Omits the unfinished last second, which would look
+/// like a drop.
 fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
     let mut points: Vec<(f64, f64)> = Vec::new();
     let mut add = |second: u64, records: f64| match points.last_mut() {
@@ -187,7 +190,7 @@ fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
             add(event.at.as_ms() / 1000, f64::from(records));
         }
     }
-    // Likewise for a trailing gap, once it has lasted a whole second.
+    // Also record a trailing gap as zero, once it has lasted a whole second.
     let silent = points.last().map(|(last, _)| last + 1.0).filter(|since| since + 1.0 <= secs(now));
     points.extend(silent.map(|since| (since, 0.0)));
     points

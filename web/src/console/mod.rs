@@ -38,7 +38,7 @@ pub struct DockProps {
 #[component]
 pub fn DockBar(props: &DockProps) -> Html {
     let (choose, lab) = (use_choose(), use_lab());
-    // Without the focus, typing a setting would fire shortcuts.
+    // Focus the setting field, or typing a setting would trigger keyboard shortcuts.
     use_effect_with(props.dock, |dock| {
         let field = gloo::utils::document().get_element_by_id("setting").filter(|_| *dock == Some(Dock::Compare));
         if let Some(field) = field.and_then(|field| field.dyn_into::<HtmlElement>().ok()) {

@@ -51,7 +51,8 @@ fn execute(lab: &Lab, command: &str) -> Line {
     }
 }
 
-/// The response to an accepted command. The cluster handles a request later and may still reject it.
+/// Returns the confirmation to print for an accepted command. If the command sends a request, the cluster handles it
+/// later and may still reject it.
 fn confirmation(lab: &Lab, action: &Action) -> String {
     let Some(request) = model::needs_time(action) else { return "done".into() };
     let when = if lab.is_live() { "" } else { " It is sent when the simulation runs." };
@@ -124,7 +125,7 @@ impl Screen {
 
 #[derive(Properties, PartialEq)]
 pub struct TerminalProps {
-    /// Takes the focus when it appears.
+    /// Whether the input field takes the focus when the console appears.
     #[prop_or(true)]
     pub focus: bool,
     /// The latest tool command and its output.
@@ -189,7 +190,8 @@ fn wants_shell(line: &str) -> bool {
     line.split_whitespace().any(|word| ["|", ">", ">>", "<", "&&", "||", ";", "&"].contains(&word))
 }
 
-/// The output, which belongs to the cluster and outlives the console. A running tool's output is added as it arrives.
+/// Returns the console's scrollback, and appends a running tool's output as it arrives. The scrollback is stored with
+/// the cluster, so it survives closing the console.
 #[hook]
 fn use_screen(typed: Option<Rc<TerminalCommand>>) -> UseReducerHandle<Screen> {
     let lab = use_lab();
