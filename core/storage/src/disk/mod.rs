@@ -54,7 +54,7 @@ pub trait Disk {
     /// Reads up to `len` bytes from `position`, or fewer at the end of the file.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
     /// Truncates the file and starts a new generation. A power loss may undo the truncation, but then also undoes any
-    /// later file creation: like Kafka's, these logs rely on a file system that journals both in order.
+    /// later file creation. Like Kafka, the log relies on the file system journaling these operations in order.
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()>;
     /// Pads the file with zeros to `len` bytes; a `len` of 0 removes the padding. The padding is invisible while the
     /// file is open, but is part of the file when it is reopened after a crash. Does nothing on a disk that would not

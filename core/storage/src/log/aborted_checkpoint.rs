@@ -1,6 +1,8 @@
-//! The `aborted-checkpoint` file, which Kafka does not have: one line per segment with a `.txnindex`, holding the
-//! offset of its last abort marker. Most segments have no such index, so without this file a lost index would go
-//! undetected and aborted records would become visible.
+//! The `aborted-checkpoint` file, which detects a lost `.txnindex`. Kafka has no such file. Each line holds the offset
+//! of the last abort marker of a segment that has a `.txnindex`.
+//!
+//! Most segments have no transaction index, so without this file a lost one would go unnoticed and aborted records
+//! would become visible.
 
 use super::partition_log::Log;
 use crate::disk::{Disk, DiskResult};
@@ -13,8 +15,8 @@ impl Log {
         if text.is_empty() { Ok(()) } else { disk.replace(&self.aborted_checkpoint(), text.as_bytes(), false) }
     }
 
-    /// Returns the base offset of the first segment whose index lacks a checkpointed marker. If the cleaner removed the
-    /// marker, this causes one unnecessary scan.
+    /// Returns the base offset of the first segment whose transaction index lacks a checkpointed marker, and so must be
+    /// rebuilt. If the cleaner removed that marker, the result only causes one unnecessary scan.
     pub(super) fn first_incomplete_txn_index(&self, disk: &dyn Disk) -> Option<i64> {
         let bytes = disk.read(&self.aborted_checkpoint()).ok()?;
         let markers = std::str::from_utf8(&bytes).ok()?.lines().filter_map(|line| line.parse().ok());

@@ -16,7 +16,7 @@ use crate::sim::{
     process::Role,
 };
 
-/// 1 Gbit/s.
+/// The bandwidth of a simulated link: 1 Gbit/s.
 const BYTES_PER_US: u64 = 125;
 
 impl World {

@@ -1,7 +1,7 @@
 //! Halts a world that makes no progress in simulated time or outgrows its memory (`docs/limits.md`).
 //!
-//! The guard counts steps and bytes, never wall-clock time, so a run halts at the same step on every machine. It changes
-//! nothing that a machine can observe, so a run that does not halt keeps its hash.
+//! The guard counts steps and bytes, never wall-clock time, so a run halts at the same step on every computer. It
+//! changes nothing that a state machine can observe, so a run that does not halt keeps its hash.
 
 use std::collections::BTreeMap;
 
@@ -15,26 +15,27 @@ use crate::{
     sim::{network::Item, node::Node},
 };
 
-/// Steps that a world may take per simulated millisecond in the long run, and in a burst on top of that. A cluster under
-/// 1,000 records per second takes about five.
+/// The sustained limit on steps per simulated millisecond. A burst may exceed it by `BURST_STEPS` in total. A cluster
+/// handling 1,000 records per second takes about five steps per millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
-/// Sending this many bytes takes about as long as an ordinary step.
+/// The number of bytes sent that count as one extra step, since sending them takes about as long.
 const STEP_BYTES: u64 = 2048;
-/// The memory limit for logs and queued records. A timeline's limit is lower, because it runs in a browser.
+/// The memory limit for logs and queued records. `MAX_TIMELINE_MIB` is lower, because a timeline runs in a browser.
 const MAX_MIB: u64 = 1024;
 const MAX_TIMELINE_MIB: u64 = 512;
-/// The limit on files across all disks. A replica has about four, and so does each further segment.
+/// The limit on files across all disks. A replica starts with about four files, and each further segment adds about
+/// four.
 const MAX_FILES: usize = 100_000;
 /// The limit on replicas across all partitions, however they were created.
 const MAX_REPLICAS: usize = 20_000;
-/// Replicas are counted after this many steps, because one request can create thousands.
+/// The number of steps between replica counts. It is small because one request can create thousands of replicas.
 const COUNT_STEPS: u64 = 32;
-/// The frames kept for inspection are dropped beyond this size. Replay restores them.
+/// The size limit on frames kept for inspection. Beyond it they are dropped, and replay restores them.
 const MAX_KEPT_FRAME_BYTES: usize = 64 << 20;
 /// The estimated memory of a queued input or record, without its payload.
 const ITEM_BYTES: usize = 200;
-/// Memory is measured after this many steps or bytes sent, whichever comes first.
+/// Memory is measured every `MEASURE_STEPS` steps or `MEASURE_BYTES` bytes sent, whichever comes first.
 const MEASURE_STEPS: u64 = 4096;
 const MEASURE_BYTES: u64 = 8 << 20;
 /// Replica files are deduplicated each time the disks have grown by this much.
@@ -80,7 +81,7 @@ impl Guard {
 }
 
 impl World {
-    /// Why this world stopped, if it exceeded a limit. Nothing happens in it from then on, and actions are rejected.
+    /// Returns why this world halted, if it exceeded a limit. A halted world takes no more steps and rejects actions.
     pub fn halted(&self) -> Option<&Halt> {
         self.guard.halt.as_ref()
     }

@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// One in this many inputs is followed by a check that the process left no work pending.
+/// The number of inputs between checks that a process left no work pending.
 const DRAIN_CHECK_INTERVAL: u64 = 499;
 
 impl World {

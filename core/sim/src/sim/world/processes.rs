@@ -19,7 +19,8 @@ use crate::{
     },
 };
 
-/// The limit on consecutive inputs after which a node requests an immediate wake-up.
+/// The maximum number of consecutive inputs after which a node's deadline may already be due. At this limit the world
+/// halts.
 const MAX_IDLE_WAKES: u32 = 10_000;
 
 impl World {

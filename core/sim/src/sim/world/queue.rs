@@ -18,7 +18,7 @@ use crate::sim::network::{ConnKey, NodeIndex};
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     at: Time,
-    /// Breaks ties in scheduling order.
+    /// The sequence number, which orders entries with the same time by when they were scheduled.
     number: u64,
     what: ScheduledTask,
 }
@@ -164,7 +164,8 @@ impl World {
         self.run_until(self.now.plus_ms(ms));
     }
 
-    /// Runs until an event matches `wanted` and finishes that instant, or runs until `limit`.
+    /// Runs until an event matches `wanted`, finishes that instant, and returns the event. Returns `None` if `limit` is
+    /// reached first.
     pub fn run_until_event(&mut self, mut wanted: impl FnMut(&Event) -> bool, limit: Time) -> Option<Event> {
         let mut seen = self.events.len();
         while self.next_at().is_some_and(|at| at <= limit) {

@@ -8,7 +8,7 @@ use bytes::{Bytes, BytesMut};
 /// chunk.
 const CHUNK: usize = 4 << 10;
 
-/// Bytes in shared chunks: all but the last are full.
+/// The bytes of a file, stored as full chunks that clones share, followed by a partial tail.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Content {
     chunks: Arc<Vec<Bytes>>,

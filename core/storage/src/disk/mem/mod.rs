@@ -40,7 +40,7 @@ pub struct MemDisk {
     clock_ms: Option<i64>,
 }
 
-/// A directory change: the path now refers to this file, or to none.
+/// A directory change: a path, and the file that it now refers to (`None` if it was removed).
 type NameChange = (String, Option<u64>);
 
 /// A truncation of synced data.
@@ -66,8 +66,9 @@ struct MemFile {
     safe: usize,
     generation: u32,
     modified_ms: Option<i64>,
-    /// Reference counts: `present` counts current names and handles, and `durable` the names that may exist after a
-    /// power loss. The file is dropped when both are zero. Counting avoids scanning all files on each change.
+    /// The number of current names and open handles that refer to this file. `durable` counts the names that may refer
+    /// to it after a power loss. The file is dropped when both are zero, which avoids scanning all files on each
+    /// change.
     present: u32,
     durable: u32,
 }
@@ -108,8 +109,8 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.clone(), self.files[file].content.read(0, usize::MAX))).collect()
     }
 
-    /// Deduplicates the memory of equal content in files with the same path on these disks, such as replicas. Contents
-    /// are unchanged.
+    /// Makes files with the same path on these disks, such as replicas, share the memory of their equal content.
+    /// Contents are unchanged.
     pub fn share<'a>(disks: impl Iterator<Item = &'a mut Self>) {
         let mut longest: BTreeMap<&str, Content> = BTreeMap::new();
         for Self { names, files, .. } in disks {
@@ -156,8 +157,8 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.as_str(), self.files[file].content.len() as u64))
     }
 
-    /// Returns the file's generation and its bytes from `position` on that are certain to survive a power loss. Within
-    /// one generation, bytes are only appended.
+    /// Returns the file's generation and its durable bytes from `position` onwards, or `None` if the file does not
+    /// exist. Within one generation, bytes are only appended.
     pub fn synced(&self, path: &str, position: usize) -> Option<(u32, Bytes)> {
         let file = &self.files[self.names.get(path)?];
         Some((file.generation, file.content.read(position, file.safe.saturating_sub(position))))
