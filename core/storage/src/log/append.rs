@@ -38,7 +38,8 @@ impl Log {
         self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin(), None)
     }
 
-    /// As [`Self::append_as_leader`], with the current time, which `segment.ms` needs for segments without timestamps.
+    /// Appends a client's batch as the leader, like [`Self::append_as_leader`]. `now_ms` lets `segment.ms` apply to
+    /// segments without timestamps.
     pub fn append_as_leader_at(
         &mut self,
         disk: &mut dyn Disk,
@@ -91,7 +92,8 @@ impl Log {
         self.append_fetched(disk, fetched, None)
     }
 
-    /// As [`Self::append_as_follower`], with the current time, which `segment.ms` needs for segments without timestamps.
+    /// Appends fetched batches as a follower, like [`Self::append_as_follower`]. `now_ms` lets `segment.ms` apply to
+    /// segments without timestamps.
     pub fn append_as_follower_at(
         &mut self,
         disk: &mut dyn Disk,

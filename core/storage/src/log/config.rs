@@ -10,9 +10,9 @@ pub struct LogConfig {
     pub segment_ms: u64,
     /// Maximum random jitter subtracted from `segment_ms` for each segment, so that partitions do not all roll at once.
     pub segment_jitter_ms: u64,
-    /// -1: no limit.
+    /// `retention.ms`: the age after which a segment may be deleted, or -1 for no limit.
     pub retention_ms: i64,
-    /// -1: no limit.
+    /// `retention.bytes`: the log size beyond which old segments may be deleted, or -1 for no limit.
     pub retention_bytes: i64,
     pub index_interval_bytes: u32,
     pub segment_index_bytes: u32,
@@ -31,9 +31,9 @@ pub struct LogConfig {
     pub max_compaction_lag_ms: u64,
     /// Time for which a tombstone stays readable after the first cleaning pass that sees it.
     pub delete_retention_ms: u64,
-    /// `compression.type`, with its level; `None` is `producer`.
+    /// The codec and level from `compression.type`. `None` means `producer`: batches keep the producer's codec.
     pub compression: Option<Compression>,
-    /// `message.timestamp.type=LogAppendTime`.
+    /// Whether `message.timestamp.type` is `LogAppendTime`.
     pub log_append_time: bool,
     pub message_timestamp_before_max_ms: i64,
     pub message_timestamp_after_max_ms: i64,

@@ -18,7 +18,7 @@ pub struct EpochCache {
     pub(super) dirty: bool,
     /// Whether changes stay in memory because the log has no files yet.
     in_memory: bool,
-    /// The file is out of date because the disk was full. It is written before the next record.
+    /// Whether the file is out of date because the disk was full. If so, it is written before the next append.
     deferred: bool,
 }
 
@@ -27,7 +27,7 @@ impl EpochCache {
         Self { path: format!("{dir}/leader-epoch-checkpoint"), ..Self::default() }
     }
 
-    /// Keeps all changes in memory until [`Self::write`] is called.
+    /// Returns a cache that keeps all changes in memory until [`Self::write`] is called.
     pub(super) fn in_memory(self) -> Self {
         Self { in_memory: true, ..self }
     }
@@ -84,7 +84,8 @@ impl EpochCache {
         self.store(disk, entries)
     }
 
-    /// As [`Self::assign`], for an epoch without records. It succeeds on a full disk, where a leader must still serve reads.
+    /// Records that `epoch` starts at `start`, before it has any records. Unlike [`Self::assign`], this succeeds on a
+    /// full disk, where a leader must still serve reads.
     pub(super) fn announce(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         self.change_or_defer(|epochs| epochs.assign(disk, epoch, start))
     }
@@ -94,8 +95,8 @@ impl EpochCache {
         if self.deferred { self.store(disk, self.entries.clone()) } else { Ok(()) }
     }
 
-    /// Applies a change at the log end, only in memory if the disk is full. The outdated file is safe until the next append,
-    /// because recovery drops the epochs that begin at or after the log end.
+    /// Applies a change at the log end. If the disk is full, applies it in memory and defers the write. The outdated
+    /// file is safe until the next append, because recovery drops the epochs that begin at or after the log end.
     fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
         match change(self) {
             Err(error) if error.is_transient() => {
@@ -122,9 +123,11 @@ impl EpochCache {
         self.store(disk, entries)
     }
 
-    /// Returns the largest known epoch not above `epoch`, and its end offset: the next epoch's start, or
-    /// `log_end_offset` for the latest epoch. If `epoch` precedes all known epochs, returns `epoch` itself and the
-    /// first start offset. Returns `None` if `epoch` is -1 or above all known epochs, or if the cache is empty.
+    /// Returns the largest known epoch not above `epoch`, and its end offset. An epoch ends where the next one starts,
+    /// and the latest ends at `log_end_offset`.
+    ///
+    /// If `epoch` precedes all known epochs, returns `epoch` itself and the first start offset. Returns `None` if
+    /// `epoch` is -1 or above all known epochs, or if the cache is empty.
     pub fn end_offset_for(&self, epoch: i32, log_end_offset: i64) -> Option<(i32, i64)> {
         let last = self.last_epoch()?;
         if epoch == last {

@@ -3,7 +3,7 @@
 use super::cleaner::swap;
 use crate::disk::{Disk, DiskError, DiskResult};
 
-/// The record batches. A segment exists if this file does.
+/// The extension of the file that holds the record batches. A segment exists if this file does.
 pub(super) const LOG: &str = "log";
 pub(super) const OFFSET_INDEX: &str = "index";
 pub(super) const TIME_INDEX: &str = "timeindex";

@@ -9,7 +9,7 @@ use crate::disk::{Disk, DiskResult, FileId};
 pub(super) trait Entry: Copy + std::fmt::Debug {
     const LEN: usize;
     fn encode(&self, out: &mut Vec<u8>);
-    /// `bytes` has [`Self::LEN`] bytes.
+    /// Decodes an entry from exactly [`Self::LEN`] bytes.
     fn decode(bytes: &[u8]) -> Self;
 }
 

@@ -5,7 +5,8 @@ use lab_common::bug;
 use super::index::{Entry, Index};
 use crate::disk::{Disk, DiskResult};
 
-/// The batch that ends with `base_offset + last_offset` begins at `position` of its segment.
+/// An entry of the offset index: the byte `position` of a batch in its segment, and the batch's `last_offset` relative
+/// to the segment's base offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct OffsetEntry {
     pub(super) last_offset: u32,

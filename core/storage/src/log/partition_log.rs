@@ -119,7 +119,8 @@ impl Log {
         &self.epochs
     }
 
-    /// Returns the end offset of `epoch` in this log: see [`EpochCache::end_offset_for`].
+    /// Returns the largest known epoch not above `epoch`, and its end offset in this log. See
+    /// [`EpochCache::end_offset_for`].
     pub fn end_offset_for_epoch(&self, epoch: i32) -> Option<(i32, i64)> {
         self.epochs.end_offset_for(epoch, self.log_end_offset())
     }
@@ -219,7 +220,7 @@ impl Log {
         Ok(())
     }
 
-    /// Returns the files to sync to make the whole log durable: usually just one.
+    /// Returns the files to sync to make the whole log durable. Usually that is only the active segment.
     pub fn flush(&self) -> Flush {
         let mut targets = Vec::new();
         if !self.has_files {

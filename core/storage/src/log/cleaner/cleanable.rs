@@ -40,7 +40,8 @@ impl Log {
         self.cleaned_to = offset;
     }
 
-    /// As [`Self::cleanable_range`], but `min.compaction.lag.ms` does not protect segments without timestamps.
+    /// Returns the range to clean, like [`Self::cleanable_range`], except that `min.compaction.lag.ms` does not protect
+    /// segments without timestamps.
     #[deprecated(note = "use `cleanable_range`, which can read the modification times of segments")]
     pub fn cleanable(&self, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
         self.cleanable_range(&MemDisk::new(), last_stable_offset, now_ms)

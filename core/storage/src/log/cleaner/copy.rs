@@ -21,7 +21,7 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(super) struct SegmentCopy {
     sources: Vec<Source>,
-    /// Index of the source being read; `position` is that of its next batch.
+    /// The index in `sources` of the segment being read. `position` is the byte position of that segment's next batch.
     at: usize,
     position: u64,
     into: Segment,

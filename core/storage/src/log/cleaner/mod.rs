@@ -49,7 +49,7 @@ const STEP_BYTES: usize = 1 << 20;
 /// The outcome of one step: the work that the caller must do before the pass can continue, or the end of the pass.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
-    /// Run this job and pass its result to [`Cleaning::worked`].
+    /// Run this job and pass its result to [`Cleaning::handle_work_result`].
     Work(Work),
     /// Sync these targets, then call [`Cleaning::synced`]. The old segments can be deleted only once the new one is
     /// durable.

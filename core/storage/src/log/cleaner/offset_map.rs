@@ -39,7 +39,8 @@ impl OffsetMap {
         Self { offsets: BTreeMap::new(), keys_max: (keys_max as usize).max(1), latest_offset: -1 }
     }
 
-    /// Records the latest offset of `key`. Returns `false` if the map is full, even if it already contains the key.
+    /// Records the latest offset of `key` and returns `true`. If the map is full, changes nothing and returns `false`,
+    /// even for a key that it already contains.
     pub(super) fn put(&mut self, key: KeyHash, offset: i64) -> bool {
         let has_room = self.offsets.len() < self.keys_max;
         if has_room {

@@ -12,7 +12,8 @@ use crate::log::aborted::AbortedTxn;
 pub(super) struct CleanedTransactions {
     /// Aborted transactions that start after the scan position.
     ahead: VecDeque<AbortedTxn>,
-    /// Ongoing aborted transactions by producer id, and whether a record of each has been seen.
+    /// The aborted transactions that are open at the scan position, by producer id. The flag is set once a record of
+    /// the transaction has been seen.
     aborted: BTreeMap<i64, (AbortedTxn, bool)>,
     /// Producers with records seen in an ongoing transaction that was not aborted.
     committed: BTreeSet<i64>,
@@ -39,8 +40,8 @@ impl CleanedTransactions {
         self.aborted.contains_key(&header.producer_id)
     }
 
-    /// Handles a control batch. Returns whether it can be discarded and, if it aborts a transaction that still has
-    /// records, the entry for the cleaned segment's transaction index.
+    /// Handles a control batch. Returns (whether the batch can be discarded, entry for the cleaned segment's
+    /// transaction index). The entry is present only if the batch aborts a transaction that still has records.
     pub fn handle_control_batch(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
         self.advance_to(header.last_offset());
         if header.record_count == 0 {

@@ -14,8 +14,8 @@ use super::offset_map::{KeyHash, OffsetMap};
 /// A job of a cleaning pass.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Work {
-    /// Hashes the keys at or after offset `from`. Each entry is a last offset and its batch, or `None` if the batch is
-    /// to be skipped.
+    /// Hashes the keys of the records at or after offset `from`. Each entry of `batches` is a batch's last offset and
+    /// the batch itself, or `None` in place of a batch to skip.
     FindKeys { batches: Vec<(i64, Option<Batch>)>, from: i64 },
     /// Removes the records that compaction discards from a chunk of batches.
     FilterRecords(Filter),
@@ -47,7 +47,7 @@ impl Work {
     }
 }
 
-/// The keys of a batch, in order.
+/// The key hashes of a batch, each with its record's offset, in offset order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keys {
     pub last_offset: i64,
@@ -77,7 +77,8 @@ pub struct ClassifiedBatch {
     pub is_void: bool,
     /// Whether to retain its header even if all its records are removed.
     pub is_last: bool,
-    /// Whether it is the marker of a transaction with no remaining records, removable after `delete.retention.ms`.
+    /// Whether the batch is the marker of a transaction with no remaining records. Such a marker can be removed after
+    /// `delete.retention.ms`.
     pub ends_nothing: bool,
 }
 
@@ -142,7 +143,8 @@ impl Filter {
         Ok((Some(retained(header, &kept, horizon)?), kept.len() as u64))
     }
 
-    /// `Cleaner.shouldRetainRecord`.
+    /// Whether compaction keeps this record: it must be the newest of its key and not an expired tombstone
+    /// (`Cleaner.shouldRetainRecord`). Records beyond the offset map are always kept.
     fn should_retain_record(&self, offset: i64, horizon: Option<i64>, record: &BorrowedRecord<'_>) -> bool {
         if offset > self.map.latest_offset() {
             return true;
