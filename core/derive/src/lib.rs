@@ -1,5 +1,6 @@
 //! The `Message` derive. From one Rust struct it generates Kafka's defaults, bounded decoding and encoding for every
-//! version, and a static description (`Schema` in lab-core) used by annotation, tests and the comparison with Kafka.
+//! version, and a static description (`Schema` in lab-protocol) used by annotation, tests and the comparison with
+//! Kafka.
 //!
 //! A struct with `#[message(...)]` is a top-level message and implements `wire::message::Message`. A struct without it
 //! is nested, and is flexible whenever the enclosing message is. Attributes use Kafka's own terms and version notation
@@ -9,7 +10,7 @@
 //! - `#[wire(versions, nullable, default, tag, tagged, flexible, ignorable)]`: `tagged` is needed only if it differs
 //!   from `versions`; `flexible = "none"` marks a field that keeps the non-flexible encoding in flexible versions.
 //!
-//! The generated code refers to `crate::wire`, so the derive works only in lab-core.
+//! The generated code refers to `crate::wire`, so the derive works only in lab-protocol.
 
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
