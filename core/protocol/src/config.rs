@@ -36,7 +36,8 @@ pub struct AdvertisedListener {
 pub struct NodeConfig {
     pub cluster_id: String,
     pub node_id: NodeId,
-    /// From `meta.properties`; part of the replica's identity in votes and fetches (KIP-853).
+    /// The log directory's ID, from `meta.properties`. It is part of the replica's identity in votes and fetches
+    /// (KIP-853).
     pub directory_id: Uuid,
     /// The incarnation ID (KIP-631), generated at each process start from the seed or the system's randomness.
     pub incarnation_id: Uuid,
@@ -48,7 +49,8 @@ pub struct NodeConfig {
     pub rack: Option<String>,
     /// The address at which other brokers reach this broker.
     pub advertised: Endpoint,
-    /// All listeners that a broker registers. If this is empty, it registers `advertised` as its inter-broker listener.
+    /// The listeners that a broker registers. If the list is empty, the broker registers `advertised` as its
+    /// inter-broker listener.
     pub advertised_listeners: Vec<AdvertisedListener>,
     pub inter_broker_listener_name: String,
     pub voters: Vec<Voter>,

@@ -8,7 +8,7 @@ const METADATA_VERSIONS: &str = "3.3-IV3 3.4-IV0 3.5-IV0 3.5-IV1 3.5-IV2 3.6-IV0
                                  3.7-IV3 3.7-IV4 3.8-IV0 3.9-IV0 4.0-IV0 4.0-IV1 4.0-IV2 4.0-IV3 4.1-IV0 4.1-IV1 4.2-IV0 \
                                  4.2-IV1 4.3-IV0 4.4-IV0";
 
-/// A feature's level as Kafka's tools print it (`FeatureCommand.levelToString`).
+/// Formats a feature level as Kafka's tools print it (`FeatureCommand.levelToString`).
 pub fn level_name(feature: &str, level: i16) -> String {
     if feature != METADATA_VERSION {
         return level.to_string();

@@ -5,7 +5,7 @@ use super::{
     table::{self, Scope},
 };
 
-/// A key and the field it sets.
+/// A config key, with accessors for the `NodeConfig` field that it sets.
 pub struct Field {
     pub name: &'static str,
     get: fn(&NodeConfig) -> String,
@@ -18,8 +18,8 @@ impl Field {
         (self.get)(config)
     }
 
-    /// Sets the field from a validated `value`. A value that the field cannot hold becomes the nearest one it can, and
-    /// Kafka's -1 for "never" becomes the longest possible time.
+    /// Sets the field from a validated `value`. An out-of-range value is replaced by the nearest one that the field can
+    /// hold. Kafka's -1 for "never" becomes the longest possible time.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
@@ -52,7 +52,7 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "unclean.leader.election.enable",
 ];
 
-/// The node keys that are read together at startup to determine its addresses, roles and directories.
+/// The keys that a node reads together at startup to determine its addresses, roles and directories.
 pub const NODE_ACTED_ON: &[&str] = &[
     "advertised.listeners",
     "broker.id",
@@ -121,7 +121,7 @@ macro_rules! fields {
     };
 }
 
-/// Sorted by name.
+/// All implemented node keys that map to a field, sorted by name.
 pub static FIELDS: &[Field] = fields! {
     "auto.create.topics.enable" auto_create_topics_enable flag;
     "auto.leader.rebalance.enable" auto_leader_rebalance_enable flag;
@@ -198,8 +198,8 @@ pub static FIELDS: &[Field] = fields! {
 };
 
 impl NodeConfig {
-    /// Returns a key's value in the node's properties file, or `None` if it has its default. A simulated node has no
-    /// file, so any field that differs from Kafka's default counts as set.
+    /// Returns the value that the node's properties file sets for a key, or `None` if the file does not set it. A
+    /// simulated node has no file, so any field that differs from Kafka's default counts as set.
     pub fn static_value(&self, name: &str) -> Option<String> {
         if let Some(value) = self.properties.get(name) {
             return Some(value.clone());
@@ -233,8 +233,8 @@ impl NodeConfig {
     }
 }
 
-/// Returns Kafka's default in the field's unit. For a key that exists in several units, it is the default of the
-/// coarsest.
+/// Returns Kafka's default for the field of key `name`, in the field's unit. If the setting has keys in several units,
+/// the default comes from the coarsest one.
 pub fn default_of_field(name: &str) -> String {
     let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {

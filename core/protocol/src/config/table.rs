@@ -70,7 +70,7 @@ pub enum Update {
     PerListener,
 }
 
-/// A key that supplies the value when another is not set.
+/// A fallback key, which supplies the value when the main key is not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Synonym {
     pub name: &'static str,
@@ -106,7 +106,7 @@ impl ConfigKey {
                 fields::field(self.name).is_some()
                     || fields::NODE_ACTED_ON.contains(&self.name)
                     || fields::CONNECTION_LIMITS.contains(&self.name)
-                    // It supplies the default of an implemented topic key.
+                    // A broker key also counts if it supplies the default of an implemented topic key.
                     || keys(Scope::Topic)
                         .iter()
                         .any(|topic| topic.synonyms.iter().any(|s| s.name == self.name) && topic.is_acted_on())
@@ -115,7 +115,8 @@ impl ConfigKey {
         }
     }
 
-    /// Whether Kafka applies a change at run time while Kafka Lab reads the key only from the node's properties file.
+    /// Whether Kafka Lab reads this key only at startup, from the properties file, although Kafka can update it at run
+    /// time.
     pub fn is_read_at_start_only(&self) -> bool {
         self.scope == Scope::Broker && self.update != Update::ReadOnly && fields::NODE_ACTED_ON.contains(&self.name)
     }
@@ -168,7 +169,7 @@ pub fn broker_synonyms(name: &str) -> Vec<&str> {
     }
 }
 
-/// Kafka: `DynamicBrokerConfig.LISTENER_MECHANISM_CONFIGS`.
+/// The keys that may be prefixed with a SASL mechanism (Kafka: `DynamicBrokerConfig.LISTENER_MECHANISM_CONFIGS`).
 const MECHANISM_KEYS: [&str; 5] = [
     "sasl.jaas.config",
     "sasl.login.callback.handler.class",

@@ -7,7 +7,7 @@ use super::table::{self, ConfigKey, Kind, Scope};
 #[derive(Clone, Debug, PartialEq)]
 pub enum Limit {
     Any,
-    /// Bounds are kept as text, because Kafka's messages quote them as written.
+    /// A numeric range. The bounds are kept as text, because Kafka's messages quote them as written.
     Range {
         least: Option<&'static str>,
         most: Option<&'static str>,
@@ -16,17 +16,17 @@ pub enum Limit {
         words: &'static str,
         any_case: bool,
     },
-    /// If `words` is `None`, any item is allowed.
+    /// A list whose items must be among `words`. If `words` is `None`, any item is allowed.
     List {
         words: Option<&'static str>,
         empty: bool,
     },
     NonEmpty,
-    /// Kafka: `CompressionType.GZIP.levelValidator`.
+    /// A gzip level from 1 to 9, or -1 (Kafka: `CompressionType.GZIP.levelValidator`).
     GzipLevel,
-    /// Kafka: `ThrottledReplicaListValidator`.
+    /// A list of `partition:broker` pairs, or `*` (Kafka: `ThrottledReplicaListValidator`).
     ThrottledReplicas,
-    /// Kafka: `ShareGroupAutoOffsetResetStrategy.Validator`.
+    /// `earliest`, `latest` or `by_duration:` with a duration (Kafka: `ShareGroupAutoOffsetResetStrategy.Validator`).
     OffsetReset,
 }
 
@@ -60,13 +60,13 @@ impl Limit {
     }
 }
 
-/// Whether a value may name this class. Only the Kafka classes that appear in its own defaults are accepted.
+/// Whether `name` is an accepted class name. Only classes that Kafka itself uses as a config default are accepted.
 fn is_class(name: &str) -> bool {
     name.starts_with("org.apache.kafka.")
         && table::keys(Scope::Broker).iter().any(|key| key.kind == Kind::Class && key.default == Some(name))
 }
 
-/// Kafka: `ConfigException`.
+/// Formats the error message for an invalid config value (Kafka: `ConfigException`).
 pub fn invalid(value: &str, name: &str, why: impl std::fmt::Display) -> String {
     format!("Invalid value {value} for configuration {name}: {why}")
 }
@@ -278,7 +278,8 @@ fn ascii_digit(c: char) -> char {
     digit.and_then(|digit| char::from_digit(digit, 10)).unwrap_or(c)
 }
 
-/// The zero of each Unicode digit block in the Basic Multilingual Plane. The other nine digits follow it.
+/// The code point of the digit zero in each Unicode digit block of the Basic Multilingual Plane. The other nine digits
+/// follow it.
 const ZEROS: [u32; 37] = [
     0x0030, 0x0660, 0x06f0, 0x07c0, 0x0966, 0x09e6, 0x0a66, 0x0ae6, 0x0b66, 0x0be6, 0x0c66, 0x0ce6, 0x0d66, 0x0de6,
     0x0e50, 0x0ed0, 0x0f20, 0x1040, 0x1090, 0x17e0, 0x1810, 0x1946, 0x19d0, 0x1a80, 0x1a90, 0x1b50, 0x1bb0, 0x1c40,

@@ -1,4 +1,4 @@
-//! AllocateProducerIds (key 67): a block of producer ids for one broker (KIP-730).
+//! AllocateProducerIds (key 67): a broker requests a block of producer IDs from the controller (KIP-730).
 
 use lab_derive::Message;
 

@@ -61,7 +61,7 @@ pub fn annotate_message(schema: &'static Schema, version: i16, bytes: &Bytes) ->
 }
 
 /// Annotates record batches from a Produce request, a Fetch response or a log segment. Set `metadata` for
-/// `__cluster_metadata`, whose record values are messages too.
+/// `__cluster_metadata`, so that record values are decoded as metadata records.
 pub fn annotate_batches(bytes: &Bytes, metadata: bool) -> Vec<Note> {
     let mut walk = Walk::new(bytes);
     walk.metadata = metadata;
@@ -364,7 +364,7 @@ impl<'a> Walk<'a> {
         self.blob(end - self.reader.position(), "malformed record")
     }
 
-    /// Tries `walk`, and backtracks unless it ends exactly at `end`.
+    /// Runs `walk` and returns whether it ended exactly at `end`. If not, restores the previous position and notes.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -418,8 +418,8 @@ impl<'a> Walk<'a> {
         self.within(name, |walk| walk.note(from, "bytes", value))
     }
 
-    /// Annotates a record's key. In a control batch the key holds a version and a type, and the schema of the matching
-    /// value is returned.
+    /// Annotates a record's key. In a control batch, the key holds a version and a control record type, and the
+    /// function returns the schema of that type's value.
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {
@@ -502,7 +502,7 @@ impl Kind {
     }
 }
 
-/// Formats a number, with its meaning if the field gives it one.
+/// Formats a number for display. For fields such as `error_code`, adds the name of the value.
 fn number(field: &str, value: i64) -> String {
     let code = i16::try_from(value).unwrap_or(i16::MIN);
     let meaning = match field {
