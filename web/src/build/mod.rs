@@ -18,7 +18,8 @@ use crate::{
     ui::{Dialog, Dock, UiAction},
 };
 
-/// The form's sections: the kinds of scenario line in each, its title, and the kinds that can be added.
+/// The form's sections. Each entry has the kinds of scenario line that the section shows, its title, and the kinds that
+/// the user can add.
 const SECTIONS: [(&[&str], &str, &[&str]); 7] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),
