@@ -1,4 +1,4 @@
-//! The home page: a running cluster, one action, and the three ways into the site.
+//! The home page: a running cluster, one call to action, and links to the site's three sections.
 
 use std::rc::Rc;
 
@@ -26,7 +26,7 @@ use crate::{
 pub(crate) const SCENARIO: &str = "sandbox,quiet,opens=8000,\
     traffic orders every=900 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\
     traffic orders every=1800 by=P2 keys=\"ana,eve\" from=4400";
-/// A seed with which broker 1 leads that partition.
+/// A seed for which broker 1 leads the partition shown on the home page.
 pub(crate) const SEED: u64 = 1;
 
 const COMMAND: &str = "kafka-lab up";
@@ -71,8 +71,8 @@ struct InvitationProps {
     partition: TopicPartition,
 }
 
-/// The home page's call to action. It remains the same button when it switches to offering the lesson, so that it keeps
-/// the focus.
+/// The home page's call to action: first "Kill the leader", then a link to the lesson. Both use the same button
+/// element, so that it keeps the focus.
 #[component]
 fn Invitation(props: &InvitationProps) -> Html {
     let (lab, view) = (use_lab(), &props.snapshot.view);

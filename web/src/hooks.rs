@@ -36,7 +36,7 @@ pub fn use_animation_frame(running: bool, on_frame: Callback<f64>) {
             if let (Some(id), Some(window)) = (handle.borrow_mut().take(), web_sys::window()) {
                 let _ = window.cancel_animation_frame(id);
             }
-            // Dropped on the next turn: this may run inside the closure itself.
+            // Drop the closure in a later task, because this cleanup may run inside the closure itself.
             gloo::timers::callback::Timeout::new(0, move || drop(closure.borrow_mut().take())).forget();
         }
     });
@@ -73,7 +73,7 @@ fn window_width() -> f64 {
     width.and_then(|width| width.as_f64()).unwrap_or(1440.0)
 }
 
-/// Width and height of an element in CSS pixels, as it changes.
+/// Returns the width and height of an element in CSS pixels, and re-renders when they change.
 #[hook]
 pub fn use_size(node: &NodeRef) -> (f64, f64) {
     // An estimate for a large window, used until the element is measured.

@@ -1,4 +1,5 @@
-//! Icons from the sprite in index.html, and keyboard shortcut hints. Neither is ever a control's only name.
+//! Icons from the sprite in index.html, and keyboard shortcut hints. Both are hidden from screen readers, so a control
+//! needs its own accessible name.
 
 use yew::prelude::*;
 

@@ -1,4 +1,4 @@
-//! The foot of the lesson's pane: the instruction, the one primary button, and Back and Hint below it.
+//! The action bar at the bottom of the lesson pane: the instruction, the primary button, and the Back and Hint buttons.
 
 use std::rc::Rc;
 
@@ -75,7 +75,8 @@ impl Primary {
         }
     }
 
-    /// Returns the action that follows the summary.
+    /// Returns the primary action on the summary card: open the next lesson or interview practice, or restart the
+    /// lesson if it was not passed.
     fn after(course: &CourseView) -> Self {
         match LIST.iter().find(|entry| entry.number > course.number) {
             _ if !course.passed => Self::Restart,
@@ -166,7 +167,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
-/// A button on the scene disappears once it has been pressed. The focus then continues at the primary button.
+/// Moves the focus to the primary button if no element has it. This happens when a button in the scene disappears after
+/// being pressed.
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

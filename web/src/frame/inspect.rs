@@ -1,4 +1,4 @@
-//! The Sandbox's tools over a scene: protocol messages, the inspector, the timeline and the console.
+//! The Sandbox's tools, shown as an overlay on a scene: protocol messages, the inspector, the timeline and the console.
 
 use std::rc::Rc;
 
@@ -34,7 +34,7 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
     let (settings, help) =
         (use_click(|| UiAction::Dialog(Some(Dialog::Settings))), use_click(|| UiAction::Dialog(Some(Dialog::Help))));
     use_effect_with(button.clone(), |button| {
-        // The console takes the focus itself when it is what was opened.
+        // If the user opened the console, its input field already has the focus.
         if gloo::utils::document().active_element().is_none_or(|active| active.tag_name() != "INPUT") {
             button.cast::<HtmlElement>().iter().for_each(|button| drop(button.focus()));
         }

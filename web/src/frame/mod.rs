@@ -1,4 +1,5 @@
-//! The frame of a scene lesson: the text with its one primary button, the scene, and the tools that open over it.
+//! The page layout of a scene lesson: the text pane with its primary button, the scene, and the inspection tools that
+//! open over the scene.
 
 mod action;
 pub(crate) mod exercise;
@@ -74,7 +75,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     }
 }
 
-/// Returns the part that a DOM event targets, in the text or in the scene.
+/// Returns the scene part that a DOM event targets. The target may be in the scene, or be a term in the text that links
+/// to the part.
 fn part_at(event: &Event) -> Option<Part> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-part]").ok()??;
     Some(Part::parse(&element.get_attribute("data-part")?))

@@ -19,7 +19,7 @@ use crate::{
 pub(super) struct PaneProps {
     pub course: Rc<CourseView>,
     pub playing: bool,
-    /// The run of the what-if comparison that the scene shows.
+    /// The index of the what-if run that the scene is showing, if any.
     pub watching: Option<usize>,
     pub pointed: Option<Part>,
 }
@@ -95,7 +95,8 @@ fn offers(lab: &Lab, course: &CourseView) -> Html {
     html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
 }
 
-/// The lesson's goals. The steps lead through them, so they are shown only in an incident and when one was missed.
+/// Renders the lesson's goals, visible only if `is_shown`. The steps already lead through the goals, so they are shown
+/// only in an incident or after one was missed.
 fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
         let key = format!("goal.{}", goal.name);

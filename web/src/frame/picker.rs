@@ -1,4 +1,5 @@
-//! The selectors of an incident: the scene, the partition or topic, and the consumer group.
+//! The controls with which a learner chooses what to view during an incident: the scene, the partition or topic, and
+//! the consumer group.
 
 use lab_core::view::ClusterView;
 use lab_lessons::Scene;

@@ -1,4 +1,4 @@
-//! Renders a step's text. A term tied to a part of the scene is styled like that part, and pointing at either
+//! Renders a step's text. A term that links to a part of the scene is styled like that part, and hovering over either
 //! highlights both.
 
 use lab_lessons::{Inline, Part, Variables, glossary, inline};
@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::{icon::Glyph, lesson::explained, model::key::KeyStyle};
 
-/// Writes the text of one step. Each glossary word is explained where it first appears.
+/// A renderer for the text of one step. It explains each glossary term where the term first appears.
 pub(super) struct Prose<'a> {
     variables: &'a Variables,
     pointed: Option<&'a Part>,
@@ -30,7 +30,7 @@ impl<'a> Prose<'a> {
         let mut pieces = inline(&text).into_iter().peekable();
         let mut html = Vec::new();
         while let Some(next) = pieces.next() {
-            // A button allows a line break after it, which must not strand a comma or a full stop.
+            // Browsers may break the line after a button, so keep a following punctuation mark attached to it.
             let mark = match (&next, pieces.peek_mut()) {
                 (Inline::Tie { .. }, Some(Inline::Plain(rest))) if rest.starts_with(['.', ',', ':', ';']) => {
                     Some(rest.remove(0))
@@ -67,7 +67,7 @@ fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'st
     }
 }
 
-/// The icon and colour that the scenes give a kind of part.
+/// Returns the icon name and the CSS colour class that the scenes use for a kind of part.
 fn icon_and_tone(kind: &str) -> (&'static str, Option<&'static str>) {
     match kind {
         "producer" | "buffer" => ("producer", None),

@@ -18,7 +18,7 @@ const BEFORE_RUN_MS: u32 = 30;
 #[derive(Properties, PartialEq)]
 pub(super) struct WhatIfProps {
     pub variables: Variables,
-    /// The run that the scene shows.
+    /// The index of the run that the scene is showing, if any.
     pub watching: Option<usize>,
 }
 
@@ -54,7 +54,8 @@ pub(super) fn WhatIfTable(props: &WhatIfProps) -> Html {
         let name = format!("Watch {}", label(&what_if.runs[run].name).replace('`', ""));
         html! { <td><button class="ls-watch" aria-label={name} aria-pressed={is_shown.to_string()} {onclick}><Glyph name="play" />{ "Watch" }</button></td> }
     };
-    // The bars show revoked partitions, so they would miss those of a killed member.
+    // The bars show only pauses after a revocation. Omit them if a member was killed, because its partitions pause
+    // without being revoked.
     let has = |is_it: fn(&EventKind) -> bool| runs.iter().flat_map(|run| &run.events).any(|event| is_it(&event.kind));
     let has_bars = has(|kind| matches!(kind, EventKind::PartitionsRevoked { .. }))
         && !has(|kind| *kind == EventKind::Killed)
@@ -99,7 +100,8 @@ fn rows(what_if: &WhatIf, runs: &[Rc<Measured>; 2], label: impl Fn(&str) -> Stri
     rows.collect()
 }
 
-/// A line for each partition on a time axis that both runs share, with a bar for each pause.
+/// Renders the table row that shows when each partition was paused: one line per partition, with a bar for each pause.
+/// Both runs use the same time axis.
 fn pause_bars(runs: &[Rc<Measured>; 2], start: Time) -> Html {
     let length = runs.iter().map(|run| run.session.cursor.ms_since(start)).max().unwrap_or_default().max(1);
     let percent = |at: Time| 100 * at.ms_since(start) / length;

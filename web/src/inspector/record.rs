@@ -81,7 +81,8 @@ fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
     }
 }
 
-/// Returns the key facts about a record, as far as a log in the view still has it.
+/// Returns the key facts about a record as name-value rows. If no log in the view has the record's content, the rows
+/// give only its offset and the reason.
 pub fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
     let mut rows = vec![("offset", html! { id.offset })];
     let Some(found) = id.find(view) else {

@@ -1,4 +1,5 @@
-//! Finds who changed a setting that a decision depended on. Such a cause is not in the chain of frames.
+//! Finds the config change behind a decision. The causal chain cannot show such a change, because it follows only
+//! protocol messages.
 
 use lab_core::trace::{Event, EventKind};
 use yew::prelude::*;

@@ -77,8 +77,8 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// The lifecycle stage, if the event is shown in a record's lifecycle. Seeking to it then keeps the record
-    /// selected.
+    /// The name of the lifecycle stage, if the event is shown in a record's lifecycle. Clicking such an event keeps the
+    /// record selected.
     #[prop_or_default]
     pub what: Option<&'static str>,
     /// Whether the event is later than the current time.
@@ -117,7 +117,7 @@ pub fn Clause(props: &ClauseProps) -> Html {
     }
 }
 
-/// The question that fits the selection, and the event that answers it.
+/// Returns the heading for the selection, phrased as a question, and the event that answers it.
 fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
     let now = props.snapshot.now;
     let newest = |wanted: &dyn Fn(&Event) -> bool| {
@@ -159,7 +159,7 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
     Some((question, decided))
 }
 
-/// The event, its cause, the cause's cause, and so on.
+/// Returns the causal chain of `start`, newest first: the event itself, its cause, that event's cause, and so on.
 pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
     let mut chain = vec![start];
     while let Some(event) = chain.last()
@@ -207,8 +207,8 @@ fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) 
     }
 }
 
-/// Whether an event belongs in the short chain. Frames and metadata replays only carry a cause between nodes, and one
-/// batch may also contain decisions about other partitions.
+/// Whether an event belongs in the short chain. Frames and metadata replays are omitted because they only carry a cause
+/// between nodes. Events about other partitions are omitted too.
 fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     match &event.kind {
         EventKind::Sent(_) | EventKind::MetadataReplayed { .. } => false,
