@@ -16,7 +16,8 @@ use super::{
     respond::{LISTENER, TOPIC},
 };
 
-/// `DescribeQuorumRequest.getPartitionLevelErrorResponse`.
+/// Builds a topic's response with UNKNOWN_TOPIC_OR_PARTITION for each partition
+/// (`DescribeQuorumRequest.getPartitionLevelErrorResponse`).
 fn unknown_partition_response(asked: &TopicData) -> ResponseTopicData {
     let error = ErrorCode::UnknownTopicOrPartition;
     let partition = |asked: &PartitionData| ResponsePartitionData {

@@ -28,7 +28,7 @@ impl Raft {
         if self.store.is_durable() || (!self.is_voter && self.store.is_full()) {
             self.send_requests(ctx);
         }
-        // The broker reports this for its observer.
+        // Only a voter traces a full disk here. For an observer, the broker does so.
         let full = self.is_disk_full();
         if std::mem::replace(&mut self.was_full, full) != full && self.is_voter {
             ctx.out.note(|| EventKind::OutOfSpace { full });
@@ -40,8 +40,8 @@ impl Raft {
         }
     }
 
-    /// Asserts the invariants that hold after every input. The simulator's checkers detect a violation; this finds the
-    /// step that caused it.
+    /// Asserts the invariants that must hold after every input. The simulator's checkers would detect a violation
+    /// later, but these assertions identify the step that caused it.
     fn assert_invariants(&self) {
         if self.failure.is_some() {
             return;
@@ -72,8 +72,8 @@ impl Raft {
         match &mut self.role {
             Role::Leader(leader) => {
                 if leader.check_quorum_expired(self.now) {
-                    // Otherwise a leader partitioned from the majority would keep acting as leader (`LeaderState`,
-                    // check quorum).
+                    // Resign, or a leader that is partitioned from the majority would keep acting as leader
+                    // (`LeaderState`, check quorum).
                     self.resign(ctx);
                 }
             }

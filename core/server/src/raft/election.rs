@@ -77,8 +77,8 @@ impl Raft {
         self.respond_vote(ctx, to, error, granted);
     }
 
-    /// Decides whether to grant the vote and traces the decision. A granted vote is durable before the response is sent
-    /// ([`Self::respond`]).
+    /// Returns whether the vote is granted, and traces the decision. A granted vote is durable before the response is
+    /// sent ([`Self::respond`]).
     fn decide_vote(&mut self, ctx: &mut Ctx<'_>, request: &PartitionData) -> bool {
         let epoch = request.replica_epoch;
         if epoch > self.election.epoch {
@@ -102,8 +102,8 @@ impl Raft {
         }
     }
 
-    /// Checks whether the vote can be granted (`EpochState.canGrantVote` of each state, and
-    /// `unattachedOrProspectiveCanGrantVote`).
+    /// Checks whether the vote can be granted, and returns the reason if not. `its_log` is the candidate's last epoch
+    /// and log end offset (`EpochState.canGrantVote` of each state, and `unattachedOrProspectiveCanGrantVote`).
     fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {
@@ -182,7 +182,8 @@ impl Raft {
         self.count_ballots(ctx);
     }
 
-    /// Transitions once a majority has decided. A candidate's own vote counts only once it is durable.
+    /// Counts the votes or pre-votes, and changes role once a majority has decided. A candidate's own vote counts only
+    /// once it is durable.
     pub(super) fn count_ballots(&mut self, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let voters = self.config.voters.len();

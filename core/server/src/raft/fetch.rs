@@ -41,8 +41,8 @@ struct FetchParams {
     last_fetched_epoch: i32,
     current_leader_epoch: i32,
     max_bytes: i32,
-    /// The high watermark known to the replica (KIP-1166). Older versions omit it, and get no early response when it
-    /// advances.
+    /// The high watermark known to the replica (KIP-1166). Replicas that use older request versions omit it, and so get
+    /// no early response when the high watermark advances.
     high_watermark: i64,
 }
 

@@ -23,7 +23,7 @@ use super::{
     view::batch_texts,
 };
 
-/// `KafkaRaftClient.MAX_FETCH_WAIT_MS`.
+/// The longest time that the leader may delay a fetch response (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 const FETCH_WAIT_MS: i32 = 500;
 
 /// A snapshot download in progress.
@@ -35,8 +35,8 @@ pub(super) struct SnapshotDownload {
 }
 
 impl Raft {
-    /// Fetches from the log end offset, from the leader or, if it is unknown, from any voter. A voter's fetch offset
-    /// acknowledges all earlier records, so it first waits until they are durable.
+    /// Sends a fetch to `to`, or to any voter if `to` is `None`. A voter first waits until its log is durable, because
+    /// its fetch offset acknowledges all earlier records.
     pub(super) fn fetch_from(&mut self, ctx: &mut Ctx<'_>, to: Option<NodeId>) {
         let is_durable = self.log.durable_end() >= self.log.end_offset();
         bug!(VoterAcksUnsynced => is_durable = true);

@@ -26,7 +26,7 @@ use super::{
     quorum_state_file::{ElectionState, ReplicaKey},
 };
 
-/// A leader resigns if no majority fetches within this many tenths of the fetch timeout.
+/// The check-quorum timeout, in tenths of the fetch timeout. A leader resigns if no majority fetches within this time.
 const CHECK_QUORUM_FACTOR_X10: u64 = 15;
 
 /// An observer that has not fetched for this long is evicted.
@@ -40,7 +40,7 @@ pub(super) struct Leader {
     /// The offset of the epoch's first record, the leader change. The high watermark cannot advance until that record
     /// is on a majority (Raft 5.4.2).
     pub(super) epoch_start_offset: i64,
-    /// Unknown until the first record of this epoch is on a majority.
+    /// The high watermark, or `None` until a majority has the first record of this epoch.
     pub(super) high_watermark: Option<i64>,
     /// The other voters.
     pub(super) voters: BTreeMap<NodeId, Progress>,
@@ -58,9 +58,9 @@ pub(super) struct Progress {
     pub(super) end_offset: Option<i64>,
     pub(super) last_fetch: Option<Time>,
     pub(super) last_fetch_wall_ms: i64,
-    /// The wall-clock time at which it was last caught up with the leader.
+    /// The wall-clock time at which the replica was last caught up with the leader.
     pub(super) last_caught_up_wall_ms: Option<i64>,
-    /// The time at which to send it the next BeginQuorumEpoch.
+    /// The time at which to send the replica its next BeginQuorumEpoch.
     pub(super) begin_at: Time,
 }
 
@@ -77,8 +77,8 @@ impl Leader {
         }
     }
 
-    /// Returns the next timer. Overdue BeginQuorumEpoch requests are skipped: they wait for a connection or response,
-    /// which has its own deadline.
+    /// Returns the time at which the leader's next timer is due. Overdue BeginQuorumEpoch requests are skipped, because
+    /// they are waiting for a connection or a response, which has its own deadline.
     pub(super) fn deadline(&self, now: Time) -> Time {
         let begin = self.voters.values().map(|voter| voter.begin_at).filter(|at| *at > now).min();
         if self.voters.is_empty() { Time::MAX } else { self.check_quorum_deadline.min(begin.unwrap_or(Time::MAX)) }
@@ -104,7 +104,8 @@ fn check_quorum_deadline(config: &NodeConfig, now: Time) -> Time {
 }
 
 impl Raft {
-    /// Becomes leader and appends a LeaderChange record, so that records of earlier epochs can commit below it.
+    /// Becomes leader and appends a LeaderChange record. Committing that record also commits the records of earlier
+    /// epochs.
     pub(super) fn become_leader(&mut self, ctx: &mut Ctx<'_>, votes: Vec<NodeId>) {
         let epoch = self.election.epoch;
         ctx.out.note(|| EventKind::QuorumLeaderElected { epoch, votes: votes.clone() });
@@ -208,7 +209,7 @@ impl Raft {
         let durable = self.log.durable_end();
         bug!(LeaderCountsUnsynced => durable = self.log.end_offset());
         let Role::Leader(leader) = &mut self.role else { return };
-        // No voter has more than the leader.
+        // The high watermark cannot advance further, because no voter has more records than the leader.
         if leader.high_watermark == Some(self.log.end_offset()) {
             return;
         }

@@ -20,17 +20,18 @@ use lab_storage::{
 use super::snapshot::{self, Snapshot, SnapshotKey};
 use crate::node::StartError;
 
-/// `metadata.log.segment.bytes`.
+/// The maximum size of a log segment (`metadata.log.segment.bytes`).
 const SEGMENT_BYTES: u32 = 1 << 30;
 
-/// The most batches that an observer keeps in memory while its disk is full: more than a day of an idle cluster's.
+/// The maximum number of batches that an observer keeps in memory while its disk is full. An idle cluster takes more
+/// than a day to write this many.
 const BACKLOG_MAX: usize = 200_000;
 
 /// A disk write failed; the log is unchanged.
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// A written checkpoint and, if it came from the leader, the records that replace the log.
+/// The key of a written checkpoint and, if the checkpoint came from the leader, its records, which replace the log.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
@@ -39,7 +40,7 @@ pub(super) struct MetadataLog {
     log: Log,
     /// Batches that continue `log` and wait for free disk space. Only an observer has any.
     backlog: VecDeque<Batch>,
-    /// The last append failed for lack of space.
+    /// Whether the last append failed for lack of space.
     is_full: bool,
     /// The flush in progress. Records appended meanwhile wait for the next one.
     flush: Option<(Flush, BTreeSet<Token>)>,
@@ -52,8 +53,8 @@ pub(super) struct MetadataLog {
 }
 
 impl MetadataLog {
-    /// Opens the log and reads the newest snapshot. Neither counts as durable, since the process may have died between
-    /// a write and its sync.
+    /// Opens the log, and returns it with the newest snapshot, if there is one. Neither counts as durable yet, since
+    /// the process may have died between a write and its sync.
     pub(super) fn open(
         disk: &mut dyn Disk,
         dir: &str,
@@ -153,8 +154,9 @@ impl MetadataLog {
         }
     }
 
-    /// As [`Self::append`], but keeps the batches in memory if the disk is full. An observer's log counts for no majority,
-    /// and its broker must learn that it has lost its leaderships or that a topic was deleted.
+    /// Appends batches, or keeps them in memory if the disk is full. This is safe for an observer, whose log does not
+    /// count toward a majority. It lets the broker still learn that it has lost its leaderships or that a topic was
+    /// deleted.
     pub(super) fn append_or_defer(&mut self, disk: &mut dyn Disk, records: &Bytes) -> Result<(), AppendFailed> {
         if self.backlog.is_empty() && self.append(disk, records).is_ok() {
             return Ok(());
@@ -223,8 +225,8 @@ impl MetadataLog {
         self.writing.contains_key(&token) || self.flush.as_ref().is_some_and(|(_, tokens)| tokens.contains(&token))
     }
 
-    /// Handles the completion of one of this log's syncs. A failed log sync is fatal: the lost data may still read
-    /// back, so durability can no longer be guaranteed.
+    /// Handles the completion of one of this log's syncs. Returns a fatal error if syncing the log failed: the lost
+    /// data may still be readable from the cache, so durability can no longer be guaranteed.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>) -> Result<(), String> {
         if let Some(written) = self.writing.remove(&token) {
             // A lost checkpoint is harmless, since the log is still there.

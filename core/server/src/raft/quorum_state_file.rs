@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReplicaKey {
     pub id: NodeId,
-    /// Zero if unknown, as in older request versions.
+    /// The id of the replica's log directory. Zero if unknown, as in older request versions.
     pub directory_id: Uuid,
 }
 
@@ -99,13 +99,14 @@ pub(super) struct Store {
     in_flight: BTreeMap<Token, u64>,
     /// The time at which to retry a failed write. The node sends nothing until the write succeeds.
     retry_at: Option<Time>,
-    /// The last write failed for lack of space.
+    /// Whether the last write failed for lack of space.
     is_full: bool,
 }
 
 impl Store {
-    /// Reads the file in `dir`; a missing file is an empty state. The content may not be durable after a crash between
-    /// write and sync, so the caller rewrites it before acting on it.
+    /// Reads the file in `dir`, and returns the store and the election state, which is empty if the file is missing. A
+    /// crash between write and sync can leave content that is not durable, so the caller must rewrite the state before
+    /// acting on it.
     pub(super) fn open(disk: &dyn Disk, dir: &str, voters: Vec<NodeId>) -> Result<(Self, ElectionState), String> {
         let path = format!("{dir}/quorum-state");
         let state = match disk.read(&path) {

@@ -41,7 +41,7 @@ pub(super) enum RequestKind {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     pub(super) ask: RequestKind,
-    /// [`Raft::round`] when it was sent.
+    /// The value of [`Raft::round`] when the request was sent.
     pub(super) round: u64,
 }
 
@@ -51,7 +51,7 @@ pub(super) struct Peer {
     endpoint: Endpoint,
     /// The number of consecutive failures.
     failures: u32,
-    /// The time before which no request is sent to it.
+    /// The earliest time at which the next request may be sent to this voter.
     retry_at: Time,
 }
 
@@ -91,7 +91,7 @@ impl Raft {
         }
     }
 
-    /// Whether `to` can be sent a request now. If it lacks a connection, one is opened.
+    /// Whether a request can be sent to `to` now. Opens a connection to it if there is none.
     pub(super) fn is_ready(&mut self, ctx: &mut Ctx<'_>, to: NodeId) -> bool {
         let Some(peer) = self.peers.get(&to).filter(|peer| peer.retry_at <= self.now) else { return false };
         self.network.ready(ctx, to, &peer.endpoint) && !self.has_request_in_flight(to)
@@ -102,7 +102,8 @@ impl Raft {
         self.network.in_flight(peer).any(|request| request.round == self.round)
     }
 
-    /// Picks a voter to query for the leader: one at a time, uniformly at random among those not backing off.
+    /// Picks a random voter to query for the current leader, among those that are not backing off. Voters are queried
+    /// one at a time, so this returns `None` while an earlier query is pending.
     pub(super) fn pick_voter(&mut self) -> Option<NodeId> {
         let is_busy = |id: NodeId| self.network.is_connecting(id) || self.has_request_in_flight(id);
         // An unresponsive leader must not stop this replica from querying the others.

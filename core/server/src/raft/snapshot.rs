@@ -24,7 +24,7 @@ use lab_storage::disk::{Disk, DiskResult};
 
 use super::{Raft, RaftEvent, respond::TOPIC};
 
-/// Records of a checkpoint come in batches of about this size.
+/// The approximate size of each record batch in a checkpoint.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// Identifies a snapshot: it covers the log below `end_offset`, whose last record is from `epoch`.
@@ -131,7 +131,8 @@ impl Raft {
         if self.log.is_writing_snapshot() || latest.is_some_and(|latest| latest.end_offset >= end_offset) {
             return;
         }
-        // The log on disk must reach the end of its snapshot.
+        // Skip the snapshot while batches exist only in memory, because the log on disk must reach the snapshot's end
+        // offset.
         if self.log.has_backlog() {
             return;
         }
