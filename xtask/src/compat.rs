@@ -16,7 +16,8 @@ use anyhow::{Context, Result, bail, ensure};
 /// Public names by their owner.
 type Names = BTreeMap<String, BTreeSet<String>>;
 
-/// `--record` adds today's names to the lists, which is a step of each release.
+/// Checks that no released name has disappeared. With `--record`, which is a step of each release, adds the current
+/// names to the lists instead.
 pub fn compat(args: &[String]) -> Result<()> {
     let is_recording = match args {
         [] => false,
@@ -50,7 +51,7 @@ pub fn check(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Each list, with the names that the code has today.
+/// Returns the path of each list of released names, paired with the names that the code currently has.
 fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
     let list = |name: &str| crate::root().join("xtask/compat").join(name);
     Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])

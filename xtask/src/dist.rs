@@ -83,7 +83,8 @@ fn check_install(sh: &Shell) -> Result<()> {
     check_program(&root.join("bin/kafka-lab"))
 }
 
-/// Outside the checkout, the program serves its page, starts a cluster for kcat, and has no mutations.
+/// Checks that, outside the checkout, the binary serves its page, starts a cluster that kcat can use, and contains no
+/// injectable bugs.
 fn check_program(binary: &Path) -> Result<()> {
     let sh = Shell::new()?;
     sh.change_dir(binary.parent().context("a binary has a directory")?);

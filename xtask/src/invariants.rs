@@ -115,8 +115,8 @@ fn check_dependencies() -> Result<()> {
     check_versions(&sh)
 }
 
-/// Crates that dependencies pull in at a second version, each with the cause, so that entries can be removed after
-/// upgrades.
+/// The crates that may appear in two versions, each with the dependency that causes it, so that entries can be removed
+/// after upgrades.
 const SECOND_VERSIONS: &[(&str, &str)] = &[
     ("block-buffer", "digest 0.10, see there"),
     ("cpufeatures", "digest 0.10, see there"),

@@ -1,4 +1,4 @@
-//! `lab` and `up`: build the page and the binary, then run it.
+//! `cargo xtask lab` and `cargo xtask up`: build the page and the binary, then run the binary.
 
 use std::{
     io::{BufRead, BufReader, Read, Write},
@@ -40,7 +40,7 @@ impl Build {
         crate::root().join("target").join(self.profile()).join("kafka-lab")
     }
 
-    /// `cargo build` of the native package, with the page that `page::build` makes.
+    /// Returns the `cargo build` command for the native package, which uses the page from `page::build`.
     fn cargo(self, sh: &Shell) -> xshell::Cmd<'_> {
         match (self, self.profile()) {
             (Self::Checked, _) => cargo::build_checked(sh),

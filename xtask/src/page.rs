@@ -30,7 +30,7 @@ pub fn build(sh: &Shell, build: Build) -> Result<()> {
     build_in(sh, build, &crate::root().join("target"))
 }
 
-/// `cargo xtask page [--target-dir DIR]`. The native package's build script uses the flag.
+/// Runs `cargo xtask page [--target-dir DIR]`. The native package's build script passes `--target-dir`.
 pub fn page(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     match args {
@@ -84,8 +84,8 @@ pub fn check_first_load() -> Result<()> {
     first_load::check(&target.join("page"), build)
 }
 
-/// Writes the asset of each `<link data-trunk>` in `index.html` to the directory, under a content-hashed name. URLs are
-/// relative, so that the page works under any path of a static host.
+/// Writes the page to `folder`. The asset of each `<link data-trunk>` in `index.html` is written under a content-hashed
+/// name. URLs are relative, so that the page works under any path of a static host.
 fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
     let web = crate::root().join("web");
     let source = std::fs::read_to_string(web.join("index.html"))?;

@@ -15,8 +15,8 @@ const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
 const REEXPORTED: [&str; 7] =
     ["lab_common", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
 
-/// JSON output is an unstable option. Only rustdoc gets the variable that allows it, because build scripts watch that
-/// variable and everything would be compiled again.
+/// A rustdoc wrapper script that enables JSON output, which is unstable. It sets `RUSTC_BOOTSTRAP` for rustdoc only,
+/// because build scripts watch that variable and everything would be recompiled.
 const RUSTDOC: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Zunstable-options --output-format json --document-hidden-items \"$@\"\n";
 
 pub(super) fn names() -> Result<Names> {
@@ -79,7 +79,7 @@ impl<'a> Workspace<'a> {
         ids.as_array().into_iter().flatten().filter_map(|id| self.item(krate, id)).collect()
     }
 
-    /// Adds everything that can be named below `path`, which leads to `item`.
+    /// Adds to `names` every public path below `item`, whose own path is `path`.
     fn add_members(&self, path: &str, item: Item<'a>, names: &mut Names) {
         for ((name, _), member) in self.members(item) {
             names.entry(path.to_owned()).or_default().insert(name.to_owned());

@@ -59,7 +59,7 @@ impl Java {
 pub struct Instance {
     command: Command,
     child: Child,
-    /// Number of times it exited with an error.
+    /// Number of times the program exited with an error.
     pub given_up: usize,
 }
 
@@ -70,8 +70,8 @@ impl Instance {
         Ok(())
     }
 
-    /// Whether the program has exited successfully. One that exited with an error is restarted, as a supervisor would
-    /// do.
+    /// Returns whether the program has exited successfully. If it exited with an error, this restarts it, as a
+    /// supervisor would.
     pub fn is_done(&mut self) -> Result<bool> {
         match self.child.try_wait()? {
             Some(ended) if ended.success() => return Ok(true),

@@ -22,12 +22,14 @@ const PARTITIONS: usize = 3;
 const INSTANCES: usize = 2;
 /// Number of lines in each of the periodic writes.
 const LINES: usize = 10;
-/// Number of lines per input topic in a trial that has few faults or none, and would otherwise end before its input.
+/// The minimum number of lines written to each input topic, so that a trial with few or no faults still has enough
+/// input.
 const MIN_LINES: usize = 1000;
 const PAUSE: Duration = Duration::from_millis(100);
 /// Results still missing this long after the last fault count as lost.
 const TIMEOUT: Duration = Duration::from_secs(120);
-/// Shortens failover after an instance is killed, and makes the internal topics as durable as the others.
+/// Streams settings that shorten failover after an instance is killed, and make the internal topics as durable as the
+/// others.
 const SETTINGS: [&str; 3] =
     ["consumer.session.timeout.ms=10000", "replication.factor=3", "topic.min.insync.replicas=2"];
 

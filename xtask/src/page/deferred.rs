@@ -7,12 +7,12 @@ use std::{fs, path::Path};
 
 use anyhow::{Result, ensure};
 
-/// A module, and the paths below it, separated by spaces. A name that ends in `_` is a prefix, and `_` alone selects the
-/// code that serde derives.
+/// A module path and a space-separated list of paths inside that module. A name that ends in `_` is a prefix, and `_`
+/// alone selects the code that serde derives.
 type Paths = (&'static str, &'static str);
 
-/// What the home page does not need to draw its cluster, play it and kill a broker. Functions that only these call move
-/// with them.
+/// The code that the home page does not need in order to draw its cluster, play it and kill a broker. Functions that
+/// only this code calls are deferred with it.
 const DEFERRED: &[Paths] = &[
     ("lab_common", "pattern"),
     ("lab_protocol", "assign::sticky"),
@@ -56,7 +56,8 @@ const DEFERRED_CRATES: [&str; 10] =
 /// Private modules of serde and the standard library. They are not checked, because they vary with the user's compiler.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Generic and derived functions, which are never deferred: identical ones are merged under the name of any one type.
+/// Name fragments of generic and derived functions. These are never deferred, because identical instances are merged
+/// under the name of an arbitrary one of their types.
 const MERGED: [&str; 8] = [
     "core::ptr::drop_in_place",
     "Default>::default",
@@ -68,7 +69,7 @@ const MERGED: [&str; 8] = [
     "PropsWrapper",
 ];
 
-/// Returns a test of whether the function with a given name is deferred.
+/// Returns a predicate that takes a function's name and returns whether that function is deferred.
 pub fn selector() -> impl Fn(&str) -> bool {
     let others = DEFERRED_CRATES.into_iter().chain(DEFERRED_INTERNALS).map(String::from);
     let deferred: Vec<String> = expand(DEFERRED).chain(others).collect();
