@@ -18,7 +18,7 @@ pub fn jars() -> Result<Option<PathBuf>> {
     fetch("target/peer/libs", VERSION, &["kafka_2.13", "kafka-tools", "kafka-streams"])
 }
 
-/// As [`jars`], for the broker of another release.
+/// Returns the directory of the broker jars of another Kafka release, fetching them as [`jars`] does.
 pub fn broker_jars(version: &str) -> Result<Option<PathBuf>> {
     fetch(&format!("target/peer/{version}/libs"), version, &["kafka_2.13"])
 }
@@ -28,7 +28,8 @@ fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<Pa
     fetch_artifacts(directory, &kafka.chain([["org.slf4j", "slf4j-simple", "1.7.36"]]).collect::<Vec<_>>())
 }
 
-/// As [`jars`], for any artifacts and their dependencies. Each is a Maven group, name and version.
+/// Fetches Maven artifacts and their dependencies into `directory` and returns its path, or `None` without Java or
+/// Maven. Each artifact is a group, name and version.
 pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Option<PathBuf>> {
     let libs = crate::root().join(directory);
     if which("java").is_none() {
@@ -80,7 +81,8 @@ pub fn java(libs: &Path, class: &str) -> Command {
     command
 }
 
-/// Combined nodes of Apache Kafka on loopback; killed by pid when dropped.
+/// An Apache Kafka cluster of combined broker and controller nodes on the loopback interface. The processes are killed
+/// on drop.
 pub struct Peer {
     nodes: Vec<Child>,
     /// The command that started each node.
@@ -129,7 +131,7 @@ impl Peer {
         Ok(Self { nodes, commands, bootstrap, dir })
     }
 
-    /// One ZooKeeper server and one broker, for releases before 4.0.
+    /// Starts one ZooKeeper server and one broker, for releases before 4.0.
     pub fn up_with_zookeeper(libs: &Path) -> Result<Self> {
         let (dir, zookeeper, client) = (tempfile::tempdir()?, free_port()?, free_port()?);
         let data = dir.path().display();

@@ -11,8 +11,9 @@ use xshell::{Shell, cmd};
 
 use crate::{bench, peer};
 
-/// Records a cluster of one controller and one broker, which is killed and restarted, and replays the recordings
-/// natively. Returns a file with all recordings, each prefixed by its length as 8 little-endian bytes.
+/// Records a cluster of one controller and one broker while the broker is killed and restarted, then replays the
+/// recordings natively. Returns the path of a file with all recordings, each prefixed by its length as 8 little-endian
+/// bytes.
 pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     let dir = crate::root().join("target/recorded");
     sh.remove_path(&dir)?;

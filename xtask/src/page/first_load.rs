@@ -8,12 +8,14 @@ use serde_json::json;
 use super::hashed_name;
 use crate::lab::Build;
 
-/// Budgets in transferred bytes. The quick page is 200 KB larger than the small one, but its budget is only 150 KB
-/// higher, so that `cargo xtask test` reports an overrun before a release build does.
+/// The first-load budget of a `Dist` build, in transferred bytes. `QUICK` applies to other builds. Their page is 200 KB
+/// larger but their budget is only 150 KB higher, so that `cargo xtask test` reports an overrun before a release build
+/// does.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 
-/// Writes each lesson and the model answers to the directory, and adds their file names to the page.
+/// Writes the lessons, the model answers and the handbook to `folder`. Returns `page` with a list of their file names
+/// added.
 pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let mut names = serde_json::Map::new();
     for entry in std::fs::read_dir(crate::root().join("lessons"))? {

@@ -45,7 +45,7 @@ pub fn split(program: &[u8]) -> Result<Parts> {
     Ok(Parts { first: first.emit_wasm(), later: later.emit_wasm(), names })
 }
 
-/// The table that functions are called through.
+/// Returns the module's function table, which indirect calls go through.
 fn functions(module: &Module) -> Result<walrus::TableId> {
     module.tables.main_function_table()?.context("the program has no table of functions")
 }
@@ -105,7 +105,8 @@ enum Kind {
     Global,
 }
 
-/// Makes the second file: it appends the moved functions to the table, and imports everything else.
+/// Turns `module` into the second file, which appends the moved functions to the table and imports everything else.
+/// Returns the items that it imports.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -162,7 +163,8 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Makes the first file: it replaces each moved function with an indirect call, and exports what the second imports.
+/// Turns `module` into the first file: replaces each moved function with an indirect call, and exports the items that
+/// the second file imports.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));

@@ -72,7 +72,7 @@ pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -
     Ok(wrong.iter().map(|why| format!("{who}: {why:#}")).collect())
 }
 
-/// Records a failure, so that the test can continue.
+/// Returns the result's value, or adds its error to `wrong` and returns `None`, so that the test can continue.
 fn note<T>(wrong: &mut Vec<Error>, result: Result<T>) -> Option<T> {
     result.map_err(|why| wrong.push(why)).ok()
 }

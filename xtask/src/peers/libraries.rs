@@ -33,7 +33,7 @@ const LIBRARIES: [Library; 13] = [
     Library { name: "krafka", made: || install::rust("krafka") },
 ];
 
-/// kcat is driven by a Python script that needs only the standard library.
+/// Installs kcat and returns the Python script that drives it. The script needs only the standard library.
 fn kcat() -> Result<Program> {
     install::kcat()?;
     let script = install::sources().join("python/kcat.py").display().to_string();

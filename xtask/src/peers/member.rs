@@ -29,7 +29,7 @@ pub struct Member {
     child: Child,
     said: Receiver<String>,
     pub assigned: BTreeSet<usize>,
-    /// Partition and offset of each record it read.
+    /// The partition and offset of each record that the member has read.
     pub records: BTreeSet<(usize, i64)>,
     left: bool,
     running: bool,

@@ -147,7 +147,7 @@ pub fn run(who: &str, cluster: &Cluster, libraries: &[(Library, Availability)], 
     Ok(rows.into_inner().expect("no thread panics with it"))
 }
 
-/// One library on one cluster.
+/// Runs all steps for one library on one cluster.
 struct Runner<'a> {
     who: &'a str,
     cluster: &'a Cluster,

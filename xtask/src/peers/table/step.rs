@@ -43,7 +43,7 @@ pub enum Records {
     Headers,
     /// A null value with a key.
     Tombstone,
-    /// Empty key, value and header, and a header without value.
+    /// A record with an empty key and value, a header with an empty value, and a header with an empty name.
     Empty,
     Text,
     Packed,
@@ -54,18 +54,18 @@ const PARTITIONS: usize = 3;
 /// Maximum time for records produced with acks=0 to reach the log.
 const UNACKNOWLEDGED: Duration = Duration::from_secs(15);
 
-/// One library on one cluster.
+/// The context in which one library runs its steps on one cluster.
 pub struct Stage<'a> {
     pub cluster: &'a Cluster,
     pub binary: &'a Path,
-    /// Prefix of its topic and group names.
+    /// The prefix of the library's topic and group names.
     pub prefix: String,
     pub ask: &'a mut dyn FnMut(Value) -> Response,
 }
 
 impl Stage<'_> {
-    /// Runs a step. `Ok` holds the library's response to the deciding command, and an error means that a result was
-    /// incorrect.
+    /// Runs a step and returns the library's response to the command that decides the outcome. Returns an error if a
+    /// result was incorrect.
     pub fn run(&mut self, step: &Step) -> Result<Response> {
         let topic = format!("{}-{}", self.prefix, step.name.replace([' ', '='], "-"));
         match step.what {
@@ -211,8 +211,9 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    /// Consumes in a group and produces the records again: first in an aborted transaction, then in one that commits
-    /// with the group's offsets (KIP-98, KIP-447). Only the second may be visible.
+    /// Consumes records in a group and produces them again twice: first in an aborted transaction, then in one that
+    /// commits together with the group's offsets (KIP-98, KIP-447). Only the records of the second transaction may be
+    /// visible.
     fn copy(&mut self, topic: &str) -> Result<Response> {
         let (into, group) = (format!("{topic}-copied"), format!("{topic}-group"));
         for topic in [topic, &into] {
