@@ -276,7 +276,8 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// `LastKnownELR` is `last_known_elr`, `KRaftVersion` is `k_raft_version`. Leaves snake case as it is.
+/// Converts a name to snake case: `LastKnownELR` becomes `last_known_elr`, and `KRaftVersion` becomes `k_raft_version`.
+/// A snake case name is unchanged.
 pub fn snake_case(name: &str) -> String {
     let chars: Vec<char> = name.chars().collect();
     let mut out = String::new();

@@ -1,7 +1,8 @@
 //! `cargo xtask snippets`: compiles the Java that lessons show against the real Kafka client and Spring Kafka.
 //!
-//! That is every entry of `[code]` in a `lesson.toml`, and the `code` of every question that is Java. One run of `javac`
-//! compiles them all, each in its own file. Without a JDK or Maven the check is skipped and says so.
+//! The snippets are the entries of `[code]` in each `lesson.toml`, and the `code` of each question that contains Java.
+//! One run of `javac` compiles them all, each in its own file. Without a JDK or Maven, the check is skipped with a
+//! notice.
 
 use std::{fs, path::Path, process::Command};
 
@@ -15,15 +16,16 @@ use crate::{
 
 const SPRING_KAFKA_VERSION: &str = "4.2.0";
 
-/// Questions whose fault is a compile error, with a text that one of the errors must contain. A comment in the code
-/// would give the answer away.
+/// Questions whose code intentionally fails to compile, each with a text that one of its errors must contain. They are
+/// listed here because a comment in the code would reveal the answer.
 const MUST_NOT_COMPILE: [(&str, &str); 3] = [
     ("java-clinic/quiz.toml: group-id", "String cannot be converted to ConsumerGroupMetadata"),
     ("java-clinic/quiz.toml: committed", "TopicPartition cannot be converted to Set<TopicPartition>"),
     ("java-clinic/quiz.toml: backoff", "class Backoff"),
 ];
 
-/// The single-class imports choose between classes of the same name.
+/// The imports that precede every snippet. The single-class imports resolve classes that have the same name in several
+/// packages.
 const IMPORTS: &str = "\
 import java.time.*;
 import java.util.*;
@@ -45,7 +47,8 @@ import org.springframework.kafka.core.*;
 import org.springframework.kafka.support.*;
 ";
 
-/// The names that snippets use without declaring them: `Step` for those of `[code]`, `Question` for those of questions.
+/// Java base classes that declare the names that snippets use: `Step` for snippets of `[code]`, and `Question` for
+/// snippets of questions.
 const SCOPES: &str = "
 abstract class Step {
     Properties props;
@@ -82,9 +85,9 @@ abstract class Question {
 ";
 
 struct Snippet {
-    /// `LESSON/FILE: NAME`.
+    /// The snippet's location, as `LESSON/FILE: NAME`.
     name: String,
-    /// The class of [`SCOPES`] that it extends.
+    /// The class in [`SCOPES`] that the snippet's class extends.
     scope: &'static str,
     code: String,
 }
@@ -98,7 +101,7 @@ struct CompileError {
     text: String,
 }
 
-/// Returns `false` if the check was skipped.
+/// Compiles the lessons' Java snippets. Returns `false` if the check was skipped.
 pub fn compile() -> Result<bool> {
     if which("javac").is_none() {
         print_status("skipped: compiling the lessons' Java needs javac. Install a JDK 17 or newer.");
@@ -162,7 +165,8 @@ fn declares_members(code: &str) -> bool {
         || first.starts_with("int ") && first.ends_with('{')
 }
 
-/// The snippet's Java file. All that precedes the code is on its first line, so `javac` reports the snippet's own lines.
+/// Returns the Java source file for a snippet. The imports and the class header share the first line with the code, so
+/// that `javac` reports the snippet's own line numbers.
 fn source(index: usize, Snippet { scope, code, .. }: &Snippet) -> String {
     let (open, close) = if declares_members(code) { ("", "") } else { ("void run() throws Exception {", "}") };
     format!(

@@ -15,7 +15,7 @@ pub fn tidy() -> Result<()> {
     if complaints.is_empty() { Ok(()) } else { bail!("tidy:\n  {}", complaints.join("\n  ")) }
 }
 
-/// Everything git tracks or would track.
+/// Returns the files that git tracks, and the untracked files that it does not ignore.
 pub fn files(root: &Path) -> Result<Vec<PathBuf>> {
     let out = std::process::Command::new("git")
         .args(["ls-files", "--cached", "--others", "--exclude-standard"])
@@ -62,7 +62,8 @@ fn check(file: &Path, text: &str) -> Vec<String> {
     complaints
 }
 
-/// A `# ` at the start of a line inside a fence is a shell comment, not a title.
+/// Whether the document has exactly one title outside code fences. Inside a fence, a line that starts with `# ` is a
+/// shell comment.
 fn in_code_only(text: &str) -> bool {
     let mut fenced = false;
     let mut titles = 0;

@@ -66,7 +66,7 @@ pub fn has_target(sh: &Shell, target: &str) -> Result<bool> {
     Ok(PathBuf::from(cmd!(sh, "rustc --print target-libdir --target {target}").quiet().read()?).is_dir())
 }
 
-/// Installs the standard library for a target, or names the command that does.
+/// Installs the standard library for a target if it is missing. On failure, the error names the command to run.
 pub fn ensure_target(sh: &Shell, target: &str) -> Result<()> {
     if !has_target(sh, target)? {
         print_status(&format!("installing the target {target} with rustup"));

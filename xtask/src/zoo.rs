@@ -19,7 +19,8 @@ use crate::{
 /// Number of seeds to try. A bug that the fuzzer has not detected by then is considered out of its reach.
 const SEEDS: u64 = 300;
 
-/// Fewer seeds for a bug that a test is known to detect, because the fuzzer would nearly always exhaust them.
+/// Number of seeds to try for a bug that is listed in `BY_TEST`. It is small because the fuzzer would nearly always
+/// exhaust `SEEDS` without detecting the bug.
 const SEEDS_BESIDE_TEST: u64 = 10;
 
 /// Number of bugs tested in parallel.
@@ -152,7 +153,7 @@ const SAMPLE: [&str; 8] = [
 /// An injectable bug, as listed by a binary that includes them.
 struct Bug {
     name: String,
-    /// The part of Kafka that it belongs to.
+    /// The part of Kafka that the bug belongs to.
     of: String,
     what: String,
 }
@@ -197,7 +198,7 @@ pub fn zoo(names: &[String]) -> Result<()> {
     ensure_all_detected(&chosen, &hunts)
 }
 
-/// The stage of `cargo xtask test`.
+/// Tests the bugs in `SAMPLE`. This is the mutation testing stage of `cargo xtask test`.
 pub fn sample() -> Result<()> {
     zoo(&SAMPLE.map(str::to_owned))
 }
@@ -280,7 +281,7 @@ fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     Ok(results.iter().any(|line| line.ends_with("FAILED")))
 }
 
-/// Returns the first seed in the range that violates an invariant, and which one.
+/// Returns the first seed in `first..=last` that violates an invariant, together with a description of the violation.
 fn first_violation(program: &Path, bug: Option<&str>, first: u64, last: u64) -> Result<Option<(u64, Detector)>> {
     let (sh, seeds, first) = (shell()?, (last + 1 - first).to_string(), first.to_string());
     let printed = cmd!(sh, "{program} zoo --seeds {seeds} --start {first}").envs(bug.map(|bug| ("LAB_BUG", bug)));
