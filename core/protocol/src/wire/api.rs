@@ -213,8 +213,8 @@ impl ApiKey {
         })
     }
 
-    /// Returns the versions served on `listener`. Like Kafka's, brokers also serve the telemetry APIs, which are not
-    /// advertised because no metrics are collected (KIP-714).
+    /// Returns the versions served on `listener`. As in Kafka, brokers serve the telemetry APIs but do not advertise
+    /// them, because no metrics are collected (KIP-714).
     pub fn served(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         match (self, listener) {
             (Self::GetTelemetrySubscriptions | Self::PushTelemetry, Listener::Broker) => self.versions(),
@@ -227,13 +227,13 @@ impl ApiKey {
         Self::ALL.iter().filter_map(move |&key| key.advertised(listener).map(|versions| (key, versions)))
     }
 
-    /// Version of the request's header: 2 is flexible.
+    /// Returns the request header version for this API version: 2 if it is flexible, and otherwise 1.
     pub const fn request_header_version(self, version: i16) -> i16 {
         if version >= self.flexible_from() { 2 } else { 1 }
     }
 
-    /// Version of the response's header: 1 is flexible. ApiVersions always uses 0, because a request in a version
-    /// unknown to the broker gets a version 0 response (KIP-511).
+    /// Returns the response header version for this API version: 1 if it is flexible, and otherwise 0. ApiVersions
+    /// always uses 0, because a request in a version unknown to the broker gets a version 0 response (KIP-511).
     pub const fn response_header_version(self, version: i16) -> i16 {
         match self {
             Self::ApiVersions => 0,
@@ -243,7 +243,7 @@ impl ApiKey {
     }
 }
 
-/// Served to clients and to other brokers.
+/// The APIs that brokers serve to clients and to other brokers.
 const BROKER_APIS: &[ApiKey] = &[
     ApiKey::Produce,
     ApiKey::Fetch,
@@ -306,7 +306,7 @@ const BROKER_APIS: &[ApiKey] = &[
     ApiKey::RemoveRaftVoter,
 ];
 
-/// Served by controllers to each other and to brokers.
+/// The APIs that controllers serve to each other and to brokers.
 const CONTROLLER_APIS: &[ApiKey] = &[
     ApiKey::Fetch,
     ApiKey::SaslHandshake,
@@ -353,7 +353,8 @@ const CONTROLLER_APIS: &[ApiKey] = &[
 mod tests {
     use super::*;
 
-    /// Key, first and last version in the ApiVersions response of Apache Kafka 4.3.1 on its broker listener.
+    /// The key, minimum version and maximum version of each API that Apache Kafka 4.3.1 advertises on its broker
+    /// listener.
     #[rustfmt::skip]
     const KAFKA_BROKER: &[(i16, i16, i16)] = &[
         (0, 0, 13), (1, 4, 18), (2, 1, 11), (3, 0, 13), (8, 2, 10), (9, 1, 10), (10, 0, 6), (11, 0, 9), (12, 0, 4),
@@ -366,7 +367,8 @@ mod tests {
         (80, 0, 1), (81, 0, 0), (83, 0, 0), (84, 0, 0), (85, 0, 1), (86, 0, 0), (87, 0, 1), (88, 0, 0), (89, 0, 0),
         (90, 0, 1), (91, 0, 0), (92, 0, 0),
     ];
-    /// The same for Kafka's controller listener.
+    /// The key, minimum version and maximum version of each API that Apache Kafka 4.3.1 advertises on its controller
+    /// listener.
     #[rustfmt::skip]
     const KAFKA_CONTROLLER: &[(i16, i16, i16)] = &[
         (1, 4, 18), (17, 0, 1), (18, 0, 4), (19, 2, 7), (20, 1, 6), (29, 1, 3), (30, 1, 3), (31, 1, 3), (32, 1, 4),

@@ -68,7 +68,8 @@ impl BatchBuilder {
         self
     }
 
-    /// Like [`Self::producer`], for a queued builder, whose sequence numbers are assigned when the batch is drained.
+    /// Sets the producer ID, epoch and base sequence in place, unlike [`Self::producer`]. A producer calls this when it
+    /// drains a queued batch.
     pub fn set_producer(&mut self, producer_id: i64, producer_epoch: i16, base_sequence: i32) {
         (self.producer_id, self.producer_epoch, self.base_sequence) = (producer_id, producer_epoch, base_sequence);
     }
@@ -92,7 +93,7 @@ impl BatchBuilder {
         self
     }
 
-    /// Adds a record. The first one's timestamp is the base of the others.
+    /// Adds a record. The first record's timestamp becomes the batch's base timestamp.
     pub fn push(
         &mut self,
         timestamp: i64,
@@ -143,7 +144,8 @@ impl BatchBuilder {
         batch.freeze()
     }
 
-    /// Returns the batch's header and its records compressed by `compress_with`, which must match the builder's codec.
+    /// Compresses the records with `compress`, and returns the batch header and the compressed bytes. `compress` must
+    /// match the builder's codec.
     pub fn compress_with(self, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
         let packed = compress(&self.buffer[HEADER_LEN..]);
         let mut header = self.header(self.codec, packed.len());

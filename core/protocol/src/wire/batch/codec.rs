@@ -10,7 +10,7 @@ use super::{
     decoder::{Decoder, XERIAL_MAGIC, failed},
 };
 
-/// `compression.type`, by its number in the batch attributes.
+/// A compression codec (`compression.type`). The discriminant is the codec's ID in the batch attributes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Codec {
     #[default]

@@ -6,7 +6,7 @@ use super::{BatchError, Codec};
 
 /// Length of the header: everything before the records.
 pub const HEADER_LEN: usize = 61;
-/// Base offset and batch length: the part of the header that `batch_length` does not count.
+/// The size of the base offset and batch length fields, which `batch_length` does not count.
 pub const LOG_OVERHEAD: usize = 12;
 /// The only record format that Kafka 4 accepts.
 pub const MAGIC: i8 = 2;
@@ -16,8 +16,8 @@ pub const NO_SEQUENCE: i32 = -1;
 pub const NO_TIMESTAMP: i64 = -1;
 
 pub(super) const CRC_AT: usize = 17;
-/// The checksum covers everything from the attributes on. The base offset and leader epoch precede it, so a broker can
-/// set them without recomputing it.
+/// The position at which the checksummed bytes start: the attributes field. The base offset and leader epoch come
+/// earlier, so a broker can set them without recomputing the checksum.
 pub(super) const CRC_FROM: usize = 21;
 
 const CODEC_MASK: i16 = 0x07;
@@ -26,8 +26,9 @@ pub(super) const TRANSACTIONAL: i16 = 0x10;
 pub(super) const CONTROL: i16 = 0x20;
 pub(super) const DELETE_HORIZON: i16 = 0x40;
 
-/// The header, decoded. Offsets and sequences are those of the first record; `last_offset_delta` and `base_sequence`
-/// survive compaction even when records do not, so `record_count` may be smaller than `last_offset_delta + 1`.
+/// A decoded batch header. The base offset and base sequence refer to the first record. Compaction can remove records
+/// but preserves `last_offset_delta` and `base_sequence`, so `record_count` may be smaller than `last_offset_delta +
+/// 1`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchHeader {
     pub base_offset: i64,
@@ -37,7 +38,8 @@ pub struct BatchHeader {
     pub crc: u32,
     pub attributes: i16,
     pub last_offset_delta: i32,
-    /// Milliseconds; the delete horizon instead when [`Self::has_delete_horizon`].
+    /// The base timestamp in milliseconds. If [`Self::has_delete_horizon`] is true, this field holds the delete horizon
+    /// instead.
     pub base_timestamp: i64,
     pub max_timestamp: i64,
     /// The producer ID, or -1 if the producer is not idempotent.
@@ -48,7 +50,8 @@ pub struct BatchHeader {
 }
 
 impl BatchHeader {
-    /// Decodes the first 61 bytes. Checks format, length and signs, so that arithmetic on what it returns is safe.
+    /// Decodes the first 61 bytes. Validates the format, the length and the signs, so that offset arithmetic on the
+    /// result cannot overflow.
     pub fn parse(bytes: &[u8]) -> Result<Self, BatchError> {
         let header = Self::decode(bytes)?;
         if header.last_offset_delta < 0 || header.record_count < 0 {
@@ -109,7 +112,7 @@ impl BatchHeader {
         bytes
     }
 
-    /// Bytes of the whole batch.
+    /// Returns the size of the whole batch in bytes.
     pub fn total_len(&self) -> usize {
         LOG_OVERHEAD + self.batch_length as usize
     }
@@ -162,7 +165,7 @@ impl BatchHeader {
         (last % (i64::from(i32::MAX) + 1)) as i32
     }
 
-    /// Hashes `batch` (all its bytes) and compares with the stored checksum.
+    /// Computes the checksum of `batch`, which includes the header, and compares it with the stored checksum.
     pub fn check_crc(&self, batch: &[u8]) -> Result<(), BatchError> {
         let computed = crc32c::crc32c(&batch[CRC_FROM..self.total_len()]);
         if computed == self.crc { Ok(()) } else { Err(BatchError::Crc { stored: self.crc, computed }) }

@@ -29,8 +29,8 @@ pub use self::{
     stream::{PartialRecord, RecordStream},
 };
 
-/// The default limit on the decompressed size of one batch. Kafka has no such limit; it keeps a decompression bomb from
-/// exhausting a node's memory.
+/// The default limit on the decompressed size of one batch. It keeps a decompression bomb from exhausting a node's
+/// memory. Kafka has no such limit.
 pub const DEFAULT_DECOMPRESSED_LIMIT: usize = 128 << 20;
 
 /// An error in decoding or validating a batch.
@@ -83,8 +83,8 @@ impl Batch {
         self.header.check_crc(&self.bytes)
     }
 
-    /// The records, decompressed when needed, at most [`DEFAULT_DECOMPRESSED_LIMIT`] bytes. Errors come as items, and
-    /// an error is the last item.
+    /// Returns an iterator over the records, decompressing up to [`DEFAULT_DECOMPRESSED_LIMIT`] bytes if needed. The
+    /// iterator ends after it yields an error.
     pub fn records(&self) -> Records {
         self.records_within(DEFAULT_DECOMPRESSED_LIMIT)
     }
@@ -135,7 +135,7 @@ mod tests {
     fn sample(codec: Codec) -> Bytes {
         let mut batch = BatchBuilder::new().codec(codec).producer(7, 2, 40);
         batch.push(1_700_000_000_000, Some(b"k"), Some(b"v"), &[("h", Some(b"1")), ("h", None), ("", Some(b""))]);
-        // Further apart than 32 bits of milliseconds, and backwards.
+        // These timestamps differ by more than 32 bits of milliseconds, and then go backwards.
         batch.push(1_700_000_000_000 + (1 << 40), None, Some(b""), &[]);
         batch.push(-5, Some(b""), None, &[]);
         batch.build()

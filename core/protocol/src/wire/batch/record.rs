@@ -15,7 +15,7 @@ pub struct Record {
     pub timestamp: i64,
     pub key: Option<Bytes>,
     pub value: Option<Bytes>,
-    /// In the order written; keys may repeat.
+    /// The headers in the order in which they were written. Keys may repeat.
     pub headers: Vec<RecordHeader>,
 }
 

@@ -14,7 +14,7 @@ const DEFLATE: u8 = 8;
 const WINDOW_BITS: u8 = 15;
 /// The size of the inflater's input buffer.
 const CHUNK_BYTES: usize = 8192;
-/// If at most this many bytes follow a member's data, including its trailer, Java does not look for another member.
+/// Java looks for another gzip member only if more than this many bytes, including the trailer, follow a member's data.
 const NO_ROOM_FOR_MEMBER: usize = 26;
 
 pub(in super::super) struct GzipDecoder<'a> {
@@ -56,8 +56,8 @@ impl<'a> GzipDecoder<'a> {
 }
 
 impl GzipDecoder<'_> {
-    /// Decompresses into `buf`, using the same input chunks as Java's `Inflater.inflate`. Output produced before an
-    /// error in the same call is lost.
+    /// Decompresses into `buf`, and returns the number of bytes written and the stream status. Input is consumed in the
+    /// same chunks as by Java's `Inflater.inflate`. Output produced before an error in the same call is lost.
     fn inflate(&mut self, buf: &mut [u8]) -> io::Result<(usize, Status)> {
         let mut filled = 0;
         loop {

@@ -124,8 +124,8 @@ impl Read for Lz4Decoder<'_> {
     }
 }
 
-/// Decompresses a block with a zero-distance match. `lz4_flex` rejects it, but liblz4, which Kafka uses, writes zeros
-/// (`LZ4_decompress_safe`). Returns `None` if the block is otherwise invalid.
+/// Decompresses a block that contains a zero-distance match, which `lz4_flex` rejects. Such a match produces zeros, as
+/// in liblz4, which Kafka uses (`LZ4_decompress_safe`). Returns `None` if the block is otherwise invalid.
 fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     let mut block = Vec::new();
     loop {

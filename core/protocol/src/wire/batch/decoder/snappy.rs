@@ -5,9 +5,11 @@ use std::io::{self, Read};
 
 use super::invalid;
 
-/// The framing that the Java client puts around snappy blocks. librdkafka writes it too, and reads raw blocks.
+/// The magic bytes of the xerial framing, which the Java client puts around snappy blocks. librdkafka writes this
+/// framing too, and also reads raw blocks.
 pub(in super::super) const XERIAL_MAGIC: &[u8; 8] = b"\x82SNAPPY\0";
-/// The length of the magic and two version numbers. The first stream's versions are not checked.
+/// The length of the xerial header: the magic bytes and two version numbers. The first stream's versions are not
+/// checked.
 const HEADER_LEN: usize = 16;
 
 pub(in super::super) struct SnappyDecoder<'a> {
@@ -44,7 +46,7 @@ impl<'a> SnappyDecoder<'a> {
         if written == len { Ok(()) } else { Err(invalid("the announced size is wrong")) }
     }
 
-    /// `hasNextChunk`.
+    /// Decompresses the next chunk. Returns `Ok(false)` if there is none (`hasNextChunk`).
     fn next_chunk(&mut self) -> io::Result<bool> {
         while !self.done {
             let Some((len, after)) = self.rest.split_first_chunk::<4>() else {

@@ -1,6 +1,6 @@
-//! zstd, as read by zstd-jni's `ZstdInputStream`: concatenated frames, possibly with skippable ones between them. A
-//! truncated frame is an error if it is the first, and otherwise ends the data. The output of the blocks before an
-//! invalid one is returned before the error.
+//! zstd, as read by zstd-jni's `ZstdInputStream`: concatenated frames, possibly with skippable frames between them. A
+//! truncated first frame is an error; a truncated later frame just ends the data. If a block is invalid, the output of
+//! the earlier blocks is returned before the error.
 
 use std::{
     borrow::Cow,
@@ -12,7 +12,7 @@ use ruzstd::decoding::{BlockDecodingStrategy, FrameDecoder};
 use super::invalid;
 
 const MAGIC: u32 = 0xFD2F_B528;
-/// Skippable frames have this magic or one of the 15 above it.
+/// The lowest of the 16 consecutive magic numbers that mark a skippable frame.
 const SKIPPABLE: u32 = 0x184D_2A50;
 /// The frame descriptor flag for a checksum after the blocks.
 const CHECKSUM: u8 = 0x04;
@@ -210,7 +210,7 @@ impl Read for ZstdDecoder<'_> {
 
 enum FrameLen {
     /// The frame is truncated or has an invalid block. `last_whole_block` holds the start and end of the last complete
-    /// block, and `why` the defect of the next one, if any.
+    /// block. `why` describes what is wrong with the next block, if it is invalid.
     Cut {
         last_whole_block: Option<(usize, usize)>,
         why: Option<&'static str>,
