@@ -10,7 +10,7 @@ const INTERVAL_MS: u64 = 1000;
 
 pub(super) struct Autosave {
     address: String,
-    /// The session last stored at that address.
+    /// The session that was last stored under `address`, in link form.
     session: String,
     checked_at: Time,
 }
@@ -20,8 +20,8 @@ impl Autosave {
         Self { address: address.into(), session, checked_at: Time::ZERO }
     }
 
-    /// Stores the session if it has changed. `is_sandbox` is false during a lesson, an interview or a hidden fault,
-    /// which are not saved here.
+    /// Stores the session if it has changed. Stores nothing unless `is_sandbox` is set; it is false during a lesson, an
+    /// interview or a hidden fault.
     pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
         let now = backend.now();
         if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {

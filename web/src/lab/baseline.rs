@@ -20,7 +20,8 @@ pub struct Baseline {
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
-    /// Shared with earlier values of this baseline, so that only new events are appended.
+    /// The baseline's events. Successive `Baseline` values of the same run share the list, so only new events are
+    /// appended.
     events: Rc<RefCell<Vec<Event>>>,
 }
 

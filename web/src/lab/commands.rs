@@ -1,4 +1,4 @@
-//! The commands that components send to [`Lab`], each routed to the jobs that it concerns.
+//! The commands that components send to [`Lab`]. Each is routed to the features that it affects.
 
 use std::rc::Rc;
 
@@ -37,7 +37,8 @@ impl Lab {
         }
     }
 
-    /// Sets the scene whose hops slow time down, or returns to the pace of the Sandbox's stage.
+    /// Sets the scene that paces playback: time slows down while one of its messages is in flight. `None` restores the
+    /// Sandbox's pacing.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
         self.0.state.borrow_mut().playback.set_scene(scene);
     }
@@ -204,7 +205,7 @@ impl Lab {
         self.start_step(|kind| *kind == StepKind::Observe);
     }
 
-    /// Performs the action that a hint describes.
+    /// Performs the current step's action for the learner ("Do it for me").
     pub(crate) fn solve_step(&self) {
         self.start_step(|_| true);
     }
@@ -219,7 +220,7 @@ impl Lab {
         });
     }
 
-    /// Performs an offer's semicolon-separated lines and resumes playback.
+    /// Runs the semicolon-separated script lines of an offered action, and resumes playback.
     pub(crate) fn take_offer(&self, lines: &str) {
         self.change_course(|course| course.queue_offer(lines));
         self.start_step(|_| false);
@@ -304,7 +305,7 @@ impl Lab {
                 interview.answered(course, text, right);
             }
         });
-        // The search takes a moment, so render the verdict first.
+        // Finding the event that decided the answer takes a moment, so render the verdict first.
         let lab = self.clone();
         Timeout::new(100, move || lab.find_cause()).forget();
     }
@@ -317,7 +318,7 @@ impl Lab {
         });
     }
 
-    /// Plays the answer to the question on screen on a branch of its own.
+    /// Demonstrates the answer to the current question by playing its actions on a separate branch.
     pub fn show_me(&self) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
@@ -343,7 +344,7 @@ impl Lab {
 
     // Interviews.
 
-    /// Downloads the questions of the chosen modules, then begins.
+    /// Downloads the questions of the chosen modules, then starts the interview.
     pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
         let lab = self.clone();
         spawn_local(async move {

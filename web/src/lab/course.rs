@@ -1,5 +1,5 @@
-//! The state of the current lesson. It follows the events of either backend, rewinds with it, and ignores a
-//! demonstrated answer.
+//! The state of the current lesson. Progress follows the events of either backend and is rewound with the cluster.
+//! Events of a demonstrated answer do not count.
 
 use std::rc::Rc;
 
@@ -27,7 +27,7 @@ pub struct Course {
     /// The question on screen.
     pub(super) asked: Option<ActiveQuestion>,
     begin: ClusterView,
-    /// The index of the first event that counts.
+    /// The index of the first event that counts towards the lesson's goals.
     from: u64,
     branch: usize,
     /// While an answer is demonstrated on its own branch: the branch and time to return to.
@@ -56,7 +56,7 @@ pub struct CourseView {
     pub steps: usize,
     pub goals: Vec<GoalState>,
     pub passed: bool,
-    /// The number of actions taken to pass, and the lesson's par.
+    /// The number of actions that the learner took to pass, and the lesson's par (the minimum needed).
     pub acts: Option<(usize, usize)>,
     pub asked: Option<ActiveQuestion>,
     /// The lesson's questions, once all goals are met.
@@ -189,7 +189,7 @@ impl Course {
         let lesson = self.lesson.clone();
         if let Some(StepKind::Predict(quiz)) = lesson.steps.get(self.progress.step).map(|step| &step.kind)
             && let Some(template) = lesson.quiz(quiz)
-            // The cluster has moved on by the time that the learner comes back to a question.
+            // Do not ask an answered question again, because the cluster has changed since.
             && !self.progress.evidence.learner.answers.contains_key(quiz)
         {
             self.ask(backend, template);
@@ -206,7 +206,8 @@ impl Course {
         self.revalidate_question(backend, playing);
     }
 
-    /// Observes a demonstration branch. It meets no goals, but its records are marked like those of the learner's run.
+    /// Processes the events of a demonstration branch. They do not count towards goals, but lost and duplicated records
+    /// are marked as in the learner's run.
     fn observe_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         self.aside.take_if(|(of, _)| *of != branch);
@@ -286,7 +287,8 @@ impl PendingLesson {
         Self(lesson)
     }
 
-    /// Starts the lesson once the live cluster has the topics and clients that it needs.
+    /// Starts and returns the lesson once the live cluster has the topics and clients that it needs. Returns `None`
+    /// until then.
     pub fn try_begin(&mut self, backend: &Backend) -> Result<Option<Course>, String> {
         let Backend::Live(live) = backend else { return Ok(None) };
         let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };

@@ -20,9 +20,9 @@ use crate::{
 #[derive(Default)]
 pub struct Interview {
     sitting: Sitting,
-    /// False for a single question that was opened by its address.
+    /// Whether the interview is saved to storage. False for a single question that was opened by its URL.
     is_kept: bool,
-    /// The setup form is open. The previous result stays stored until another interview begins.
+    /// Whether the setup form is open. The previous result stays stored until another interview begins.
     is_choosing: bool,
     sure: Option<bool>,
     trouble: Option<String>,
@@ -44,13 +44,14 @@ pub enum Place {
     Open(String),
     /// A question from a lesson.
     Asking {
-        /// The lesson's module. The question's concept would give the answer away.
+        /// The name of the lesson's module. It is shown instead of the question's concept, which would give the answer
+        /// away.
         topic: String,
-        /// What a follow-up changes.
+        /// For a follow-up question: a description of the changed setting.
         says: Option<String>,
         asked: Box<ActiveQuestion>,
         sure: Option<bool>,
-        /// The answer is being played on the cluster.
+        /// Whether the answer is being demonstrated on the cluster.
         showing: bool,
         /// The scene and its partition, if the cluster is on screen.
         scene: Option<(Scene, Option<TopicPartition>)>,
@@ -99,7 +100,8 @@ impl Interview {
         Ok(Self { sitting, ..Self::default() })
     }
 
-    /// Stores the learner's place. For a computed question, returns its cluster and the course that asks it.
+    /// Saves the interview and opens its current question. For a computed question, returns the cluster and the
+    /// `Course` that asks the question; otherwise returns `None`.
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
         (self.sure, self.trouble) = (None, None);
         self.save();
@@ -114,7 +116,8 @@ impl Interview {
         opened.map_err(|why| self.trouble = Some(why)).ok()
     }
 
-    /// Leaves the question on screen. An unanswered question scores nothing; an unanswered follow-up is not counted.
+    /// Moves on from the current question. An unanswered question scores zero, and an unanswered follow-up is not
+    /// counted.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
         if self.sitting.outcome().is_none() && !self.sitting.second {
             let computed = || computed_outcome(&self.sitting, course?);
@@ -218,13 +221,14 @@ impl Interview {
         self.save();
     }
 
-    /// The open question on screen.
+    /// Returns the model answer of the current question, or `None` if it is not an open question.
     fn model_answer(&self) -> Option<&'static ModelAnswer> {
         let Turn::Open { open } = self.sitting.turn()? else { return None };
         answers::get(open)
     }
 
-    /// Schedules the open question on screen for review. Its key points can be ticked until the learner leaves it.
+    /// Schedules the current open question for review. Called when the learner leaves the question, because its key
+    /// points can be ticked until then.
     fn schedule_review(&self) {
         let outcome = self.sitting.outcome().filter(|outcome| !outcome.is_follow_up);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
@@ -241,7 +245,7 @@ impl Interview {
     }
 }
 
-/// The outcome of an open question or its follow-up before any point is ticked.
+/// Returns the initial outcome of an open question or its follow-up, with no key point ticked.
 fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     let (question, expected, points) = match is_follow_up {
         true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),
@@ -257,7 +261,7 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     }
 }
 
-/// The outcome of the computed question on screen if it is not answered correctly.
+/// Returns the initial outcome of the current computed question, marked as not answered correctly.
 fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
     let question = course.asked.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();

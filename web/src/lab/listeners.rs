@@ -57,7 +57,7 @@ impl Listeners {
         }
     }
 
-    /// Returns the reason for a halt only the first time that it is passed.
+    /// Returns `halt`, the reason that the simulation halted, unless this halt has already been reported.
     pub fn new_halt(&self, halt: Option<String>) -> Option<String> {
         let was_halted = self.was_halted.replace(halt.is_some());
         halt.filter(|_| !was_halted)

@@ -1,7 +1,7 @@
 //! The page's single handle to the cluster. Components send it commands, and it publishes a [`Snapshot`] to render.
 //!
-//! Each job, such as playback or an interview, is a struct in its own module. [`State`] composes them, and [`Lab`]
-//! routes commands to them in `commands.rs`.
+//! Each feature, such as playback or an interview, is a struct in its own module. [`State`] composes the features, and
+//! [`Lab`] routes commands to them in `commands.rs`.
 
 mod autosave;
 mod baseline;
@@ -75,12 +75,12 @@ pub struct Snapshot {
     pub speed: f64,
     /// The speed multiplier of a scene while none of its messages is in flight.
     pub waiting_speed: f64,
-    /// The run of a lesson's what-if comparison that is shown instead of the learner's cluster.
+    /// The index of the what-if run that is shown instead of the learner's cluster, if any.
     pub watching: Option<usize>,
     pub background: bool,
     /// The version of the event history, for change detection. Read the events through [`Lab::story`].
     pub story: u64,
-    /// The number of visible events up to now, and in total.
+    /// The number of visible events up to the current time, and the total number of visible events.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
     /// The baseline run that the current run is a variation of.
@@ -93,7 +93,7 @@ pub struct Snapshot {
     pub no_faults: Option<String>,
     /// Counts steps and seeks, so that listeners can distinguish them from playback.
     pub jumps: u64,
-    /// Requests made while paused, which take effect once time advances.
+    /// Descriptions of the requests made while paused, which take effect once time advances.
     pub waits: Vec<String>,
     /// The console's latest Kafka tool command and its output.
     pub typed: Option<Rc<TerminalCommand>>,
@@ -109,7 +109,8 @@ pub struct Snapshot {
     pub mystery: Option<Mystery>,
 }
 
-/// The cluster and the jobs around it. Its methods are the sequences that involve several jobs.
+/// The cluster's backend and the state of each page feature, such as playback or the lesson. Its methods coordinate
+/// several features.
 struct State {
     backend: Backend,
     playback: Playback,
@@ -142,7 +143,7 @@ impl State {
         }
     }
 
-    /// Brings every job up to date with the backend. Returns the cluster as the user may see it.
+    /// Brings every feature up to date with the backend. Returns the cluster view, with any hidden fault masked.
     fn update(&mut self) -> ClusterView {
         self.playback.stop_if_halted(&self.backend);
         self.timeline.update(&self.backend, |event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
@@ -226,7 +227,7 @@ impl State {
         Ok(())
     }
 
-    /// Plays one animation frame, after the lesson's actions that are due.
+    /// Performs the lesson's actions that are due, then advances playback by one animation frame.
     fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
@@ -339,7 +340,7 @@ impl Lab {
         self.0.listeners.notify(Notification { text: "Copy this link: ".into(), is_trouble: false, link: Some(link) });
     }
 
-    /// Reports a simulation that has just halted, and progress that the browser does not store.
+    /// Notifies the user if the simulation has just halted, or if the browser cannot store lesson progress.
     fn report_problems(&self) {
         let (halt, has_course) = self.read(|state| (state.backend.halted(), state.course.is_some()));
         let halt = self.0.listeners.new_halt(halt);

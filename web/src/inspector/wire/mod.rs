@@ -1,6 +1,7 @@
 //! The Wire tab: a message's bytes, each linked to the field that it belongs to. Requests and responses are paired.
 //!
-//! The inspector has space for one message; [`Room`] replaces the stage and shows request and response side by side.
+//! The inspector has space for only one message. [`Room`] replaces the cluster diagram to show a request and its
+//! response side by side.
 
 mod bytes;
 mod meaning;

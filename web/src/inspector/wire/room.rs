@@ -1,4 +1,5 @@
-//! The wide mode of the Wire tab: request and response side by side, replacing the stage and the inspector.
+//! The wide mode of the Wire tab: a request and its response side by side, in place of the cluster diagram and the
+//! inspector.
 
 use std::rc::Rc;
 
