@@ -1,4 +1,4 @@
-//! DescribeProducers (key 61, KIP-664): a partition's state of its idempotent producers.
+//! DescribeProducers (key 61, KIP-664): describes the state of a partition's idempotent producers.
 
 use lab_derive::Message;
 

@@ -54,7 +54,8 @@ pub struct Coordinator {
 }
 
 impl FindCoordinatorRequest {
-    /// Builds the lookup of one key for `version`. Keys are batched from version 4 on (KIP-699).
+    /// Builds a request that looks up one key, in the layout of `version`. Keys are batched from version 4 on
+    /// (KIP-699).
     pub fn for_key(version: i16, key_type: i8, key: &str) -> Self {
         if version >= 4 {
             Self { key_type, coordinator_keys: vec![key.to_owned()], ..Self::default() }
@@ -65,7 +66,7 @@ impl FindCoordinatorRequest {
 }
 
 impl FindCoordinatorResponse {
-    /// The result of a lookup of one key, in any version.
+    /// Returns the coordinator from a single-key response of any version.
     pub fn into_coordinator(self) -> Coordinator {
         let Self { error_code, error_message, node_id, host, port, coordinators, .. } = self;
         let unbatched = Coordinator { key: String::new(), node_id, host, port, error_code, error_message };

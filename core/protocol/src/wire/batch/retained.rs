@@ -43,8 +43,8 @@ pub fn retained(
     Ok(assemble(changed, &records))
 }
 
-/// Returns the batch without records. Its header preserves the producer's last sequence number, or the log's next
-/// offset.
+/// Returns the batch with all records removed. Compaction keeps such an empty batch because its header preserves the
+/// producer's last sequence number or the log's next offset.
 pub fn emptied(header: &BatchHeader) -> Bytes {
     let attributes = header.attributes & PRESERVED_ATTRIBUTES;
     assemble(BatchHeader { attributes, base_timestamp: NO_TIMESTAMP, record_count: 0, ..*header }, &[])

@@ -1,7 +1,7 @@
 //! Reads records from a compressed stream one by one without retaining them, as a broker does.
 //!
-//! The code follows `DefaultRecord.readPartiallyFrom` and `ChunkedBytesStream` call by call. Their order decides
-//! whether a corrupt record or a corrupt stream is detected first, and the two yield different errors.
+//! The code mirrors `DefaultRecord.readPartiallyFrom` and `ChunkedBytesStream` call by call. The order of the calls
+//! decides whether a corrupt record or a corrupt stream is detected first, and the two yield different errors.
 
 use std::io::{self, ErrorKind, Read};
 
@@ -33,7 +33,7 @@ pub struct RecordStream<'a> {
 
 /// The reason why a record could not be read.
 enum Fault {
-    /// `InvalidRecordException`.
+    /// The record is malformed (`InvalidRecordException`).
     Record(&'static str),
     Stream(io::Error),
     TooLarge,
@@ -57,7 +57,7 @@ impl<'a> RecordStream<'a> {
     /// Reads the next record, skipping its key, value and headers. The length prefix is not validated.
     pub fn next_partial(&mut self) -> Result<PartialRecord, BatchError> {
         self.partial().map_err(|fault| match fault {
-            // `BufferUnderflowException`, which `readPartiallyFrom` catches.
+            // This corresponds to a `BufferUnderflowException`, which Java's `readPartiallyFrom` catches.
             Fault::Stream(error) if error.kind() == ErrorKind::UnexpectedEof => BatchError::Record("cut short"),
             fault => self.error(fault),
         })

@@ -24,7 +24,7 @@ pub(super) fn read_varint(bytes: &mut &[u8]) -> Result<i32, VarintError> {
     Ok(((raw >> 1) as i32) ^ -((raw & 1) as i32))
 }
 
-/// As [`read_varint`], at most ten bytes and 64 bits.
+/// Reads a signed 64-bit varint of at most ten bytes and advances past it.
 pub(super) fn read_varlong(bytes: &mut &[u8]) -> Result<i64, VarintError> {
     let raw = read_raw(bytes, 10)?;
     Ok(((raw >> 1) as i64) ^ -((raw & 1) as i64))
@@ -42,9 +42,9 @@ fn read_raw(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
     Err(if bytes.len() < longest { VarintError::Cut } else { VarintError::Endless })
 }
 
-/// Reads a raw varint of at most `longest` bytes from a stream that yields `None` at its end. Java reads the end as a
-/// byte of all ones, so a truncated varint and an overlong one both return `None`. The caller narrows the 64-bit
-/// result.
+/// Reads a varint of at most `longest` bytes from `next`, without zigzag decoding. `next` yields `None` at the end of
+/// the stream. Returns `None` for both a truncated and an overlong varint, because Java reads the end of the stream as
+/// a byte of all ones.
 pub(super) fn stream_varint<E>(
     longest: usize,
     mut next: impl FnMut() -> Result<Option<u8>, E>,
