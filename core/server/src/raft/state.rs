@@ -25,30 +25,31 @@ use crate::node::StartError;
 /// [`ElectionState`].
 #[derive(Clone, Debug)]
 pub(super) enum Role {
-    /// Knows the epoch, and possibly the leader's id, but follows no leader. Observers have no election timer.
+    /// The replica knows the epoch, and possibly the leader's id, but follows no leader. Observers have no election
+    /// timer.
     Unattached {
         deadline: Time,
     },
-    /// Collects pre-votes before disrupting the quorum with a new epoch (KIP-996).
+    /// The replica is collecting pre-votes, before it disrupts the quorum with a new epoch (KIP-996).
     Prospective {
         ballots: Ballots,
         deadline: Time,
     },
-    /// Has started an epoch and voted for itself.
+    /// The replica has started a new epoch and voted for itself.
     Candidate {
         ballots: Ballots,
         deadline: Time,
     },
     Follower {
         deadline: Time,
-        /// Whether it has fetched from the leader in this epoch, in which case it rejects pre-votes.
+        /// Whether the follower has fetched from the leader in this epoch. If so, it rejects pre-votes.
         has_fetched: bool,
-        /// Whether this observer's leader is unresponsive. It then queries any voter until it has fetched from a leader
-        /// again.
+        /// Whether this observer's leader is unresponsive. The observer then queries any voter until it has fetched
+        /// from a leader again.
         is_searching: bool,
     },
     Leader(Box<Leader>),
-    /// Resigned as leader of this epoch, and neither leads nor votes in it again.
+    /// The replica resigned as leader of this epoch, and neither leads nor votes in the epoch again.
     Resigned {
         deadline: Time,
         successors: Vec<ReplicaKey>,
@@ -98,8 +99,8 @@ impl Raft {
         if log.last_epoch() > election.epoch {
             election = ElectionState { epoch: log.last_epoch(), leader: None, voted: None };
         }
-        // Kafka also accepts 0, and then fetches and starts elections as fast as it can. Even that takes some time,
-        // hence the minimum.
+        // Enforce a minimum timeout. Kafka also accepts 0, and then fetches and starts elections as fast as it can, but
+        // even that takes some time.
         let at_least = |ms: u64| ms.max(10);
         let config = &NodeConfig {
             controller_quorum_election_timeout_ms: at_least(config.controller_quorum_election_timeout_ms),
@@ -288,8 +289,8 @@ impl Raft {
         self.transition_to(ctx, election, role);
     }
 
-    /// Returns the next epoch. If a corrupt file or frame has exhausted the epochs, no election is possible: fails the
-    /// replica and returns `None`.
+    /// Returns the next epoch. If the epoch would overflow, which takes a corrupt file or frame, no election is
+    /// possible, so this stops the replica and returns `None`.
     pub(super) fn next_epoch(&mut self, ctx: &mut Ctx<'_>) -> Option<i32> {
         let next = self.election.epoch.checked_add(1);
         if next.is_none() {

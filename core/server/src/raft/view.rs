@@ -15,7 +15,7 @@ use crate::metadata::record::MetadataRecord;
 /// The most bytes read for one delivery, so that starting on a long log does not stall the state machine.
 const DELIVER_BYTES: usize = 1 << 20;
 
-/// The pieces of `ControllerView` that the quorum fills.
+/// The quorum state that is shown in a `ControllerView`.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RaftView {
     pub role: QuorumRole,
@@ -29,7 +29,7 @@ pub struct RaftView {
     pub election_at: Option<Time>,
     pub log_start_offset: i64,
     pub log_end_offset: i64,
-    /// -1: not known.
+    /// The high watermark, or -1 if it is not known.
     pub high_watermark: i64,
 }
 
@@ -55,7 +55,8 @@ impl Raft {
         }
     }
 
-    /// Whole batches of the log from the one that holds `offset`, about `max_bytes` of them, control batches too.
+    /// Reads about `max_bytes` of whole batches, including control batches, starting with the batch that contains
+    /// `offset`.
     pub fn read_batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         self.log.batches(disk, offset.max(self.log.start_offset()), max_bytes)
     }

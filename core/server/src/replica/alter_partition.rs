@@ -118,9 +118,9 @@ impl ReplicaManager {
                     .into_iter()
                     .map(|(id, broker_epoch)| BrokerState { broker_id: id.0, broker_epoch })
                     .collect(),
-                // A leader treats its own log as authoritative from the start, so after an unclean election its first
-                // request also ends recovery (Kafka: `Partition.makeLeader`, KIP-704). Otherwise the controller would
-                // reject every ISR expansion.
+                // Always report RECOVERED, or the controller would reject every ISR expansion after an unclean
+                // election. A leader treats its own log as authoritative from the start, so its first request ends
+                // recovery (Kafka: `Partition.makeLeader`, KIP-704).
                 leader_recovery_state: RECOVERED,
                 partition_epoch,
             });

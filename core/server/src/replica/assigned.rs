@@ -40,8 +40,8 @@ impl ReplicaManager {
     }
 
     /// Applies a bounded number of queued changes, so that heartbeats and responses continue while thousands are
-    /// pending. Kafka does this on a separate thread; there too, clients may learn of a partition before its leader
-    /// does.
+    /// pending. Clients may therefore learn of a partition before its leader does, as in Kafka, which applies changes
+    /// on a separate thread.
     pub fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         for _ in 0..STEP {
             let Some(((_, key), cause)) = self.told.pop_first() else { break };
@@ -126,7 +126,7 @@ impl ReplicaManager {
         Ok(Partition::new(key, name.clone(), dir, log, 0, settings))
     }
 
-    /// The log that was on disk at startup, if both its directory name and its topic id are those of this partition.
+    /// Returns the partition's log from before the restart, if one matches both its directory name and its topic id.
     fn existing_log(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition) -> DiskResult<Option<Log>> {
         let dir = name.to_string();
         if let Some(Unclaimed { dir: found, mut log }) = self.unclaimed.remove(&key) {

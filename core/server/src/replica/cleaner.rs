@@ -35,7 +35,7 @@ pub(super) struct LogCleaner {
     /// The log to clean once its flush completes.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
-    /// `log.cleaner.backoff.ms`, and the metadata offset at which it was read.
+    /// The last value read for `log.cleaner.backoff.ms`.
     backoff_ms: u64,
     backoff_read_at: Option<i64>,
     is_closed: bool,

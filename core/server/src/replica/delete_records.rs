@@ -30,8 +30,8 @@ pub struct PlannedDeletion {
 }
 
 impl ReplicaManager {
-    /// Handles a DeleteRecords request. [`ReplicaManager::take_answers`] returns the response once the replicas have
-    /// caught up or the request times out.
+    /// Handles a DeleteRecords request. `take_responses` returns the response once the replicas have caught up or the
+    /// request times out.
     pub fn delete_records(
         &mut self,
         ctx: &mut Ctx,
@@ -80,7 +80,7 @@ impl ReplicaManager {
     ) -> Result<i64, ErrorCode> {
         let partition = self.find(image, key)?;
         partition.check_leader(-1)?;
-        // Only `compact` without `delete` forbids it: an empty `cleanup.policy` does not.
+        // Deleting records is forbidden only for `cleanup.policy=compact` without `delete`. An empty policy allows it.
         if partition.settings.log.compacted && !partition.settings.deletes {
             return Err(ErrorCode::PolicyViolation);
         }

@@ -35,7 +35,7 @@ impl Deferred {
     }
 }
 
-/// The partition and topic id of a replica directory.
+/// Returns the partition and topic id of a replica directory, or `None` if `dir` is not one.
 pub(super) fn replica_of(disk: &dyn Disk, dir: &str) -> Option<(TopicPartition, Uuid)> {
     // The metadata log is not a broker's partition (Kafka: `LogManager.loadLogs`). In a combined node the controller is
     // writing to it, so it is not even read.
@@ -78,7 +78,7 @@ fn partition_of(dir: &str) -> Option<TopicPartition> {
     (topic_name::invalid(topic).is_none() && name.to_string() == dir).then_some(name)
 }
 
-/// `TOPIC-N.ID` and the suffix, with a long topic name shortened to fit.
+/// Returns the directory name `TOPIC-N.ID` followed by `suffix`. A long topic name is shortened to fit.
 fn with_suffix(name: &TopicPartition, id: u128, suffix: &str) -> String {
     let tail = format!("-{}.{id:032x}{suffix}", name.partition);
     name.topic.chars().take(NAME_MAX - tail.len()).chain(tail.chars()).collect()

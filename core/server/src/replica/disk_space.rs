@@ -14,19 +14,21 @@ use super::{manager::ReplicaManager, partition::Partition};
 /// The file that is written and removed to test for free space.
 const PROBE_FILE: &str = ".probe";
 const PROBE_INTERVAL_MS: u64 = 1000;
-/// The least free space that ends the failure. With less, leadership would move back and forth with every small write.
+/// The minimum free space at which the disk no longer counts as full. With less, leadership would move back and forth
+/// with every small write.
 const PROBE_MIN_BYTES: usize = 1 << 20;
 /// How long the handover waits for in-sync followers to fetch records that were acknowledged with `acks=1`.
 const DRAIN_MAX_MS: u64 = 2000;
 
-/// The state of a broker from a write that failed for lack of space until a probe succeeds.
+/// The state of a broker whose disk is full. It exists from the first write that fails for lack of space until a probe
+/// succeeds.
 #[derive(Clone, Debug)]
 pub(super) struct FullDisk {
     since: Time,
     /// The size of the probe: at least that of the largest failed write.
     needed_bytes: usize,
     pub next_probe: Time,
-    /// In-sync followers have all records, or the wait for them has timed out.
+    /// Whether the in-sync followers have all records, or the wait for them has timed out.
     drained: bool,
 }
 
@@ -45,7 +47,8 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// Advances the handover and the probing. `metadata_is_full`: the broker's metadata log, on the same disk, is unwritable.
+    /// Advances the leadership handover and probes for free space. `metadata_is_full` is set if the broker's metadata
+    /// log, which is on the same disk, cannot be written.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);

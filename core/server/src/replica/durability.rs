@@ -31,8 +31,8 @@ impl ReplicaManager {
     /// Writes `replication-offset-checkpoint`, by default every 5 s. A stale checkpoint after a crash is safe, because
     /// a low high watermark catches up with the first fetches.
     ///
-    /// Kafka syncs these files on a scheduler thread. Here they are synced only if `durable`, on a clean shutdown, so
-    /// that a slow disk blocks nothing. Their contents can be recomputed if a power loss corrupts one.
+    /// The file is synced only if `durable` is set, as on a clean shutdown, so that a slow disk blocks nothing. Kafka
+    /// syncs it on a scheduler thread instead. Its contents can be recomputed if a power loss corrupts it.
     pub(super) fn checkpoint_high_watermarks(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         // As in Kafka, the file lists all partitions, so rewrite it only if one of them changed.
         if !self.high_watermarks_changed && !durable {

@@ -38,8 +38,8 @@ use crate::metadata::image::MetadataImage;
 /// The first Fetch version that carries the consumer's rack (KIP-392).
 const RACK_SINCE: i16 = 11;
 
-/// The longest wait of a fetch from beyond the readable end. Kafka responds immediately and the consumer retries immediately,
-/// which on a simulated link without latency would stop time.
+/// The maximum delay of a fetch whose offset is beyond what it may read. Kafka responds immediately and the consumer
+/// retries immediately, which would stop simulated time on a link without latency.
 const AHEAD_WAIT_MS: u64 = 10;
 
 /// A fetch request with its topics and session resolved.
@@ -50,9 +50,9 @@ pub struct FetchPlan {
     pub min_bytes: usize,
     /// The response size limit. A negative value fails the read.
     pub max_bytes: i32,
-    /// `isolation.level=read_committed`.
+    /// Whether the consumer uses `isolation.level=read_committed`.
     pub read_committed: bool,
-    /// Topics by id, not by name (Fetch v13).
+    /// Whether topics are identified by id rather than by name (Fetch v13 and later).
     pub by_id: bool,
     pub version: i16,
     pub partitions: Vec<PlannedPartition>,
@@ -72,14 +72,14 @@ pub struct Replica {
 pub struct PlannedPartition {
     /// The topic name. If fetched by id, it is resolved from the metadata and is empty until the topic is known.
     pub topic: Arc<str>,
-    /// Zero if the topic is fetched by name.
+    /// The topic id, or zero if the topic is fetched by name.
     pub topic_id: Uuid,
     /// The resolved partition, or the error if it does not exist.
     pub key: Result<PartitionKey, ErrorCode>,
     pub index: i32,
     pub current_leader_epoch: i32,
     pub fetch_offset: i64,
-    /// -1 if not sent.
+    /// The leader epoch of the last record fetched, or -1 if not sent.
     pub last_fetched_epoch: i32,
     pub log_start_offset: i64,
     /// The partition's size limit. A negative value fails the read.
@@ -111,7 +111,7 @@ struct PartitionRead {
     urgent: bool,
     /// Whether the fetcher is caught up, so that only a change to the partition can produce more.
     is_level: bool,
-    /// The fetch offset compared with the end of what the fetcher may read. `Equal` if the slice is urgent.
+    /// The fetch offset compared with the end of what the fetcher may read. `Equal` if `urgent` is set.
     position: Ordering,
 }
 
@@ -199,8 +199,8 @@ impl ReplicaManager {
         planned.fetch_offset < end_for(partition, plan) && (plan.min_bytes <= 1 || self.has_enough(disk, image, plan))
     }
 
-    /// Whether `min_bytes` have accumulated, counting each partition up to its own limit, or a partition is positioned in a
-    /// segment that will not grow any more (`DelayedFetch.tryComplete`).
+    /// Whether the fetch can complete: either `min_bytes` are available, or a fetch offset is in a segment that no
+    /// longer grows (`DelayedFetch.tryComplete`). Each partition counts only up to its own size limit.
     fn has_enough(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> bool {
         let mut accumulated = 0;
         for (at, planned) in plan.partitions.iter().enumerate() {

@@ -47,7 +47,7 @@ pub struct PartitionKey {
 /// The name of a broker's listener unless `listeners` says otherwise.
 pub const LISTENER: &str = lab_protocol::config::DEFAULT_LISTENER;
 
-/// The endpoints of those leaders on the default listener.
+/// Returns the id, host, port and rack of each distinct broker in `leaders`, on the default listener.
 #[deprecated(since = "0.3.0", note = "a response uses the listener of its request; see `BrokerRegistration::endpoint`")]
 pub fn node_endpoints(
     image: &MetadataImage,
