@@ -37,7 +37,7 @@ impl BatchMetadata {
         self.last_offset - i64::from(self.offset_delta)
     }
 
-    /// Sequences wrap from `i32::MAX` to 0.
+    /// Returns the sequence number of the batch's first record. Sequence numbers wrap from `i32::MAX` to 0.
     pub fn first_sequence(&self) -> i32 {
         let first = i64::from(self.last_sequence) - i64::from(self.offset_delta);
         (if first < 0 { first + i64::from(i32::MAX) + 1 } else { first }) as i32
@@ -48,7 +48,7 @@ impl BatchMetadata {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerEntry {
     pub producer_epoch: i16,
-    /// At most five, oldest first.
+    /// The producer's most recent batches, oldest first. At most five are kept.
     pub batches: VecDeque<BatchMetadata>,
     /// Epoch of the last coordinator that wrote a marker for this producer, or -1 if none has.
     pub coordinator_epoch: i32,
@@ -176,9 +176,10 @@ impl ProducerStates {
         }
     }
 
-    /// Checks the sequence against a pending transaction verification (`ProducerAppendInfo.checkSequence`). An earlier
-    /// batch may have arrived on another connection during verification, and a producer that bumps its epoch for each
-    /// transaction must start at sequence 0.
+    /// Checks the batch's sequence number against a pending transaction verification
+    /// (`ProducerAppendInfo.checkSequence`). Rejects the batch if one with a lower sequence arrived during
+    /// verification, possibly on another connection. A producer that bumps its epoch for each transaction must also
+    /// start at sequence 0.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {

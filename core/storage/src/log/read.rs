@@ -30,18 +30,19 @@ pub struct TimestampOffset {
     pub leader_epoch: i32,
 }
 
-/// The data between a delayed fetch's position and the end of what it may read.
+/// The amount of data that is available to a delayed fetch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Backlog {
     Bytes(u64),
-    /// The end is in a later segment. One read stays within one segment, so waiting cannot make the response larger.
+    /// The readable data continues in a later segment. A read never crosses segments, so waiting cannot make the
+    /// response larger.
     SpansSegments,
 }
 
 impl Log {
-    /// Measures the log from `offset` to `end` by position, without reading records (`DelayedFetch.tryComplete`). A
-    /// fetch that `was_at_end` when it began to wait is positioned after the record before `offset`, even if the log
-    /// has rolled there.
+    /// Returns how much data lies between `offset` and `end`, using file positions without reading records
+    /// (`DelayedFetch.tryComplete`). `was_at_end` means that the fetch was at the log end when it began to wait. Such a
+    /// fetch stays in the segment of the record before `offset`, even if the log has since rolled at `offset`.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));

@@ -18,11 +18,11 @@ use crate::disk::{Disk, DiskResult};
 pub struct OpenFrom {
     /// Whether the clean shutdown marker was present.
     pub clean_shutdown: bool,
-    /// From `recovery-point-offset-checkpoint`; 0 recovers the whole log.
+    /// The checkpointed recovery point (`recovery-point-offset-checkpoint`). With 0, the whole log is recovered.
     pub recovery_point: i64,
-    /// From `log-start-offset-checkpoint`.
+    /// The checkpointed log start offset (`log-start-offset-checkpoint`).
     pub log_start_offset: i64,
-    /// From `partition.metadata`.
+    /// The topic id stored in `partition.metadata`.
     pub topic_id: Option<Uuid>,
 }
 
@@ -48,8 +48,9 @@ impl Log {
         Self::open_from(disk, dir, config, OpenFrom { clean_shutdown, ..OpenFrom::default() })
     }
 
-    /// Like [`Self::open`], but uses the checkpoints: after an unclean shutdown, only segments from the recovery point
-    /// on are validated. Truncates the log at the first invalid batch, and rebuilds indexes, epochs and producer state.
+    /// Opens or creates the log in `dir`, using the checkpoints in `from`. After an unclean shutdown, validates only
+    /// the segments from the recovery point on. Truncates the log at the first invalid batch, and rebuilds indexes,
+    /// epochs and producer state.
     pub fn open_from(
         disk: &mut dyn Disk,
         dir: &str,

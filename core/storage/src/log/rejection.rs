@@ -20,8 +20,8 @@ pub struct Rejection {
     pub message: String,
     /// The index in the batch and the error message of each invalid record.
     pub records: Vec<(i32, String)>,
-    /// Whether the log rejected the batch, in which case the response includes the log start offset. It is omitted for
-    /// earlier rejections and for corrupt or oversized batches (`ReplicaManager.appendRecordsToLeader`).
+    /// Whether the response includes the log start offset, as it does when the log itself rejected the batch. False for
+    /// rejections before the append, and for corrupt or oversized batches (`ReplicaManager.appendRecordsToLeader`).
     #[serde(default)]
     pub by_log: bool,
     /// Whether the whole request failed, in which case the response includes an error message
@@ -110,8 +110,9 @@ pub fn is_transactional(records: &Bytes) -> Result<bool, Rejection> {
     Ok(batch_len(records)?.is_some() && records[16] as i8 == MAGIC && attributes(records) & TRANSACTIONAL != 0)
 }
 
-/// Returns the rejection for a field that Kafka reads before validating it, which fails the whole request: the codec
-/// before version 7 (`ProduceRequest.validateRecords`), and the producer id (`ReplicaManager.handleProduceAppend`).
+/// Returns the rejection that fails the whole Produce request, if any. Kafka reads two fields before validating them,
+/// so a bad value in either has this effect: the codec before version 7 (`ProduceRequest.validateRecords`), and the
+/// producer id (`ReplicaManager.handleProduceAppend`).
 pub fn request_level_rejection(records: &Bytes, version: i16) -> Option<Rejection> {
     const PRODUCER_ID_END: usize = 51;
     let is_batch = matches!(batch_len(records), Ok(Some(_))) && records[16] as i8 == MAGIC;

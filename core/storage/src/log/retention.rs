@@ -59,8 +59,8 @@ impl Log {
         Ok(gone)
     }
 
-    /// Advances the log start offset, for DeleteRecords or to follow the leader's. The next retention check deletes the
-    /// segments.
+    /// Advances the log start offset, for DeleteRecords or to follow the leader's, and returns whether it moved. The
+    /// next retention check deletes the segments before it.
     pub fn increment_log_start_offset(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<bool> {
         if offset <= self.log_start_offset || offset > self.log_end_offset() {
             return Ok(false);

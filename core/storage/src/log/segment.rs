@@ -28,7 +28,8 @@ pub(super) struct Segment {
     pub(super) times: TimeIndex,
     pub(super) aborted: AbortedTxns,
     pub(super) tail: Tail,
-    /// The largest timestamp, and the last offset of the first batch that has it. -1 if no record has a timestamp.
+    /// The largest timestamp in the segment, or -1 if no record has one. `offset_of_max_timestamp` is the last offset
+    /// of the first batch with that timestamp.
     pub(super) max_timestamp: i64,
     pub(super) offset_of_max_timestamp: i64,
     /// The first batch's timestamp, from which the segment's age is measured.
@@ -103,8 +104,9 @@ impl Segment {
         [self.file, self.offsets.file(), self.times.file()].into_iter().for_each(|file| disk.close(file));
     }
 
-    /// The time from which retention and the cleaner measure this segment's age: its newest timestamp or, if it has none or
-    /// compaction has emptied it, the modification time of its file (`LogSegment.largestTimestamp`).
+    /// Returns the time from which retention and the cleaner measure this segment's age
+    /// (`LogSegment.largestTimestamp`). This is its newest record timestamp, or the file's modification time if no
+    /// record has a timestamp or compaction has emptied the segment.
     pub(super) fn largest_timestamp(&self, disk: &dyn Disk) -> Option<i64> {
         if bug!(RetentionByOldestRecord) && self.max_timestamp >= 0 {
             return self.first_timestamp;
@@ -187,8 +189,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Updates the segment's state for the batch at `position`. With `index_interval`, also indexes the batch if more
-    /// than that many bytes precede it since the last entry, as `LogSegment.append` does.
+    /// Updates the segment's state for the batch at `position`. If `index_interval` is given, also adds an index entry
+    /// once more than that many bytes have been written since the last one, as `LogSegment.append` does.
     fn track_batch(&mut self, disk: &mut dyn Disk, header: &BatchHeader, position: u64, index_interval: Option<u32>) {
         let entry = OffsetEntry { last_offset: self.relative(header.last_offset()), position: position as u32 };
         self.first_timestamp.get_or_insert(header.max_timestamp);
@@ -326,8 +328,8 @@ impl Segment {
         Ok(entry.map(|entry| self.base_offset + i64::from(entry.last_offset)))
     }
 
-    /// Returns the last batch boundary between `from` (itself a boundary) and `limit`, inclusive, and the offset at
-    /// that boundary. The offset is meaningless if the boundary is `from`.
+    /// Returns the last batch boundary in `from..=limit`, as (position, next offset). `from` must itself be a boundary.
+    /// If the result's position is `from`, its offset is meaningless.
     pub(super) fn boundary_before(&self, disk: &dyn Disk, from: u64, limit: u64) -> DiskResult<(u64, i64)> {
         if limit >= self.size {
             return Ok((self.size, self.next_offset));

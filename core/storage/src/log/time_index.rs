@@ -3,7 +3,8 @@
 use super::index::{Entry, Index};
 use crate::disk::{Disk, DiskResult};
 
-/// `timestamp` is the segment's largest up to `base_offset + offset`, and the batch at that offset has it.
+/// An entry of the time index: the segment's largest `timestamp` so far, and the relative `offset` of the batch that
+/// has it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TimeEntry {
     pub(super) timestamp: i64,

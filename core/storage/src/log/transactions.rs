@@ -25,7 +25,8 @@ pub(super) struct Verification {
     pub lowest_sequence: i32,
     /// Whether the client bumps its epoch for each transaction, and so starts each at sequence 0.
     pub epoch_bump: bool,
-    /// Whether it already existed at the last producer expiration check. If so, the next check removes it.
+    /// Whether this verification already existed at the last producer expiration check. If so, the next check removes
+    /// it.
     is_old: bool,
 }
 
