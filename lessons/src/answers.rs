@@ -13,7 +13,7 @@ use crate::{Words, interview::LEVELS};
 pub struct Answer {
     /// For example `Q001`.
     pub id: String,
-    /// A letter of [`LEVELS`].
+    /// The difficulty level, as a letter from [`LEVELS`].
     pub level: String,
     pub question: String,
     pub kind: Kind,
@@ -29,7 +29,7 @@ pub struct Answer {
     pub link: Link,
 }
 
-/// What a question asks the candidate to do.
+/// The kind of task that a question sets the candidate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Explain,
@@ -47,11 +47,11 @@ impl Kind {
     }
 }
 
-/// Something that an interviewer listens for.
+/// A point that an interviewer expects the answer to make.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct KeyPoint {
     pub text: String,
-    /// Where the course teaches it, if it does.
+    /// The place in the course that teaches this point, if any.
     pub evidence: Option<Evidence>,
 }
 
@@ -67,11 +67,11 @@ pub struct Evidence {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EvidenceKind {
-    /// A step shows it happening on the cluster.
+    /// A step demonstrates the point on the running cluster.
     Simulated,
-    /// A step's text or aside states it.
+    /// A step's text or aside states the point.
     Text,
-    /// One of the lesson's questions states it.
+    /// One of the lesson's questions states the point.
     Question,
 }
 
@@ -94,7 +94,7 @@ pub struct Mistake {
 pub struct Link {
     pub lesson: String,
     pub step: String,
-    /// What the learner does or sees there.
+    /// A description of what the learner does or sees in that step.
     pub caption: String,
 }
 

@@ -1,5 +1,5 @@
-//! The follow-up to a correct answer: which event decided the outcome? Reruns the question's fork and re-evaluates the
-//! answer until it reaches its final value.
+//! The follow-up question after a correct answer: which event decided the outcome? Finds that event by rerunning the
+//! question's fork and re-evaluating the answer until it reaches its final value.
 
 use std::mem::discriminant;
 
@@ -78,7 +78,8 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Returns the number of events after which the answer reached its final value, and all events of the fork.
+    /// Returns the number of fork events up to the point where the answer reached its final value, and all events of
+    /// the fork. Returns `None` if no event decided the answer.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();

@@ -1,6 +1,10 @@
-//! Validates a lesson on many seeds: the initial state does not meet the goals, the right scripts do, the wrong scripts
-//! fail at the goal they name, each question is correct whenever it can be asked, each text is shown at some point, and
-//! each term is introduced before use.
+//! Validates a lesson on many seeds. Checks that:
+//!
+//! - the initial state does not meet the goals;
+//! - the right scripts meet the goals, and each wrong script fails at the goal that it names;
+//! - each question is correct whenever it can be asked;
+//! - each text is shown at some point;
+//! - each term is introduced before use.
 //!
 //! See `introduced` and `terms` (terminology), `scripts` (actions), `moments` (points at which a question may be
 //! asked), `questions`, `sentences` and `what_if`.
@@ -47,8 +51,8 @@ pub struct Report {
 pub struct Effort {
     /// The number of seeds to run, starting at 1.
     pub seeds: u64,
-    /// The number of random moments per path at which each question is asked, in addition to the start, the end and
-    /// each step completion. With 0, questions are asked only at the start and the end.
+    /// The number of random moments per path at which each question is asked. Questions are also asked at the start, at
+    /// the end and, unless this is 0, after each completed step.
     pub moments: usize,
 }
 
@@ -113,7 +117,7 @@ const PINNED_SEEDS: u64 = 20;
 struct Check<'a> {
     lesson: &'a Lesson,
     moments: usize,
-    /// One diagnostic per location and problem, from the first moment that shows it.
+    /// The diagnostics by location and problem. Only the first occurrence of each is kept.
     found: BTreeMap<(String, String), Diagnostic>,
     /// The number of times each question's pinned case occurred.
     pinned: Vec<u64>,

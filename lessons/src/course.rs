@@ -48,7 +48,7 @@ struct PathLessons {
 /// A selection of lessons for one goal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LearningPath {
-    /// Its name in the address `#course=NAME`.
+    /// The path's name in the page address `#course=NAME`.
     pub name: &'static str,
     pub title: &'static str,
     pub summary: &'static str,

@@ -14,13 +14,14 @@ pub use crate::deprecated::coverage::*;
 pub struct InterviewQuestion {
     /// For example `Q001`.
     pub id: &'static str,
-    /// B, I or A.
+    /// The difficulty level: B (beginner), I (intermediate) or A (advanced).
     pub level: &'static str,
     pub text: &'static str,
 }
 
 impl InterviewQuestion {
-    /// The first lesson question that covers it, as `LESSON/NAME`. Needs no lesson files, and skips incidents.
+    /// Returns the first lesson question that covers this interview question, as `LESSON/NAME`. Incidents are skipped.
+    /// Works without loading any lesson files.
     pub fn first_covered_by(&self) -> Option<&'static str> {
         crate::library::COVERED.iter().find(|(id, _)| *id == self.id).map(|(_, question)| *question)
     }
@@ -87,7 +88,8 @@ impl Counts {
 pub struct Coverage {
     #[serde(flatten)]
     pub asked: InterviewQuestion,
-    /// Lesson questions, as `LESSON/NAME`, that name it in `covers` or `touches`. They do not affect the status.
+    /// The lesson questions, as `LESSON/NAME`, that list this interview question in `covers`. `touched_by` holds those
+    /// that list it in `touches`. Neither affects `status`.
     pub covered_by: Vec<String>,
     pub touched_by: Vec<String>,
     pub status: Status,

@@ -6,8 +6,8 @@ use fastrand::Rng;
 use lab_common::id::Uuid;
 use lab_protocol::wire::schema::{Field, Kind, Schema};
 
-/// Values preferred over arbitrary ones, so that a message is meaningful to its receiver. If empty, all values are
-/// arbitrary.
+/// The values that the generator prefers to arbitrary ones, so that a message is meaningful to its receiver. With an
+/// empty palette, all values are arbitrary.
 #[derive(Default)]
 pub struct Palette {
     pub texts: Vec<String>,

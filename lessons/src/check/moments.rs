@@ -1,5 +1,5 @@
-//! Samples the moments at which a learner may be asked a question: along every right path, especially after a step
-//! completes, and with no action taken. A world can be cloned, so each path runs only once.
+//! Samples the moments at which a learner may be asked a question: along each script's path, especially after a step
+//! completes, and during an idle run. Each path runs only once, because a moment is a clone of the world.
 
 use lab_core::{goal::Evidence, random, sim::World};
 

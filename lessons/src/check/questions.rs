@@ -111,7 +111,8 @@ impl Check<'_> {
         }
     }
 
-    /// Asks and checks one question. Fails with the precondition that does not hold at this moment.
+    /// Asks and checks one question at `moment`. If the question cannot be asked then, returns the unmet precondition
+    /// as the error.
     fn question(
         &mut self,
         i: usize,

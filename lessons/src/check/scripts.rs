@@ -59,7 +59,8 @@ impl Check<'_> {
         self.follow_ups(&begin, seed);
     }
 
-    /// Runs and checks a script, and returns the resulting state.
+    /// Runs a script and checks its outcome. Returns the resulting world and progress, or `None` if the script failed
+    /// to run.
     fn script(
         &mut self,
         script: &Script,

@@ -25,9 +25,9 @@ pub struct RecordRules {
     pub timestamp_before_max_ms: i64,
     pub timestamp_after_max_ms: i64,
     pub max_message_bytes: u32,
-    /// `compression.type`; `None` keeps the producer's codec.
+    /// The codec and level from `compression.type`. `None` keeps the producer's codec.
     pub compression: Option<Compression>,
-    /// Unix milliseconds.
+    /// The broker's current time, in Unix milliseconds.
     pub now_ms: i64,
 }
 
@@ -79,8 +79,8 @@ impl ValidBatch {
         Ok(Self { header: batch.header, records: batch.records_bytes(), origin })
     }
 
-    /// Applies `message.timestamp.type=LogAppendTime` to a marker or a coordinator's batch, which skips [`validate`] here
-    /// but passes through `LogValidator` in Kafka.
+    /// Applies `message.timestamp.type=LogAppendTime` to a marker or a coordinator's batch. Kafka does this in
+    /// `LogValidator`, but here such batches skip [`validate`].
     pub fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
         if rules.log_append_time && self.origin != Origin::Client {
             self.header.set_max_timestamp(true, rules.now_ms, &self.records);
@@ -149,7 +149,8 @@ fn check_header(bytes: &[u8], rules: &RecordRules) -> Result<BatchHeader, Append
     Ok(header)
 }
 
-/// `LogValidator.validateBatch`.
+/// Checks the header's record count, last offset delta and base sequence, and rejects control batches
+/// (`LogValidator.validateBatch`).
 fn check_counts(header: &BatchHeader) -> Result<(), AppendError> {
     let wrong = |why| Err(AppendError::Invalid(BatchError::Invalid(why)));
     if header.last_offset_delta < 0 {
