@@ -1,4 +1,5 @@
-//! A lesson's `exercise.toml`: shell commands that show its point on real processes, and what they must print.
+//! A lesson's `exercise.toml`: shell commands that demonstrate the lesson on a real cluster, with their expected
+//! output.
 
 use std::{
     collections::BTreeMap,
@@ -31,13 +32,13 @@ pub struct Exercise {
 pub struct Step {
     pub text: String,
     pub run: String,
-    /// The observation, as a sentence for the learner.
+    /// A sentence that tells the learner what to observe.
     pub expect: Option<String>,
     /// Patterns that the output must contain. See [`contains`].
     pub contains: Vec<String>,
     /// Patterns that the output must not contain.
     pub lacks: Vec<String>,
-    /// The command exits with a status other than 0.
+    /// Whether the command is expected to exit with a nonzero status.
     pub fails: bool,
     /// The line of `run` in the file.
     pub line: usize,
@@ -64,7 +65,7 @@ struct RawStep {
     fails: bool,
 }
 
-/// The texts that the page has fetched, by lesson.
+/// The exercise files that the page has fetched, by lesson name.
 static REGISTERED: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
 
 /// Registers the exercise of a lesson that is not compiled in.
@@ -119,7 +120,7 @@ impl Exercise {
         Ok(Self { goal: raw.goal, steps })
     }
 
-    /// Each mistake with its line.
+    /// Returns each mistake in the exercise, with its line number.
     fn mistakes(&self) -> Vec<(usize, Mistake)> {
         let first = &self.steps[0];
         let rules = [

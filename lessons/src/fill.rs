@@ -27,7 +27,8 @@ impl Variables {
         expr.eval(&self.scope(evidence)).is_ok_and(|value| value.is_true())
     }
 
-    /// Rejects an expression that exceeds the limit on evaluation, which [`Self::holds`] would report as false.
+    /// Fails if evaluating `expr` exceeds the work limit. [`Self::holds`] would silently treat such an expression as
+    /// false.
     pub fn check_work(&self, expr: &Expr, evidence: &Evidence) -> Result<(), GoalError> {
         expr.eval(&self.scope(evidence)).err().filter(GoalError::is_too_much_work).map_or(Ok(()), Err)
     }

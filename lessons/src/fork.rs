@@ -17,7 +17,8 @@ pub struct Reveal {
     premise: Option<(usize, u64)>,
 }
 
-/// `mark premise` in a question's lines ends the part that its text describes as already having happened.
+/// The name of the mark that ends a question's premise: the lines that the question's text describes as having already
+/// happened.
 pub(crate) const PREMISE_MARK: &str = "premise";
 
 impl Reveal {
@@ -27,7 +28,7 @@ impl Reveal {
         }
     }
 
-    /// Removes the question's premise and returns it, if it has one.
+    /// Splits off and returns the actions before `mark premise`, or `None` if the question has no premise.
     pub fn take_premise(&mut self) -> Option<Self> {
         let (count, then_ms) = self.premise.take()?;
         let actions = self.actions.drain(..count).collect();
@@ -45,7 +46,8 @@ const OBSERVE_INTERVAL_MS: u64 = 250;
 /// An observer that is called after each line, and periodically during a wait.
 pub(crate) type Observer<'a> = &'a mut dyn FnMut(&World, &Evidence);
 
-/// Runs `lines` in a copy of the world. The evidence starts at the fork, so earlier events cannot affect the answer.
+/// Runs `lines` in a copy of the world, and returns the observed evidence and a recording of the actions. The evidence
+/// starts at the fork, so earlier events cannot affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
     let (mut world, mut evidence) = copy(world);
     let mut reveal = Reveal::default();

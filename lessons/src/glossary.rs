@@ -7,20 +7,20 @@ use std::sync::LazyLock;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Word {
     pub name: &'static str,
-    /// Its other forms and its abbreviations in the diagram, separated by commas.
+    /// The term's other forms and the abbreviations that the diagram uses for it, separated by commas.
     pub also: &'static str,
     pub means: &'static str,
-    /// Whether it names a protocol message. The diagram shows such names, but they are not matched in prose, where they
-    /// have other meanings.
+    /// Whether the term names a protocol message. The diagram shows such terms, but they are not matched in prose,
+    /// where the same words have other meanings.
     pub is_message: bool,
     /// Whether a lesson must introduce the term before any lesson uses it.
     pub needs_introduction: bool,
 }
 
-/// The rule in `glossary.md` below which terms need no introduction.
+/// The horizontal rule in `glossary.md` below which terms need no introduction.
 const FURTHER_TERMS: &str = "\n---\n";
 
-/// Forms that name a symbol on the stage and are not Kafka terms.
+/// Forms that name a symbol in the cluster diagram and are not Kafka terms.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
 
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
@@ -42,14 +42,15 @@ pub fn word(form: &str) -> Option<&'static Word> {
 }
 
 impl Word {
-    /// Whether the lesson of this number may use the term: it needs no introduction, or has had one by then.
+    /// Whether lesson number `lesson` may use the term: either the term needs no introduction, or this lesson or an
+    /// earlier one introduces it.
     pub fn is_known_in(&self, lesson: u32) -> bool {
         let mut explained =
             crate::LIST.iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
         !self.needs_introduction || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
     }
 
-    /// The synonyms and abbreviations worth printing: its forms without inflections and without the stage's symbols.
+    /// Returns the term's synonyms and abbreviations for display, omitting inflections and diagram symbols.
     pub fn aliases(&self) -> Vec<&'static str> {
         let base = |form: &str| form.trim_end_matches(['s', 'e', 'd']).replace('-', " ");
         let mut aliases: Vec<&str> = Vec::new();
@@ -86,8 +87,8 @@ pub enum Piece<'a> {
     Word(&'a str, &'static Word),
 }
 
-/// Splits `text` at the first occurrence of each term that is not in `known`, and adds those terms to `known`. The
-/// longest form wins.
+/// Splits `text` into plain spans and the first occurrence of each term that is not in `known`, and adds those terms to
+/// `known`. If several forms match, the longest is used.
 pub fn find<'a>(text: &'a str, known: &mut Vec<&'static str>) -> Vec<Piece<'a>> {
     let (mut pieces, mut from, mut at) = (Vec::new(), 0, 0);
     while at < text.len() {

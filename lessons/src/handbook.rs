@@ -36,7 +36,7 @@ pub struct Setting {
 /// A table that compares alternatives.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// Its name in the address `#handbook=SLUG/NAME`.
+    /// The comparison's name in the page address `#handbook=SLUG/NAME`.
     pub name: String,
     pub title: String,
     /// Paragraphs that precede the table.

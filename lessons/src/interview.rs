@@ -14,7 +14,8 @@ use crate::{AnsweredBy, Kind, Lesson, Progress, Scene, StepKind, Template, fork,
 
 pub use crate::deprecated::interview::*;
 
-/// The lengths on offer, in minutes. A question with its follow-up takes about a minute and a half.
+/// The interview durations that the learner can choose from, in minutes. A question with its follow-up takes about a
+/// minute and a half.
 pub const MINUTES: [usize; 3] = [5, 12, 30];
 #[deprecated(since = "0.2.0", note = "the number of questions follows from `Wish::minutes`")]
 pub const QUESTIONS: usize = 8;
@@ -26,14 +27,15 @@ const SETTLE_MS: u64 = 1000;
 /// The learner's choices for an interview.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct InterviewOptions {
-    /// A letter of [`LEVELS`].
+    /// The difficulty level, as a letter from [`LEVELS`].
     pub level: String,
     /// Names of course modules.
     pub modules: BTreeSet<String>,
-    /// One of [`MINUTES`].
+    /// The interview's duration, one of [`MINUTES`].
     pub minutes: usize,
     pub seed: u64,
-    /// Concepts and IDs of open questions that are due for review, with their urgency.
+    /// The items that are due for review, each with its urgency. A key is a lesson question's concept or an open
+    /// question's ID.
     pub due: BTreeMap<String, u32>,
 }
 
@@ -69,7 +71,7 @@ pub enum Turn {
 }
 
 impl Turn {
-    /// The lessons whose files are needed to ask it.
+    /// Returns the names of the lessons whose files are needed to ask this question.
     pub fn into_lessons(self) -> Vec<String> {
         match self {
             Self::Open { .. } => Vec::new(),
@@ -83,7 +85,7 @@ pub fn modules() -> Vec<&'static str> {
     library::MODULES.iter().map(|(name, ..)| *name).collect()
 }
 
-/// As [`select`], without open questions.
+/// Selects an interview's questions like [`select`], but only computed ones.
 pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round> {
     let round = |turn| match turn {
         Turn::Open { .. } => None,
@@ -92,8 +94,9 @@ pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round
     select(lessons, &[], wish).into_iter().filter_map(round).collect()
 }
 
-/// Whether the learner should see the cluster while answering. A question that quotes a source or a tool's output, or
-/// that creates its own topic, does without it. So does one whose text is the same on every cluster, unless it has a premise.
+/// Whether the learner should see the cluster while answering. False for a question that quotes a source or a tool's
+/// output, or creates its own topic. Also false if the question's text is the same on every cluster, unless it has a
+/// premise.
 pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
     if matches!(template.answered_by, AnsweredBy::Source(_))
         || template.output.is_some()
@@ -136,7 +139,7 @@ impl Round {
     }
 }
 
-/// The same question with one setting changed, or else the lesson's next question.
+/// Returns a follow-up to `asked`: the same question with one setting changed, or else the lesson's next question.
 #[deprecated(since = "0.2.0", note = "use `Round::of`")]
 pub fn follow_up(lesson: &Lesson, asked: &Item) -> Option<Item> {
     let at = lesson.quizzes.iter().position(|template| template.name == asked.quiz)?;

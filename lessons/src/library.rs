@@ -37,7 +37,8 @@ pub struct Entry {
 include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
 impl Entry {
-    /// The concepts of the lesson's questions, and the settings and errors that it names. An incident has none.
+    /// Returns the lesson's keywords: the concepts of its questions, and the settings and errors that it names. An
+    /// incident has none.
     pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {
         let index = LIST.iter().position(|entry| entry.name == self.name);
         index.into_iter().flat_map(|index| KEYWORDS[index].split('|')).filter(|keyword| !keyword.is_empty())

@@ -68,7 +68,7 @@ pub struct Step {
     /// The partition that the step's text refers to, such as `orders-{home}`.
     pub about: Option<String>,
     pub show: Vec<String>,
-    /// Present in every step of a scene lesson, and in no other.
+    /// The step's scene. Set for every step of a scene lesson, and `None` in other lessons.
     pub scene: Option<SceneStep>,
 }
 
@@ -87,7 +87,7 @@ pub struct Goal {
     pub is: Expr,
     /// The condition under which the goal can no longer be met.
     pub broken: Option<Expr>,
-    /// Lines that meet the goal on the learner's behalf.
+    /// Script lines that meet the goal on the learner's behalf.
     pub offer: Option<String>,
 }
 
@@ -106,7 +106,8 @@ pub struct Template {
     pub concept: String,
     pub level: String,
     pub at_end: bool,
-    /// The interview questions that it answers fully (`covers`) or in part (`touches`).
+    /// The IDs of the interview questions that this question answers fully. `touches` lists those that it answers in
+    /// part.
     pub covers: Vec<String>,
     pub touches: Vec<String>,
     /// The question's precondition, which the section `quiz.NAME.when` describes.

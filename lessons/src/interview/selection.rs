@@ -30,7 +30,7 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// Its key in [`Wish::due`].
+    /// Returns this question's key in `InterviewOptions::due`.
     fn concept(self) -> &'a str {
         match self {
             Self::Open(answer) => &answer.id,
@@ -42,13 +42,13 @@ impl<'a> Candidate<'a> {
         matches!(self, Self::Open(_))
     }
 
-    /// A lesson's question is as central as the interview questions that it relates to.
+    /// Returns the highest weight among the interview questions that this one relates to, or 1 if there are none.
     fn weight(self, answers: &[Answer]) -> u32 {
         let related = answers.iter().filter(|answer| self.overlaps(Candidate::Open(answer)));
         related.map(|answer| answer.weight).max().unwrap_or(1)
     }
 
-    /// Whether the answer to one would give away the other.
+    /// Whether the answer to either question would give away the answer to the other.
     fn overlaps(self, other: Candidate<'_>) -> bool {
         match (self, other) {
             (Self::Open(answer), Candidate::Computed(_, template)) => relates(template, answer),
@@ -99,7 +99,7 @@ pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -
     selected.into_iter().map(|candidate| candidate.turn(&mut rng)).collect()
 }
 
-/// The eligible questions in a random order that favours central ones.
+/// Returns the questions of the requested level and modules, in a random order that favours those with a high weight.
 fn pool<'a>(
     lessons: &'a [Lesson],
     answers: &'a [Answer],
@@ -114,7 +114,7 @@ fn pool<'a>(
     pool
 }
 
-/// Quotas are in thousandths of a question.
+/// The quota of one question. Quotas are counted in thousandths of a question.
 const ONE_QUESTION: i64 = 1000;
 
 /// Computes each module's quota of questions. A random fraction is added, so that small modules are sometimes selected

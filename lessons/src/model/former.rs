@@ -5,7 +5,7 @@ use lab_core::sim::Scenario;
 use super::{Lesson, Step, reader::Reader};
 use crate::raw::RawFormer;
 
-/// Each part is present only if it has changed.
+/// The steps, scenario and seed that a lesson had in release 0.2.0. Each field is set only if it has changed since.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Former {
     /// For each former step, the index of the step that continues it.
@@ -38,7 +38,8 @@ impl Reader<'_> {
 }
 
 impl Lesson {
-    /// Whether a stored session with this scenario and seed belongs to this lesson. An incident has a new seed each time.
+    /// Whether a stored session with this scenario and seed belongs to this lesson. The seed is ignored for an
+    /// incident, which gets a new one each time.
     pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
         let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
         [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))

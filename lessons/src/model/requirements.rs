@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
 
-/// Notes below the summary. Every lesson but an incident has the first.
+/// The sections shown as notes below the summary. `simplified` is required in every lesson except incidents.
 const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
@@ -42,8 +42,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports unreferenced sections, which are usually misspelled, and missing required ones. The first of `sections`
-    /// ends the lesson.
+    /// Reports unreferenced sections, which are usually misspelled, and missing required ones. `sections` lists the
+    /// lesson's other sections, starting with the required closing one.
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],
