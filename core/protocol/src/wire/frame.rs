@@ -15,7 +15,8 @@ use super::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHead {
     pub api_key: ApiKey,
-    /// The requested version, which may be unsupported. The response to that depends on the API.
+    /// The requested version, which may be unsupported. Each API has its own way of responding to an unsupported
+    /// version.
     pub api_version: i16,
     pub correlation_id: i32,
     pub client_id: Option<String>,
@@ -54,7 +55,8 @@ pub fn request_parts<R: Request>(version: i16, correlation_id: i32, client_id: &
     parts.unwrap_or_else(|error| panic!("version {version}: {error} in {request:?}"))
 }
 
-/// Like [`request_parts`], but returns an error, for a version negotiated with the peer.
+/// Encodes a request frame, or returns an error if `version` cannot carry the request. Use this instead of
+/// [`request_parts`] when the version was negotiated with the peer.
 pub fn try_request_parts<R: Request>(
     version: i16,
     correlation_id: i32,
@@ -82,8 +84,8 @@ pub fn encode_error_text<R: Request>(version: i16, error: &EncodeError) -> Strin
     format!("cannot encode the {} request (version {version}): {cause}", R::KEY.name())
 }
 
-/// Encodes the response frame for a request of type `R`, omitting fields that `version` lacks ([`Writer::lenient`]).
-/// Panics if the version does not exist, because no request in it could have been decoded.
+/// Encodes the response frame for a request of type `R`. Fields that `version` lacks are omitted ([`Writer::lenient`]).
+/// Panics if `version` does not exist, which cannot happen for a request that was decoded.
 pub fn response_parts<R: Request>(version: i16, correlation_id: i32, response: &R::Response) -> Vec<Part> {
     let header = ResponseHeader { correlation_id };
     let parts = parts(Writer::lenient(), R::KEY.response_header_version(version), &header, version, response);

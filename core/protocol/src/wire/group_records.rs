@@ -7,11 +7,11 @@ use lab_derive::Message;
 
 use super::schema::Schema;
 
-/// Keys and values, in pairs.
+/// The schemas of all record types, each key followed by its value.
 pub const SCHEMAS: &[&Schema] =
     &[OffsetCommitKey::SCHEMA, OffsetCommitValue::SCHEMA, GroupMetadataKey::SCHEMA, GroupMetadataValue::SCHEMA];
 
-/// The key of a committed offset. Until Kafka 0.9 it was written as type 0; both types are read.
+/// The key of a committed offset, written as type 1. Type 0, which Kafka wrote until 0.9, is also read.
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 1, versions = "0", flexible = "none")]
 pub struct OffsetCommitKey {

@@ -1,4 +1,4 @@
-//! InitProducerId (key 22): an id and epoch for an idempotent producer (KIP-98).
+//! InitProducerId (key 22): assigns a producer ID and epoch to an idempotent producer (KIP-98).
 
 use lab_derive::Message;
 

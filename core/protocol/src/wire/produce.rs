@@ -1,4 +1,4 @@
-//! Produce (key 0): record batches to the leaders of their partitions.
+//! Produce (key 0): sends record batches to the leaders of their partitions.
 
 use lab_common::id::Uuid;
 use lab_derive::Message;

@@ -35,8 +35,8 @@ impl Records {
         matches!(self, Self::Null)
     }
 
-    /// Returns the data as one buffer: empty if null, and concatenated if in parts. File parts are not read; only
-    /// senders hold them, and they do not call this.
+    /// Returns the data as one buffer, concatenating parts if needed. Null yields an empty buffer. Must not be called
+    /// on data with file parts, which only senders hold.
     pub fn bytes(&self) -> Bytes {
         match self {
             Self::Null => Bytes::new(),
@@ -74,7 +74,8 @@ impl Value for Records {
         if format.flexible { 1 } else { 4 }
     }
 
-    /// Accepts null in every records field. Only FetchSnapshot's is not nullable, and there null means empty.
+    /// Reads record data, accepting null in every field. FetchSnapshot has the only non-nullable records field, and
+    /// treats null as empty.
     fn read(reader: &mut Reader<'_>, format: Format) -> Result<Self, DecodeError> {
         Ok(match reader.length(format)? {
             None => Self::Null,

@@ -31,7 +31,7 @@ pub struct Schema {
     pub fields: &'static [Field],
 }
 
-/// One field, in Kafka's order.
+/// The schema of one field. A struct lists its fields in Kafka's order.
 #[derive(Debug)]
 pub struct Field {
     /// Kafka's name in snake case, with a trailing `_` if it is a Rust keyword.

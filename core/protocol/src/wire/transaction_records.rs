@@ -5,7 +5,7 @@ use lab_derive::Message;
 
 use super::schema::Schema;
 
-/// Key and value.
+/// The schemas of the record's key and value.
 pub const SCHEMAS: &[&Schema] = &[TransactionLogKey::SCHEMA, TransactionLogValue::SCHEMA];
 
 #[derive(Clone, Debug, PartialEq, Message)]

@@ -16,9 +16,10 @@ pub use self::{
 pub enum Command {
     /// Producer: send one record. A missing `partition` is chosen by the partitioner.
     Produce { topic: String, partition: Option<i32>, key: Option<String>, value: String },
-    /// Producer: from now on send `records_per_second` records of `size_bytes` to `topic`, keyed `k0..k<keys>` (0: no key).
+    /// Producer: start sending `records_per_second` records of `size_bytes` bytes each to `topic`. Each record gets one
+    /// of `keys` keys (`k0`, `k1`, ...), or no key if `keys` is 0.
     Load { topic: String, records_per_second: u32, size_bytes: u32, keys: u32 },
-    /// Producer: send what is buffered now.
+    /// Producer: send all buffered records now.
     Flush,
     /// Admin: create a topic, retrying until it succeeds or fails permanently.
     CreateTopic { topic: String, partitions: i32, replication_factor: i16, configs: Vec<(String, String)> },

@@ -132,8 +132,8 @@ impl Nullable for String {
     }
 }
 
-/// Decodes UTF-8 as Java does, replacing invalid input with U+FFFD instead of failing (`Utils.utf8`). As in Rust, each
-/// maximal invalid prefix becomes one U+FFFD. Unlike in Rust, so does a whole encoded surrogate.
+/// Decodes UTF-8 as Java does, replacing invalid input with U+FFFD instead of failing (`Utils.utf8`). The only
+/// difference from `String::from_utf8_lossy` is that an encoded surrogate becomes a single U+FFFD.
 pub(in crate::wire) fn decode_text(mut bytes: &[u8]) -> String {
     if let Ok(text) = std::str::from_utf8(bytes) {
         return text.to_owned();

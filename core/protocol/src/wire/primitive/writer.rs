@@ -6,7 +6,7 @@ use lab_common::part::Part;
 use super::{EncodeError, Format};
 use crate::wire::records::Records;
 
-/// Writes a frame into one buffer; record data stays outside it, as parts.
+/// Writes a frame into one buffer. Record data is kept in separate parts, so that it is not copied.
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     pub(super) buffer: Vec<u8>,
@@ -24,8 +24,8 @@ impl Writer {
         Self { buffer: Vec::with_capacity(capacity), parts: Vec::new(), lenient: false }
     }
 
-    /// Creates a writer that drops what a version cannot represent instead of failing: unsupported fields are omitted,
-    /// null in a non-nullable field is written as empty, and strings are truncated to Kafka's limit. Used for
+    /// Creates a writer that drops data that a version cannot represent, instead of failing. It omits unsupported
+    /// fields, writes null in a non-nullable field as empty, and truncates strings to Kafka's limit. Used for
     /// responses, because the client chooses the version and must not be able to crash a node.
     pub fn lenient() -> Self {
         Self { lenient: true, ..Self::new() }
