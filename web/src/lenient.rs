@@ -31,7 +31,8 @@ pub fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("the value serializes to JSON")
 }
 
-/// Reads a struct whose fields all have defaults from those fields that are readable and valid by themselves.
+/// Parses a JSON object into `T`, dropping each field that cannot be parsed or fails `is_valid` on its own. Every field
+/// of `T` must have a default.
 pub fn salvage<T: DeserializeOwned>(text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
     let mut fields: Object = parse(text)?;
     fields.retain(|name, raw| {

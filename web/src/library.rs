@@ -1,5 +1,5 @@
-//! Downloads lesson files on demand. The page lists their names (written by `xtask/src/page.rs`), so that caching the
-//! page caches them too.
+//! Downloads lesson files on demand. The page's HTML lists the file names (written by `xtask/src/page.rs`), so that
+//! caching the page also caches the files.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +18,7 @@ use crate::memory::Memory;
 
 /// The id of the element that maps lessons to file names.
 const NAMES: &str = "lessons";
-/// The entry in that list for the model answers.
+/// The key of the model answers in the page's list of files.
 const ANSWERS: &str = "asked.md";
 
 /// The contents of a lesson's file.

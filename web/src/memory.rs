@@ -36,7 +36,7 @@ pub struct Memory {
     pub lessons: BTreeMap<String, LessonProgress>,
     /// Interview answers, oldest first.
     pub answers: Vec<Answer>,
-    /// The position at which each of these lessons resumes.
+    /// The saved position of each lesson, by lesson name.
     pub places: BTreeMap<String, SavedPosition>,
     /// The current interview, or the last one with its results.
     pub sitting: Option<Sitting>,
@@ -51,7 +51,7 @@ pub struct Memory {
 /// An entry that could not be read, as it was stored.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Unreadable {
-    /// Its position, such as `lessons.keys` or `answers[3]`.
+    /// The entry's JSON path, such as `lessons.keys` or `answers[3]`.
     pub path: String,
     pub text: String,
 }
@@ -60,14 +60,14 @@ pub struct Unreadable {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LessonProgress {
-    /// The farthest step, from 0.
+    /// The 0-based index of the furthest step reached.
     pub step: usize,
     pub passed: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Answer {
-    /// Milliseconds since 1970.
+    /// The time of the answer, in milliseconds since the Unix epoch.
     pub at_ms: f64,
     pub lesson: String,
     pub quiz: String,
@@ -83,13 +83,13 @@ pub struct Answer {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SavedPosition {
-    /// Milliseconds since 1970.
+    /// The time at which the position was saved, in milliseconds since the Unix epoch.
     pub at_ms: f64,
     pub lesson: String,
     /// The session, including all its actions, in link form.
     pub session: String,
     pub step: usize,
-    /// The name of that step. Places stored by 0.2.0 have only its index.
+    /// The name of the current step. Positions saved by release 0.2.0 have only its index.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_name: Option<String>,
     pub stepped: i64,
@@ -134,7 +134,7 @@ impl Memory {
         Storage::Local.persists(KEY)
     }
 
-    /// Sets unreadable entries aside, and returns a message if there were any.
+    /// Moves stored entries that cannot be parsed into `unreadable`. Returns a message for the user if there were any.
     pub fn set_aside_unreadable() -> Option<String> {
         let (_, unreadable) = Self::read_stored();
         if unreadable.is_empty() {
@@ -147,7 +147,7 @@ impl Memory {
         ))
     }
 
-    /// A message, once per visit, if the browser does not store progress.
+    /// Returns a warning if the browser does not store progress, at most once per page load.
     pub fn warn_if_unsaved() -> Option<String> {
         thread_local!(static HAS_WARNED: Cell<bool> = const { Cell::new(false) });
         let warning = "This browser's storage is blocked or full, so your progress lasts until you leave this page. \

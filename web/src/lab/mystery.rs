@@ -83,7 +83,8 @@ impl Mystery {
         let _ = backend.act(&Action::Heal);
     }
 
-    /// Records a guess. Returns whether it reveals the fault, as a correct guess or a second one does.
+    /// Records the user's guess. Returns whether the fault is now revealed, which happens after a correct guess or
+    /// after the second guess.
     pub(super) fn guess(&mut self, broker: NodeId, fault: Fault) -> bool {
         let named = (broker, fault);
         if self.missed.is_none() && named != (self.broker, self.fault) {
@@ -102,7 +103,7 @@ impl Mystery {
         self.named == Some((self.broker, self.fault))
     }
 
-    /// Whether the event is the injection itself, which is hidden. Its consequences are not.
+    /// Whether to hide `event` because it is the injection of the fault. The fault's consequences stay visible.
     pub(super) fn hides(&self, event: &Event) -> bool {
         self.named.is_none() && event.at == self.at && event.kind.is_action()
     }

@@ -20,8 +20,8 @@ use crate::{
 pub(super) const SEED: u64 = 0x7F3A;
 
 impl Lab {
-    /// Opens the cluster for a URL fragment. An invalid link opens the Sandbox, and the second value is the error
-    /// message.
+    /// Opens the cluster for a URL fragment. Returns it with an error message if the link is invalid, in which case the
+    /// cluster is the Sandbox's.
     pub fn open(fragment: &str) -> (Self, Option<String>) {
         let fragment = fragment.trim_start_matches('#');
         let sandbox = || Backend::Sim(Box::new(Sim::sandbox(SEED).expect("the sandbox is a scenario that exists")));
@@ -73,7 +73,7 @@ impl Lab {
         (Self::new(backend), trouble)
     }
 
-    /// The home page's cluster, which plays from the start.
+    /// Opens the home page's cluster and starts playing it.
     fn home() -> Self {
         let sim = Sim::scenario(home::SCENARIO, home::SEED).expect("the home page's scenario is valid");
         let lab = Self::new(Backend::Sim(Box::new(sim)));
@@ -111,10 +111,12 @@ impl Lab {
         Some(lab)
     }
 
-    /// A lesson at one of its steps, with the earlier steps performed. If that fails, the lesson opens as usual.
+    /// Opens a lesson at `step`, with the earlier steps already performed. If that fails, opens the lesson as usual and
+    /// also returns an error message.
     fn lesson_at(name: &str, step: &str) -> (Self, Option<String>) {
         let (address, step): (_, String) = (format!("#lesson={name}"), step.chars().take(40).collect());
-        // A reload then continues where the learner is, and does not return to this step.
+        // Remove the step from the URL, so that a reload resumes at the learner's position instead of returning to this
+        // step.
         let _ = gloo::utils::history().replace_state_with_url(&wasm_bindgen::JsValue::NULL, "", Some(&address));
         let Ok(lesson) = lab_lessons::lesson(name) else { return Self::open(&address) };
         let open = || {

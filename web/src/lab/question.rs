@@ -41,13 +41,13 @@ pub struct QuestionDelay {
     pub why: String,
     /// Whether the question can now be asked again.
     pub over: bool,
-    /// Set during playback, so that the question is restored on pause: its text, the texts of the chosen options, and
-    /// the draft.
+    /// The state to restore when playback pauses: the question's text, the texts of the chosen options, and the draft.
+    /// Set only during playback.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl QuestionDelay {
-    /// Whether the question is waiting for a cluster state that may be reached without any action.
+    /// Whether the question's precondition is unmet, so that letting time pass may be enough to meet it.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }
@@ -119,7 +119,8 @@ impl Course {
         });
     }
 
-    /// Advances the cluster through the premise of the question that was just asked, if it has one.
+    /// Advances the cluster to the state that the current question describes, by running the actions of its premise.
+    /// Does nothing if it has no premise.
     pub(super) fn play_premise(&mut self, backend: &mut Backend) -> Result<(), String> {
         let Some(asked) = &mut self.asked else { return Ok(()) };
         if let Some(premise) = asked.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
@@ -251,7 +252,7 @@ impl Course {
     }
 }
 
-/// Returns the partition that a question names, so that the stage can enlarge it.
+/// Returns the partition that a question's text mentions, so that the cluster diagram can enlarge it.
 fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     let names = backend.view().headline().into_iter().map(|headline| headline.partition.name);
     names.into_iter().find(|name| {
@@ -259,7 +260,7 @@ fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     })
 }
 
-/// Performs a question's actions, skipping the waits between them.
+/// Performs a question's actions, fast-forwarding through the waits between them.
 fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
     for (after_ms, action) in &reveal.actions {
         run_until(backend, backend.now().plus_ms(*after_ms));

@@ -12,7 +12,7 @@ use crate::{backend::Backend, model};
 #[derive(Default)]
 pub(super) struct Requests {
     has_produced: bool,
-    /// The latest requests that need simulated time to take effect, and when they were made.
+    /// Descriptions of the latest requests that need simulated time to take effect. They were all made at `pending_at`.
     pending: Vec<String>,
     pending_at: Time,
     /// The console's latest tool command, shared between snapshots until it changes.
@@ -23,7 +23,7 @@ impl Requests {
     /// Records an action that the backend has accepted.
     pub fn note(&mut self, backend: &Backend, action: &Action) {
         self.has_produced |= matches!(action, Action::Produce { .. });
-        // A live cluster never waits for its clock.
+        // A live cluster runs in real time, so no request waits for playback.
         if backend.seed().is_none() {
             return;
         }

@@ -19,12 +19,13 @@ const CHECK_INTERVAL_MS: u64 = 10;
 const MAX_WAIT_MS: u64 = 120_000;
 /// The wall-clock budget per animation frame. Smooth animation does not matter while fast-forwarding.
 pub(super) const FRAME_MS: f64 = 30.0;
-/// The budget while a long link is replayed, where frequent rendering would take most of the time.
+/// The wall-clock budget per frame while a long shared session is replayed. It is larger because frequent rendering
+/// would take most of the time.
 pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
 /// The target of a fast-forward: a condition, a time, or whichever comes first.
 pub(super) struct RunTarget {
-    /// `None` to wait only until `last`.
+    /// The condition to wait for, or `None` to run until the time `last`.
     condition: Option<Expr>,
     variables: Variables,
     evidence: Evidence,

@@ -57,7 +57,8 @@ impl Lab {
         }
     }
 
-    /// Opens `sandbox`, `scenario=...` or `s=...`. The second value is an error or a warning for the user.
+    /// Opens the Sandbox for the URL fragment `sandbox`, `scenario=...` or `s=...`. Returns the cluster, and an error
+    /// or warning for the user if there is one.
     pub(super) fn open_sandbox(fragment: &str) -> (Self, Option<String>) {
         let opened = match run::to_resume(fragment) {
             Some(address) => Self::resume_run(&address),

@@ -8,8 +8,8 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::course::Course;
 use crate::backend::Backend;
 
-/// After a step's goal is met, time runs for at least the first duration, and up to the second while records are in
-/// flight.
+/// The minimum and maximum simulated time that playback continues after a step's goal is met. The maximum applies while
+/// messages are in flight.
 const SETTLE_MS: (u64, u64) = (30, 200);
 
 /// The learner's progress through the steps.
@@ -19,7 +19,7 @@ pub(super) struct Stepper {
     completed: usize,
     /// Whether the current step's action has been started.
     has_started: bool,
-    /// The remaining lines of that action, and the end time of the first if it is a wait.
+    /// The remaining script lines of the current step's action. If the first is a wait, `wait_until` is its end time.
     queue: VecDeque<String>,
     wait_until: Option<Time>,
     /// The time at which the current step's goal was met.
@@ -29,7 +29,8 @@ pub(super) struct Stepper {
 }
 
 impl Stepper {
-    /// Resumes at a step whose action may already have been performed.
+    /// Resumes at `step`. Unless `is_fresh` is set, the step's action may already have been performed, so its start
+    /// time is left unknown.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -46,7 +47,7 @@ impl Stepper {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StepPhase {
-    /// Waits for the primary button, an action on the scene, or an answer.
+    /// The step is waiting for the primary button, an action in the scene, or an answer.
     Ready,
     Started,
     Done,
@@ -59,11 +60,12 @@ pub(crate) struct StepView {
     pub highlights: Vec<Part>,
     /// The verbs that have buttons on the scene.
     pub verbs: Vec<&'static str>,
-    /// The nodes that the expected action is about. Only nodes of their kinds have buttons.
+    /// The nodes that the step's expected action targets. The scene shows buttons only on nodes of the same kinds.
     pub targets: Vec<NodeId>,
     /// The label and lines of each button in the pane.
     pub offers: Vec<(String, String)>,
-    /// Whether the learner chooses the scene and has all its buttons: in an incident, and in a lesson without scenes.
+    /// Whether the learner may choose the scene and use all its buttons. True in an incident and in a lesson without
+    /// scenes.
     pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
@@ -121,8 +123,8 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Completes the current step once its goal is met and, during playback, the messages in flight have arrived.
-    /// Returns whether this call completed it.
+    /// Completes the current step if its goal is met, and returns whether this call completed it. During playback,
+    /// first allows a short time for messages in flight to arrive.
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -161,7 +163,7 @@ impl Course {
         }
     }
 
-    /// Notes that the learner has acted, which is all that an `act` step waits for.
+    /// Notes that the learner has performed an action, which starts the current step if it is an `act` step.
     pub(super) fn note_action(&mut self) {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
@@ -179,7 +181,8 @@ impl Course {
         self.stepper.queue.extend(lines.split("; ").map(str::to_owned));
     }
 
-    /// Forks at the start of the current step. Returns whether that time is known.
+    /// Restarts the current step on a new branch, forked at the step's start time. Returns `false`, and does nothing,
+    /// if that time is unknown.
     pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let step = self.progress.step;
         let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };

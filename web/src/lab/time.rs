@@ -13,7 +13,8 @@ use crate::{
     scene::Subject,
 };
 
-/// The maximum simulated time skipped while waiting for a tool to finish. The limit is lower during playback.
+/// The maximum simulated time to skip while waiting for a CLI tool to finish. `TOOL_WAIT_PLAYING_MS` applies instead
+/// during playback.
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
 
@@ -21,12 +22,13 @@ const TOOL_WAIT_PLAYING_MS: u64 = 100;
 pub(super) struct Playback {
     playing: bool,
     speed: f64,
-    /// The end of the slow pace that follows an action or a notable event.
+    /// The time until which playback is slowed down after an action or a notable event.
     attention_until: Time,
-    /// The time of the last visible event or press of Play, and the time at which playback paused itself as idle.
+    /// The time of the last visible event or press of Play. `idle_at` is the time at which playback last paused itself
+    /// because the cluster was idle.
     busy_at: Time,
     idle_at: Option<Time>,
-    /// Whether playback is running only until a tool that was started while paused has finished.
+    /// Whether playback is running only to let a CLI tool finish. Set when a tool is started while playback is paused.
     for_tool: bool,
     /// The condition or time that the simulation is fast-forwarding to.
     target: Option<RunTarget>,
@@ -99,7 +101,8 @@ impl Playback {
         backend.seek(to);
     }
 
-    /// Advances time until the console's tool has finished, or else keeps playing until it has.
+    /// Skips simulated time until the console's CLI tool finishes, up to a limit. If the tool is still running then,
+    /// plays until it finishes.
     pub fn wait_for_tool(&mut self, backend: &mut Backend) {
         if backend.seed().is_none() {
             return;
@@ -153,8 +156,8 @@ impl Playback {
         backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
     }
 
-    /// Plays `elapsed_ms` of screen time, at the pace of what is on screen. `background` is whether background traffic
-    /// is shown.
+    /// Advances the simulation by `elapsed_ms` of wall-clock time, at the pace of the current scene or diagram.
+    /// `background` is whether background traffic is shown.
     pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64, background: bool) {
         let Some(scene) = &self.scene else {
             let pace = Pace::of_stage(self.speed, self.attention_until);
@@ -167,7 +170,7 @@ impl Playback {
 
     /// Slows down or pauses in response to the events of one animation frame.
     pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
-        // Retries repeat for seconds: they are marks on the timeline, not reasons to slow down.
+        // Retries repeat for seconds, so they are marked on the timeline but do not slow down playback.
         let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });
         if let Some(event) = new.iter().rev().find(notable) {
             self.draw_attention(event.at);
@@ -190,7 +193,7 @@ impl Playback {
         self.target.is_some()
     }
 
-    /// Whether a link that was too long to open immediately is still being played to its cursor.
+    /// Whether a shared session that was too long to replay at once is still being played to its cursor.
     pub fn is_replaying(&self, backend: &Backend) -> bool {
         let Backend::Sim(sim) = backend else { return false };
         self.is_fast_forwarding() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)

@@ -29,7 +29,7 @@ impl Timeline {
         Self { start: opening(backend), history: EventHistory::default(), background: false, jumps: 0 }
     }
 
-    /// The opening time, or earlier if the user has stepped back further.
+    /// Returns the timeline's start: the cluster's opening time, or earlier if the user has stepped back further.
     pub fn start(&self) -> Time {
         self.start
     }

@@ -1,4 +1,5 @@
-//! The Sandbox's guide column: when it is open, and what it shows for a cluster that the tour is not about.
+//! The Sandbox's guide column: whether it is open, and the overview that it shows when the tour does not apply to the
+//! cluster.
 
 use std::rc::Rc;
 
@@ -14,13 +15,15 @@ use crate::{
     ui::{Dialog, UiAction},
 };
 
-/// Whether the tour describes this cluster: a live one, or the default scenario unless it was shared or has grown.
+/// Whether the tour applies to this cluster. It does for a live cluster, and for the default scenario unless it came
+/// from a shared link or brokers were added.
 pub(super) fn has_tour(lab: &Lab, snapshot: &Snapshot) -> bool {
     let is_default = || lab.is_default_scenario() && model::brokers(&snapshot.view).count() == 3;
     snapshot.live.is_some() || lab.workspace().shared_at.is_none() && is_default()
 }
 
-/// Whether the guide is open, and the callback that changes that. `None` while the column holds a task and must stay open.
+/// Returns whether the guide is open, and a callback that opens or closes it. Returns `None` while the column must stay
+/// open for the "Find the fault" form.
 #[hook]
 pub(crate) fn use_guide(snapshot: &Snapshot, settings: &Settings) -> Option<(bool, Callback<bool>)> {
     let (lab, choose) = (use_lab(), use_choose());
@@ -30,7 +33,8 @@ pub(crate) fn use_guide(snapshot: &Snapshot, settings: &Settings) -> Option<(boo
     {
         let is_open = is_open.setter();
         use_effect_with(has_tour, move |has_tour| {
-            // A fourth broker needs the space. Rewinding does not reopen the column, so the stage stays in place.
+            // Close the guide to make space for a fourth broker. Rewinding does not reopen it, so that the diagram does
+            // not move.
             if had_tour.replace(*has_tour) && !has_tour {
                 is_open.set(false);
             }

@@ -1,4 +1,4 @@
-//! The Sandbox's left column: its tour and guide, and the hunt for a hidden fault.
+//! The Sandbox's left column: the tour, the guide, and the "Find the fault" exercise.
 
 mod attached;
 mod guide;

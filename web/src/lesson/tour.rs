@@ -63,8 +63,8 @@ pub const STEPS: [TourStep; 6] = [
 ];
 
 impl TourStep {
-    /// Returns the step's text with the partition filled in. Using the preferred leader keeps it the same on every
-    /// branch and after broker 1 is killed.
+    /// Returns the step's text with `{partition}` filled in. The partition is chosen by its preferred leader, so it is
+    /// the same on every branch and after broker 1 is killed.
     pub fn words(&self, snapshot: &Snapshot) -> String {
         if snapshot.live.is_some() {
             return self.live.into();
@@ -75,7 +75,8 @@ impl TourStep {
     }
 }
 
-/// The command that creates a replicated topic, while a live cluster has no partition whose leader could fail over.
+/// Returns the command that creates a replicated topic, if a live cluster has no user topic yet. The tour needs one to
+/// show a failover.
 pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
     let live = snapshot.live.as_ref().filter(|live| live.connected)?;
     let brokers = model::brokers(&snapshot.view).count();
