@@ -11,16 +11,18 @@ use super::mutations;
 /// The state of a remote replica, derived from its fetch requests.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Follower {
-    /// `None`: it has not fetched from this leader in this epoch.
+    /// The follower's log end offset, or `None` if it has not yet fetched from this leader.
     pub log_end_offset: Option<i64>,
     pub log_start_offset: i64,
     /// The broker epoch from the follower's fetches (KIP-903); `None` until it has sent one.
     pub broker_epoch: Option<i64>,
-    /// The last time the follower was caught up with the leader. `None` if it has not been in this leader epoch.
+    /// The last time the follower was caught up with the leader, or `None` if it has not caught up in this leader
+    /// epoch.
     pub last_caught_up: Option<Time>,
     last_fetch: Option<Time>,
     leader_end_at_last_fetch: i64,
-    /// It left the ISR while active, as a broker with a full disk does, and has not fetched since.
+    /// Whether the follower left the ISR while its broker was active, as happens with a full disk, and has not fetched
+    /// since.
     withdrawn: bool,
 }
 
@@ -36,7 +38,7 @@ impl Follower {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
 
-    /// Milliseconds since it was last caught up; since the start of the clock if it never was.
+    /// Returns the milliseconds since the follower was last caught up, or since the start of the clock if it never was.
     pub fn lag_ms(&self, leader_end: i64, now: Time) -> u64 {
         if self.log_end_offset == Some(leader_end) { 0 } else { now.ms_since(self.last_caught_up.unwrap_or_default()) }
     }
@@ -130,8 +132,8 @@ impl Leadership {
         }
     }
 
-    /// Stops the high watermark from waiting for a follower that left the ISR, until it fetches again. Otherwise it would
-    /// count as about to join for `replica.lag.time.max.ms`.
+    /// Stops the high watermark from waiting for a follower that left the ISR, until that follower fetches again.
+    /// Otherwise the leader would treat it as about to rejoin for another `replica.lag.time.max.ms`.
     pub(super) fn withdraw(&mut self, id: NodeId) {
         if let Some(follower) = self.followers.get_mut(&id) {
             follower.withdrawn = true;

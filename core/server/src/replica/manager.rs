@@ -43,7 +43,8 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// `log.flush.offset.checkpoint.interval.ms` and the related checkpoint intervals.
+/// The interval between checkpoints of the recovery points and log start offsets
+/// (`log.flush.offset.checkpoint.interval.ms` and the related settings).
 const LOG_CHECKPOINT_INTERVAL_MS: u64 = 60_000;
 
 #[derive(Clone, Debug)]

@@ -11,7 +11,7 @@ pub(super) fn breaks_high_watermark() -> bool {
     bug!(MinIsrOfAskedIsr) || bug!(HighWatermarkBelowMinIsr) || bug!(JoiningNotAwaited) || bug!(HighWatermarkOfLeader)
 }
 
-/// [`Leadership::replicated_to`] with the enabled mutation.
+/// Computes the result of [`Leadership::replicated_to`] with the enabled mutation applied.
 pub(super) fn replicated_to(
     leadership: &Leadership,
     leader_end: i64,

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::metadata::registration::PartitionRegistration;
 
-/// The largest compacted log that is read in full to find its last records for the view.
+/// The maximum size of a compacted log that is read in full to find its last records for display.
 const TAIL_BYTES: u64 = 64 << 10;
 
 #[derive(Clone, Debug)]
@@ -47,7 +47,7 @@ pub struct Partition {
 #[derive(Clone, Debug)]
 pub enum Role {
     Leader(Leadership),
-    /// Follows `registration.leader`, if there is one.
+    /// The replica follows `registration.leader`, if there is one.
     Follower,
 }
 
@@ -140,8 +140,8 @@ impl Partition {
         self.settings.effective_min_isr(self.registration.replicas.len())
     }
 
-    /// Validates a request's leader epoch (`Partition.checkCurrentLeaderEpoch`). Clients that do not track epochs send
-    /// -1.
+    /// Validates a request's leader epoch (`Partition.checkCurrentLeaderEpoch`). The value -1, sent by clients that do
+    /// not track epochs, is always accepted.
     pub fn check_epoch(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
         match current_leader_epoch {
             -1 => Ok(()),
@@ -222,8 +222,8 @@ impl Partition {
         }
     }
 
-    /// Advances a follower's high watermark to the leader's, capped at the local log end offset
-    /// (`ReplicaFetcherThread.processPartitionData`).
+    /// Advances a follower's high watermark to the leader's, capped at the local log end offset. Returns whether it
+    /// moved (`ReplicaFetcherThread.processPartitionData`).
     pub fn advance_as_follower(&mut self, ctx: &mut Ctx, leader_high_watermark: i64) -> bool {
         bug!(HighWatermarkOfFollower => leader_high_watermark = i64::MAX);
         self.raise_high_watermark(ctx, leader_high_watermark.min(self.log.log_end_offset()), false)
@@ -264,8 +264,8 @@ impl Partition {
     pub fn truncate(&mut self, ctx: &mut Ctx, to: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
         let from = self.log.log_end_offset();
         if to >= from {
-            // No records to remove, but this replica may have started an epoch as leader and never written in it. If
-            // that entry stayed, the follower would repeat the same request forever.
+            // There are no records to remove, but the log may have an entry for an epoch that this replica led and
+            // never wrote in. If that entry stayed, the follower would repeat the same request forever.
             return self.log.truncate_to(ctx.disk, to);
         }
         let lost = self.records(ctx.disk, to, from, RecordView::CUT);
@@ -295,14 +295,14 @@ impl Partition {
         Ok(())
     }
 
-    /// Raises the high watermark to the log start offset after the head of the log was deleted, by retention or
-    /// following the leader.
+    /// Raises the high watermark to at least the log start offset. Called after records were deleted from the start of
+    /// the log.
     pub fn log_start_moved(&mut self) {
         self.high_watermark = self.high_watermark.max(self.log.log_start_offset());
     }
 
-    /// Asserts the invariants that hold after every change. The simulator's checkers detect a violation; this finds the
-    /// step that caused it.
+    /// Asserts the invariants that must hold after every change. The simulator's checkers would detect a violation
+    /// later, but these assertions identify the step that caused it.
     #[cfg(debug_assertions)]
     pub(super) fn assert_invariants(&self) {
         if self.offline.is_some() {

@@ -45,7 +45,7 @@ struct Followed {
     delayed_until: Time,
     /// The current step of an offset reset, if the fetch offset is out of range on the leader.
     lost: Option<OffsetResetStep>,
-    /// The first of an unbroken series of failures that may be transient.
+    /// The time of the first failure in the current run of possibly transient failures.
     failing_since: Option<Time>,
 }
 
@@ -174,7 +174,8 @@ impl Fetcher {
         Some(first.max(self.resumes_at()))
     }
 
-    /// Backs off from the leader. Kafka does so after any error; here a lost connection is reopened sooner.
+    /// Pauses all fetches from this leader for `backoff_ms`. Kafka backs off after any error, whereas this fetcher
+    /// reopens a lost connection sooner.
     fn back_off(&mut self, now: Time, backoff_ms: u64) {
         self.not_before = now.plus_ms(backoff_ms);
     }
@@ -262,7 +263,8 @@ impl ReplicaManager {
 
     /// Opens the fetchers' connections and sends their next requests.
     pub fn drive_fetchers(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
-        // A follower that kept fetching would rejoin the ISR of idle partitions, and could be elected their leader.
+        // Stop fetching while the disk is full. Otherwise this follower would rejoin the ISR of idle partitions, and
+        // could be elected their leader.
         if self.full_disk.is_some() {
             return;
         }

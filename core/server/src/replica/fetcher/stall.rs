@@ -8,7 +8,7 @@ use lab_storage::log::AppendError;
 
 use crate::replica::{PartitionKey, manager::ReplicaManager};
 
-/// Errors that are normal during a leader change are reported once they have lasted this long.
+/// The time after which errors that are normal during a leader change are reported as a stall.
 const TRANSIENT_MAX_MS: u64 = 5000;
 
 impl ReplicaManager {
@@ -48,8 +48,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Checks that a successful fetch from `fetch_offset` advanced the log if the leader has more records. A batch with a
-    /// corrupt length looks like one that the size limit cut short, which is normal unless it happens every time.
+    /// Reports a stall if successful fetches from `fetch_offset` keep failing to advance the log although the leader
+    /// has more records. A single such fetch is normal, because the size limit can cut a batch short, but a batch with
+    /// a corrupt length looks the same.
     pub(super) fn check_progress(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, fetch_offset: i64) {
         let is_stuck = self.partitions.get(&key).is_some_and(|p| p.log.log_end_offset() == fetch_offset && p.lag() > 0);
         if !is_stuck {
