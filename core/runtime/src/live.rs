@@ -23,7 +23,8 @@ use crate::{
 pub struct SessionInfo {
     /// Whether a real cluster runs behind this server. If not, the server only serves the page.
     pub live: bool,
-    /// Authenticates `/api/live` by proving that the client could read this response. Empty if there is no cluster.
+    /// The token for `/api/live`. Presenting it proves that the client could read this response. Empty if there is no
+    /// cluster.
     pub token: String,
 }
 
@@ -55,7 +56,7 @@ pub enum ServerMessage {
 /// A simulator feature that a real cluster does not support.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnsupportedFeature {
-    /// "rewind", "power_loss", ...
+    /// The feature's name, such as `rewind` or `power_loss`.
     pub what: String,
     pub why: String,
 }

@@ -46,7 +46,8 @@ impl Reply {
         self.listener.as_deref().unwrap_or(DEFAULT_LISTENER)
     }
 
-    /// Returns the handle for `inner`, the request forwarded in the envelope that `self` belongs to.
+    /// Returns the reply handle for a forwarded request. `self` is the handle of the Envelope request, and `inner` is
+    /// the header of the request inside it.
     pub fn within(self, inner: RequestHead, principal: String) -> Self {
         Self { envelope: Some(self.correlation_id), ..Self::new(self.conn, inner, principal, self.cause) }
     }
@@ -61,9 +62,9 @@ impl Reply {
         }
     }
 
-    /// Like [`Self::frame`], for a node that is not the active controller. A forwarded request gets NOT_CONTROLLER on
-    /// the envelope itself, so that the forwarding broker retries with another controller (Kafka:
-    /// `RequestChannel.Request`).
+    /// Encodes the response of a node that is not the active controller. A direct request gets `response`, as with
+    /// [`Self::frame`]. A forwarded request gets NOT_CONTROLLER on the envelope itself, so that the forwarding broker
+    /// retries with another controller (Kafka: `RequestChannel.Request`).
     pub fn frame_not_controller<R: Request>(&self, response: &R::Response) -> Vec<Part> {
         match self.envelope {
             None => self.frame::<R>(response),

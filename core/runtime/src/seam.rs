@@ -41,7 +41,8 @@ pub enum Input {
     Shutdown,
     /// Clients only: a command from the user or a script.
     Command(Command),
-    /// Brokers only: a connection was accepted on the listener with this name (KIP-103). `Opened` means `PLAINTEXT`.
+    /// Brokers only: a connection was accepted on the listener with this name (KIP-103). A connection reported with
+    /// `Opened` instead belongs to the `PLAINTEXT` listener.
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
 }
 
@@ -226,20 +227,21 @@ impl Outbox {
         token
     }
 
-    /// Records an event caused by the last event traced for this input, or else by the input's cause. The id advances
-    /// even with tracing off, so that ids do not depend on tracing; the closure runs only with tracing on.
+    /// Records a trace event and returns its id. Its cause is the last event traced for this input, or else the input's
+    /// cause. `kind` is called only if tracing is on, but the id advances either way, so that ids do not depend on
+    /// tracing.
     pub fn trace(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         let cause = self.cause;
         self.trace_because(cause, kind)
     }
 
-    /// Like [`Self::trace`], with a cause saved earlier, such as when a timer was set or a request was delayed.
+    /// Records a trace event with an explicit cause, such as one saved when a timer was set or a request was delayed.
     pub fn trace_because(&mut self, cause: Option<EventId>, kind: impl FnOnce() -> EventKind) -> EventId {
         self.record(cause, false, kind)
     }
 
-    /// Like [`Self::trace`], for rare events that belong in the node's log even with tracing off: elections, recoveries
-    /// and disk errors.
+    /// Records a rare event that belongs in the node's log even with tracing off, such as an election, a recovery or a
+    /// disk error.
     pub fn note(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         self.record(self.cause, true, kind)
     }

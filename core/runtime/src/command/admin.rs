@@ -68,7 +68,8 @@ impl AdminCommand {
         }
     }
 
-    /// Parses a command from its tokens. The error completes the sentence "the action ...".
+    /// Parses a command from its tokens. An error is a sentence fragment, such as "has ... where a number is expected",
+    /// for the caller to append to "the action".
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
             word.parse().map_err(|_| format!("has {word:?} where a number is expected"))
@@ -105,8 +106,8 @@ impl AdminCommand {
         self.send_with(FrameEncoder)
     }
 
-    /// Builds the request and passes it to a sender. Any broker can forward it to the controller, except for
-    /// [`Self::DeleteRecords`], which must go to the partition's leader.
+    /// Builds the request and passes it to a sender. The request can go to any broker, which forwards it to the
+    /// controller. The exception is [`Self::DeleteRecords`], which must go to the partition's leader.
     pub fn send_with<A: AdminSender>(&self, somebody: A) -> A::Answer {
         match self.clone() {
             Self::DeleteTopic { topic } => somebody.ask(6, &delete_topic(topic), |response| {
@@ -191,8 +192,8 @@ pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeade
 pub trait AdminSender {
     type Answer;
 
-    /// Sends `request`. `result` extracts from the response Kafka's error code (0 for success) and the server's error
-    /// message, if any.
+    /// Sends `request`. The `result` function extracts the error code (0 for success) and the optional error message
+    /// from the response.
     fn ask<R: Request>(
         self,
         version: i16,

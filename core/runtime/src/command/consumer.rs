@@ -10,7 +10,7 @@ pub enum ConsumerCommand {
     Processing {
         ms: u64,
     },
-    /// `KafkaConsumer.seek`, `seekToBeginning`, `seekToEnd`.
+    /// Moves the position in a partition (`KafkaConsumer.seek`, `seekToBeginning`, `seekToEnd`).
     Seek {
         partition: TopicPartition,
         to: OffsetReset,
@@ -42,7 +42,8 @@ impl ConsumerCommand {
         }
     }
 
-    /// Parses a command from its tokens. The error completes the sentence "the action ...".
+    /// Parses a command from its tokens. An error is a sentence fragment, such as "has ... where a partition is
+    /// expected", for the caller to append to "the action".
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         let partition = |text: &str| {
             let (topic, index) = text.rsplit_once('-').filter(|(topic, _)| !topic.is_empty())?;
@@ -113,7 +114,7 @@ impl OffsetReset {
     }
 }
 
-/// An ISO 8601 duration of days, hours, minutes and whole seconds: `P1DT2H3M4S`.
+/// Parses an ISO 8601 duration of days, hours, minutes and whole seconds, such as `P1DT2H3M4S`, into milliseconds.
 fn duration_ms(text: &str) -> Option<u64> {
     let (days, time) = text.strip_prefix('P')?.split_once('T').unwrap_or((text.strip_prefix('P')?, ""));
     let (mut total, mut seen) = (0_u64, false);

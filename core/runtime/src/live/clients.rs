@@ -80,10 +80,12 @@ fn consumers_of(
     }
 }
 
-/// Matches this client id's connections to members, where only one match is possible. A member is a candidate if it is
-/// assigned every partition that the connection fetches. A member has at most one fetch connection per broker, so a
-/// match eliminates it from that broker's other connections. The most recently used connections are matched first,
-/// because an older one may have fetched a partition before a rebalance moved it.
+/// Matches the connections of `client` to group members. Returns the member index and the connection for each
+/// unambiguous match.
+///
+/// A member is a candidate if it is assigned every partition that the connection fetches. A member has at most one
+/// fetch connection per broker, so a match rules the member out for that broker's other connections. The most recently
+/// used connections are matched first, because an older one may have fetched a partition before a rebalance moved it.
 fn match_connections<'a>(
     view: &'a ClusterView,
     client: &ConnectedClient,

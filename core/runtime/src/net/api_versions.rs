@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use lab_protocol::wire::{api::Request, api_versions::ApiVersionsResponse};
 
-/// Returns the version to use without ApiVersions negotiation: every node in the cluster is assumed to support this
-/// build's latest version (Kafka: `NodeApiVersions.create`). Kafka's followers derive it from `metadata.version`; its
-/// quorum and controller channels negotiate.
+/// Returns the version to use without ApiVersions negotiation, which is this build's latest. Every node in the cluster
+/// is assumed to support it (Kafka: `NodeApiVersions.create`). In Kafka, followers derive the version from
+/// `metadata.version`, and the quorum and controller channels negotiate it.
 pub fn assumed_version<R: Request>() -> i16 {
     *R::versions().end()
 }

@@ -39,8 +39,8 @@ pub(super) struct Connection<T> {
 pub(super) enum ConnectionState {
     Connecting,
     CheckingApiVersions,
-    /// Ready for requests. `None` if versions are not negotiated, and the node is assumed to support all of this
-    /// build's versions.
+    /// Ready for requests, with the node's API versions. `None` means that versions were not negotiated, and the node
+    /// is assumed to support all of this build's versions.
     Ready(Option<NodeApiVersions>),
 }
 

@@ -45,13 +45,13 @@ pub struct Connection<C> {
     /// Whether a request is being handled or is delayed.
     busy: bool,
     muted: bool,
-    /// Counted against the connection limits.
+    /// Whether the connection was admitted, and so counts against the connection limits.
     admitted: bool,
     waiting: VecDeque<(Bytes, Option<EventId>)>,
     waiting_bytes: usize,
 }
 
-/// Keeps `connection.principal`, a field up to 0.2.0, working.
+/// Keeps `connection.principal` compiling. It was a field of `Connection` up to version 0.2.0.
 impl<C> std::ops::Deref for Connection<C> {
     type Target = Session;
 
@@ -67,7 +67,7 @@ impl<C: Default> Connections<C> {
         self.insert(conn, peer, Session::new(None, principal), now).admitted = true;
     }
 
-    /// Registers a connection, or leaves it waiting or closes it as the connection limits require.
+    /// Registers a new connection. Depending on the connection limits, it is admitted, left waiting or closed.
     pub fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, session: Session) {
         self.insert(conn, peer, session, ctx.now.mono).busy = true;
         self.backlog.push_back(conn);
@@ -227,8 +227,8 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Like `respond_with_frame`, but traces the current event as the response's cause. For requests that waited for that
-    /// event.
+    /// Sends an encoded response frame, and traces the current event as its cause. Use this instead of
+    /// `respond_with_frame` for a request that waited for that event.
     pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);
@@ -261,13 +261,13 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Connections without traffic for `idle_ms`, including those whose request is still waiting
+    /// Returns the connections that have had no traffic for `idle_ms`, even if a request is still waiting on them
     /// (`connections.max.idle.ms`; Kafka: `Selector.IdleExpiryManager`).
     pub fn idle(&self, now: Time, idle_ms: u64) -> Vec<ConnId> {
         self.conns.iter().filter(|(_, c)| now.ms_since(c.last_active) >= idle_ms).map(|(&id, _)| id).collect()
     }
 
-    /// The earliest time at which any connection, open now or later, can have been idle for `idle_ms`.
+    /// Returns the earliest time at which a current or future connection can have been idle for `idle_ms`.
     pub fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
         self.conns.values().map(|c| c.last_active).min().unwrap_or(now).plus_ms(idle_ms.max(1))
     }

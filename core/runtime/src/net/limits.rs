@@ -6,15 +6,16 @@ use lab_protocol::config::value::items;
 
 use crate::seam::{Listener, Time};
 
-/// Kafka measures the creation rate over ten seconds, so this much of the allowance can be spent in one burst.
+/// The window over which Kafka measures the connection creation rate: ten seconds. One window's allowance can be spent
+/// in a single burst.
 const RATE_WINDOW_US: u64 = 10_000_000;
 
 /// The effective connection limits of one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Limits {
-    /// `max.connections` of the whole server. Connections above it are closed when it is lowered.
+    /// The server-wide `max.connections`. When it is lowered, the excess connections are closed.
     server: Option<u64>,
-    /// `max.connections` with a listener's prefix.
+    /// The listener's own limit, `listener.name.NAME.max.connections`.
     listener: Option<u64>,
     per_host: Option<u64>,
     overrides: BTreeMap<String, u64>,
@@ -38,8 +39,8 @@ impl Limits {
     }
 }
 
-/// The lower-case name of the server's listener. With several listeners there is none, because a connection does not
-/// carry the name of the one that accepted it.
+/// Returns the lower-case name of the server's only listener. Returns `None` if there are several, because a connection
+/// does not record which listener accepted it.
 fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let names = |key: &str| -> Vec<String> {
         let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();
@@ -51,7 +52,8 @@ fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Opti
     own.pop().filter(|_| own.is_empty())
 }
 
-/// Parses `HOST:COUNT,...`. Core has no resolver, so `localhost` is the only name that stands for addresses.
+/// Parses `HOST:COUNT,...` into a limit per address. The core crates have no DNS resolver, so `localhost` is the only
+/// host name that is mapped to addresses.
 fn overrides(text: &str) -> BTreeMap<String, u64> {
     let mut limits = BTreeMap::new();
     for (host, count) in items(text).into_iter().filter_map(|item| item.rsplit_once(':')) {
@@ -95,7 +97,8 @@ pub(super) struct Quotas {
 }
 
 impl Quotas {
-    /// Decides about a connection from `peer` (`HOST:PORT`), and counts it if it is admitted.
+    /// Decides whether to admit a connection from `peer` (`HOST:PORT`). An admitted connection is counted against the
+    /// limits.
     pub(super) fn admit(&mut self, peer: &str, now: Time) -> Admission {
         if self.next_admission().is_none_or(|at| at > now) {
             return Admission::Wait;
@@ -115,7 +118,8 @@ impl Quotas {
         }
     }
 
-    /// The earliest time at which a connection is admitted. `None`: not before another one closes.
+    /// Returns the earliest time at which a connection can be admitted, or `None` if another connection must close
+    /// first.
     pub(super) fn next_admission(&self) -> Option<Time> {
         let is_full = [self.limits.server, self.limits.listener].into_iter().flatten().any(|max| self.total >= max);
         let by_rate = self.limits.per_second.map_or(0, |_| self.rate_spent_until.0.saturating_sub(RATE_WINDOW_US));

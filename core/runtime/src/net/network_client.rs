@@ -23,8 +23,8 @@ use super::{
 };
 use crate::seam::{Ctx, Input, Part, Time};
 
-/// The version that clients report in ApiVersions. It is part of simulated frames, so it changes only when the clients'
-/// requests do; that keeps the hashes of links and recordings valid across releases.
+/// The software version that clients report in ApiVersions. It is part of simulated frames, so it changes only when the
+/// clients' requests change. This keeps the hashes of links and recordings valid across releases.
 pub const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
 
 /// Network client settings, named after Kafka's config keys.
@@ -147,7 +147,8 @@ impl<T> NetworkClient<T> {
         self.encode_error.as_deref()
     }
 
-    /// Like `new_request`, for a frame that `write` encodes with the given correlation id.
+    /// Creates a request from a frame that the caller encodes. `write` receives the correlation id and returns the
+    /// frame's parts.
     pub fn new_raw_request(&mut self, version: i16, write: impl FnOnce(i32) -> Vec<Part>) -> ClientRequest {
         let correlation_id = self.next_correlation_id();
         ClientRequest { correlation_id, version, parts: write(correlation_id) }
@@ -190,8 +191,8 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// Closes connections whose setup or in-flight request has timed out. Responses arrive in order, so a request
-    /// cannot time out on its own.
+    /// Closes connections whose setup or in-flight request has timed out. One timed-out request closes the whole
+    /// connection, because responses arrive in order.
     pub fn expire(&mut self, ctx: &mut Ctx<'_>) {
         let now = ctx.now.mono;
         let late: Vec<NodeId> = self.connections().filter(|(_, c)| c.deadline() <= now).map(|(node, _)| node).collect();
