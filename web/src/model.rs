@@ -83,12 +83,12 @@ pub fn is_fault_free(view: &ClusterView) -> bool {
 /// transaction.
 pub fn is_quiescent(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
-    // A producer inside a transaction is going to end it.
+    // A live producer with an open transaction will still commit or abort it.
     let ends =
         |phase| matches!(phase, TransactionPhase::Open | TransactionPhase::Committing | TransactionPhase::Aborting);
     let nobody_waits =
         view.producers().all(|p| p.waiting == 0 && !(p.process == ProcessState::Alive && ends(p.transaction)));
-    // A consumer that has not joined its group yet is going to.
+    // A running consumer that has not joined its group yet will still join it.
     let groups = view.groups();
     let is_member = |c: &ConsumerView| {
         let mut stable = groups.iter().filter(|group| group.state == GroupState::Stable);

@@ -27,7 +27,7 @@ impl Memory {
         serde_json::to_string_pretty(&file).expect("progress serializes to JSON")
     }
 
-    /// The progress in a file, and its entries that are unreadable or beyond the limits.
+    /// Parses an exported file. Returns the progress in it, and the entries that are unreadable or exceed the limits.
     pub fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
         let text = text.trim_start_matches('\u{feff}');
         let mark: Mark =

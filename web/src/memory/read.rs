@@ -7,16 +7,18 @@ use serde::de::DeserializeOwned;
 use super::{Answer, LessonProgress, Memory, SavedPosition, Sitting, Unreadable};
 use crate::lenient::{Object, Raw, parse, salvage};
 
-/// The start of the year 2200. Scheduling adds up to a century to a time, and panics near the end of the calendar.
+/// The latest accepted timestamp: the start of the year 2200. Review scheduling adds up to a century to a timestamp,
+/// and would panic near the end of the supported date range.
 const LATEST_MS: f64 = 7_258_118_400_000.0;
 /// The maximum number of lessons, saved positions, steps of a lesson, and rounds and answers of one interview.
 const MAX_COUNT: usize = 1000;
 const MAX_ANSWERS: usize = 100_000;
-/// The maximum count of single-event steps in one lesson.
+/// The maximum value of `SavedPosition::stepped`, which counts how often the learner stepped to another event in a
+/// lesson.
 const MAX_STEPPED: i64 = 1_000_000_000;
 
 impl Memory {
-    /// Returns everything that is readable, and the entries that are not.
+    /// Parses stored progress. Returns the readable part, and the entries that could not be read.
     pub(super) fn read(text: &str) -> (Self, Vec<Unreadable>) {
         let (mut memory, mut reader) = (Self::default(), Reader::default());
         let mut left = None;
@@ -27,7 +29,7 @@ impl Memory {
                 ("places", text) => memory.places = reader.entries(&name, text, is_valid_place),
                 ("answers", text) => memory.answers = reader.answers(text),
                 ("sitting", text) => memory.sitting = reader.whole(&name, text, is_valid_sitting),
-                // The single place that earlier versions stored.
+                // Earlier releases stored a single saved position under this key.
                 ("left", text) => left = reader.fields(&name, text, is_valid_place),
                 ("unreadable", text) => memory.unreadable = reader.whole(&name, text, |_| true).unwrap_or_default(),
                 _ => drop(memory.unknown.insert(name, raw)),
@@ -43,7 +45,7 @@ impl Memory {
     }
 }
 
-/// The first few paths, for a message.
+/// Formats the paths of the first three unreadable entries, for use in a message.
 pub(super) fn paths(unreadable: &[Unreadable]) -> String {
     let first: Vec<String> = unreadable.iter().take(3).map(|entry| entry.path.chars().take(60).collect()).collect();
     match unreadable.len() - first.len() {
@@ -58,7 +60,7 @@ struct Reader {
 }
 
 impl Reader {
-    /// Reads a value entirely or not at all.
+    /// Parses and validates a value as a unit. On failure, records it as unreadable and returns `None`.
     fn whole<T: DeserializeOwned>(&mut self, path: &str, text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
         let value = parse(text).filter(is_valid);
         if value.is_none() {

@@ -11,7 +11,7 @@ use crate::{
     storage::Storage,
 };
 
-/// Holds the address of the run that the Sandbox showed last.
+/// The storage key for the address of the run that the Sandbox showed last.
 const CURRENT: &str = "kafka-lab.current-run";
 
 /// Stores a session and how far it was played.
@@ -19,7 +19,7 @@ pub fn save(address: &str, session: &str, head: Time) {
     Storage::Session.set(&key(address), to_json(&format!("{} {session}", head.0)));
 }
 
-/// The stored session, and how far it was played.
+/// Returns the session stored under `address`, in link form, and the time up to which it was played.
 pub fn load(address: &str) -> Option<(String, Time)> {
     let kept: String = parse(&Storage::Session.get(&key(address))?)?;
     let (head, session) = kept.split_once(' ')?;
@@ -30,9 +30,10 @@ pub fn remove(address: &str) {
     Storage::Session.remove(&key(address));
 }
 
-/// The run that a visit to `fragment` resumes, or `None` if it starts a new one.
+/// Returns the address of the run that a visit to `fragment` resumes, or `None` if the visit starts a new run.
 ///
-/// A reload and the Back button resume the run recorded in the history entry. A link to `#sandbox` resumes the current run.
+/// A reload and the Back button resume the run recorded in the history entry. A link to `#sandbox` resumes the current
+/// run.
 pub(crate) fn to_resume(fragment: &str) -> Option<String> {
     let entry = gloo::utils::history().state().unwrap_or(JsValue::NULL);
     // Releases up to 0.3 marked a visited entry with `true`.

@@ -10,12 +10,12 @@ use super::Answer;
 #[serde(default)]
 pub struct Sitting {
     pub rounds: Vec<Turn>,
-    /// The index of the current question, and whether its follow-up is on screen.
+    /// The index of the current question. `second` is whether its follow-up is on screen.
     pub at: usize,
     pub second: bool,
     /// Answers to computed questions, which are the only results that 0.2.0 stored.
     pub answers: Vec<Answer>,
-    /// A letter of `LEVELS`; empty in an interview stored by 0.2.0.
+    /// The interview's level, as a letter from `LEVELS`. Empty in an interview stored by release 0.2.0.
     pub(crate) level: String,
     pub(crate) outcomes: Vec<Outcome>,
     pub(crate) clock: Option<Clock>,
@@ -37,7 +37,7 @@ pub(crate) struct Outcome {
     pub points: Vec<(String, bool)>,
     pub is_skipped: bool,
     pub was_sure: bool,
-    /// Where to revise it.
+    /// The lesson in which to review the question's topic. `step` names the step, if there is one.
     pub lesson: String,
     pub step: Option<String>,
 }
@@ -82,7 +82,7 @@ impl Sitting {
         self.rounds.get(self.at)
     }
 
-    /// The computed question on screen.
+    /// Returns the current question or follow-up, or `None` if it is not a computed question.
     pub(crate) fn item(&self) -> Option<&Item> {
         let Turn::Computed(round) = self.turn()? else { return None };
         if self.second { round.second.as_ref() } else { Some(&round.first) }

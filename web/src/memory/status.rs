@@ -33,7 +33,7 @@ impl Memory {
         latest.or_else(|| with(Status::NotStarted).next())
     }
 
-    /// The step, from 0, at which a lesson resumes. A lesson whose place was evicted starts again.
+    /// Returns the 0-based index of the step at which a lesson resumes, or 0 if it has no saved position.
     pub(crate) fn resume_step(&self, lesson: &Entry) -> usize {
         self.places.get(lesson.name).map_or(0, |place| place.step.min(lesson.steps.saturating_sub(1)))
     }

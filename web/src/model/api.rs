@@ -7,7 +7,7 @@ pub fn api_mark(api_key: i16) -> (&'static str, Family) {
     ApiKey::from_code(api_key).and_then(mark).unwrap_or(("··", Family::Data))
 }
 
-/// Returns `None` for an API that no listener serves.
+/// Returns an API's abbreviation and family, or `None` if no listener serves the API.
 #[expect(clippy::too_many_lines, reason = "one flat match")]
 fn mark(api: ApiKey) -> Option<(&'static str, Family)> {
     Some(match api {

@@ -13,10 +13,10 @@ use lab_core::{
 #[derive(Clone, Debug, PartialEq)]
 pub struct Group {
     pub id: String,
-    /// `Unknown` while the group has no coordinator.
+    /// The group's state, which is `Unknown` while the group has no coordinator.
     pub state: GroupState,
     pub generation: i32,
-    /// `None` while the group has no committed offset or no coordinator.
+    /// The total lag, or `None` while the group has no committed offset or no coordinator.
     pub lag: Option<i64>,
     /// The current rebalance phase and how long it has lasted. Empty while the group is stable.
     pub step: String,
@@ -38,7 +38,7 @@ pub struct Member {
     /// Whether the consumer is part of an application, whose own card has the buttons.
     pub is_application: bool,
     pub process: ProcessState,
-    /// The time that its application spends on each record.
+    /// The time that the consumer spends processing each record.
     pub processing_ms: u64,
     /// Whether the member is the group leader, which computes the assignment.
     pub leads: bool,
@@ -51,9 +51,9 @@ pub struct Member {
 #[derive(Clone, Debug, PartialEq)]
 pub struct PartitionProgress {
     pub partition: TopicPartition,
-    /// -1 if unknown.
+    /// The consumer's position, or -1 if it is unknown.
     pub position: i64,
-    /// -1 if no offset is committed.
+    /// The committed offset, or -1 if there is none.
     pub committed: i64,
     pub high_watermark: i64,
     /// A status text such as `not read for 1.2 s`. Empty while a member reads the partition.
@@ -165,7 +165,7 @@ impl Reader<'_> {
 
     fn member(&self, member: &MemberView) -> Member {
         let consumer = self.consumer_of(member);
-        // If one of our consumers runs under another member id, it was restarted, and this member is its previous
+        // If a lab consumer with this name now has another member ID, it was restarted, and this member is its previous
         // incarnation.
         let lives_anew = |c: &ConsumerView| {
             !c.foreign && c.name == member.client_id && c.member_id.as_deref().is_some_and(|id| !id.is_empty())
@@ -265,14 +265,14 @@ impl Reader<'_> {
         all.into_iter().map(share).collect()
     }
 
-    /// Returns how long a partition has been unread, since it was revoked or its consumer stopped.
+    /// Returns the status text of an unread partition, including the time since it was revoked or its consumer stopped.
     fn unread_status(&self, partition: &TopicPartition) -> String {
         let ours = |group: &String, partitions: &[TopicPartition]| {
             self.group.is_none_or(|own| own.id == *group) && partitions.contains(partition)
         };
         let since = self.events.iter().enumerate().rev().find_map(|(i, event)| match &event.kind {
             EventKind::PartitionsRevoked { group, partitions, .. } if ours(group, partitions) => Some(Some(event.at)),
-            // Find its last assignee, and when that consumer stopped.
+            // The partition was last assigned, not revoked, so find when its consumer stopped.
             EventKind::PartitionsAssigned { group, partitions, .. } if ours(group, partitions) => {
                 let befell = |e: &&Event| e.node == event.node && ends(&e.kind);
                 Some(self.events[i..].iter().find(befell).map(|e| e.at))

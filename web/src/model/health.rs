@@ -23,14 +23,15 @@ pub(crate) struct Health {
     /// The effect on clients.
     pub symptom: String,
     pub cause: String,
-    /// The cluster's next automatic step, and the milliseconds until then.
+    /// The name of the cluster's next automatic step, such as an election, and the milliseconds until it happens.
     pub countdown: Option<(&'static str, u64)>,
     /// The first affected partition.
     pub partition: Option<TopicPartition>,
 }
 
 impl Health {
-    /// `focus` is reported first among equally affected partitions.
+    /// Returns the cluster's most serious problem, or a healthy status. Among equally affected partitions, `focus` is
+    /// reported first.
     pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
         if view.nodes.is_empty() {
             return Self::new(Level::Outage, "Not connected", "no node has reported its state");
@@ -70,7 +71,8 @@ impl Health {
     }
 }
 
-/// Milliseconds until the active controller fences a broker whose heartbeats have stopped.
+/// Returns the milliseconds until the active controller fences `broker`, or `None` unless the broker's heartbeats have
+/// stopped.
 pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
     let controller = view.active_controller().filter(|node| runs(node))?;
     let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;
@@ -101,7 +103,7 @@ pub(crate) fn runs(node: &NodeView) -> bool {
 
 struct Cluster<'a> {
     view: &'a ClusterView,
-    /// Without Kafka's internal topics.
+    /// The partitions of user topics. Kafka's internal topics are excluded.
     partitions: Vec<PartitionView>,
 }
 
@@ -128,7 +130,7 @@ impl Cluster<'_> {
         self.runs(NodeId(partition.leader))
     }
 
-    /// An in-sync follower that cannot fetch, which holds back the high watermark.
+    /// Returns an in-sync follower that cannot fetch, if there is one. Such a follower holds back the high watermark.
     fn silent_follower(&self, partition: &PartitionView) -> Option<NodeId> {
         partition.isr.iter().copied().find(|id| !self.runs(*id) || is_cut(self.view, *id, NodeId(partition.leader)))
     }
@@ -282,12 +284,12 @@ fn is_under_min(partition: &PartitionView) -> bool {
     (partition.isr.len() as i32) < partition.min_insync_replicas
 }
 
-/// `orders-0`, or `orders-0 and 2 more`.
+/// Names the affected partitions, as in `orders-0` or `orders-0 and 2 more`.
 fn names(first: &PartitionView, others: usize) -> String {
     if others == 0 { first.name.to_string() } else { format!("{} and {others} more", first.name) }
 }
 
-/// `1 partition`, `2 partitions`
+/// Formats a number with a singular or plural noun, as in `1 partition` or `2 partitions`.
 pub(crate) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }

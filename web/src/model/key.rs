@@ -1,20 +1,22 @@
 //! The colour and letter of a record key, which are the same in every scene and in the Sandbox.
 
-/// The colour of each initial from A to Z. They mostly cycle, but the keys of the built-in scenarios all differ.
+/// The colour index for each initial from A to Z. The indexes mostly cycle, with exceptions so that the keys of each
+/// built-in scenario get different colours.
 const BY_INITIAL: &[u8; 26] = b"01234501234531234501234505";
 const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"];
 
-/// How a key is drawn.
+/// The colour and letter with which a record key is drawn.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct KeyStyle {
-    /// Sets the CSS variables `--k` (fill) and `--kd` (outline).
+    /// The CSS class, which sets the variables `--k` (fill) and `--kd` (outline).
     pub class: &'static str,
     /// One or two characters, so that colour is never the only cue.
     pub letter: String,
 }
 
 impl KeyStyle {
-    /// A numbered key such as `key-17` goes by its number, and any other by its initial.
+    /// Returns the style of a key. A key that ends in a number, such as `key-17`, is styled by that number, and any
+    /// other key by its initial.
     pub(crate) fn of(key: Option<&str>) -> Self {
         let Some(key) = key else { return Self { class: "key-none", letter: "–".into() } };
         let digits = &key[key.trim_end_matches(|c: char| c.is_ascii_digit()).len()..];

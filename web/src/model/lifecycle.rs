@@ -20,8 +20,8 @@ pub struct LifecycleStage {
 /// The maximum number of causal links between an append and its Produce request.
 const MAX_CAUSE_DEPTH: usize = 4;
 
-/// Returns the record's lifecycle in `story`, oldest first. Empty if it was appended before `story` begins. `event`
-/// looks up events that `story` omits.
+/// Returns the record's lifecycle stages found among the events in `story`, oldest first. The list is empty if the
+/// record was appended before `story` begins. `event` looks up events that `story` omits.
 pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -48,7 +48,8 @@ fn sent(
 ) -> Vec<LifecycleStage> {
     let EventKind::Appended { last_offset, .. } = story[appended].kind else { return Vec::new() };
     let Some((producer, request)) = producer(&story[appended], &story[..appended], event) else { return Vec::new() };
-    // Several batches may be in flight. This one's event directly precedes the request that carries it.
+    // Several batches may be in flight. The record's batch is the last one sent before the request that caused the
+    // append.
     let asked = story[..appended].iter().rposition(|event| event.id == request).unwrap_or(appended);
     let here = |event: &&Event| event.node == producer && event.kind.partition() == Some(&id.partition);
     let mut before = story[..asked].iter().rev().filter(here);
@@ -72,7 +73,7 @@ fn sent(
     handed_over.into_iter().chain([LifecycleStage { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Returns the producer and the request that caused the append.
+/// Returns the ID of the producer whose request caused the append, and the ID of that request's event.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..MAX_CAUSE_DEPTH {
@@ -92,8 +93,8 @@ fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Optio
 struct RecordTracker<'a> {
     id: &'a RecordId,
     holders: BTreeSet<NodeId>,
-    /// Whether a later leader reused the offset for another record. Events for that offset then no longer concern this
-    /// one.
+    /// Whether a later leader reused the offset for another record. Further events for that offset then concern the
+    /// other record.
     replaced: bool,
     /// Stages that are reported only once: the record's commit, and each group's offset commit past it.
     seen: BTreeSet<String>,

@@ -9,7 +9,7 @@ use lab_core::{
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Rack {
-    /// `None` collects the nodes that have no `broker.rack`.
+    /// The rack's name, or `None` for the nodes that have no `broker.rack`.
     pub name: Option<String>,
     pub brokers: Vec<NodeId>,
     pub controllers: Vec<NodeId>,
@@ -18,7 +18,7 @@ pub(crate) struct Rack {
 }
 
 impl Rack {
-    /// Controllers first, because brokers need them to register.
+    /// Returns the rack's nodes. Controllers come first, because brokers need them in order to register.
     pub(crate) fn nodes(&self) -> Vec<NodeId> {
         let brokers = self.brokers.iter().filter(|id| !self.controllers.contains(id));
         self.controllers.iter().chain(brokers).copied().collect()

@@ -8,8 +8,8 @@ use lab_core::{
 
 use super::health::runs;
 
-/// The registered brokers that hold no replica of the partition. Empty while it is being reassigned,
-/// and while no active controller runs to accept the request.
+/// Returns the brokers that a replica can be moved to: the registered brokers without a replica of the partition. The
+/// list is empty during a reassignment, or if there is no active controller to accept the request.
 pub(crate) fn targets(view: &ClusterView, partition: &PartitionView) -> Vec<NodeId> {
     if !partition.adding.is_empty() || !partition.removing.is_empty() {
         return Vec::new();
@@ -20,13 +20,13 @@ pub(crate) fn targets(view: &ClusterView, partition: &PartitionView) -> Vec<Node
     registered.filter(|id| !partition.replicas.contains(id)).collect()
 }
 
-/// The reassignment in which `to` replaces `from` at the same place in the order of preference.
+/// Returns the reassignment action that replaces broker `from` with `to`, at the same position in the replica list.
 pub(crate) fn action(partition: &PartitionView, from: NodeId, to: NodeId) -> Action {
     let replicas = partition.replicas.iter().map(|id| if *id == from { to.0 } else { id.0 }).collect();
     Action::Admin { command: AdminCommand::Reassign { partition: partition.name.clone(), replicas } }
 }
 
-/// `adding` or `removing` while a reassignment affects the broker's replica.
+/// Returns `adding` or `removing` if a reassignment is adding or removing the broker's replica.
 pub(crate) fn state(partition: &PartitionView, broker: NodeId) -> Option<&'static str> {
     let adding = partition.adding.contains(&broker).then_some("adding");
     adding.or(partition.removing.contains(&broker).then_some("removing"))
