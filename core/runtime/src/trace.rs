@@ -1,5 +1,5 @@
-//! The event log, the single source of everything that users see. The animation, the timeline, "Why?", announcements,
-//! goals and golden traces are projections of it. Each event kind has a description ([`EventKind::text`]) and a
+//! The event log, from which everything that users see is derived: the animation, the timeline, the "Why?"
+//! explanations, announcements, goals and golden traces. Each event kind has a description ([`EventKind::text`]) and a
 //! reference to the Kafka code behind it ([`EventKind::rule`]).
 
 mod classify;
@@ -76,7 +76,7 @@ pub enum EventKind {
         key: String,
         /// `None` if the key was reset to its default.
         value: Option<String>,
-        /// The reason why the value has no effect, if it has none.
+        /// The reason why the value has no effect, or `None` if it takes effect.
         without_effect: Option<String>,
     },
     /// A node sent a frame. Heartbeats, empty fetches and metadata polls are marked `background` and hidden by default.
@@ -255,7 +255,7 @@ pub enum EventKind {
         partition: TopicPartition,
         from: i64,
         to: i64,
-        /// The number of records examined, of which `removed` were discarded.
+        /// The number of records that the cleaner examined. `removed` counts those that it discarded.
         records: u64,
         removed: u64,
     },
@@ -475,7 +475,8 @@ pub enum ElectionBasis {
     Elr,
     /// Both the ISR and the ELR are empty, and the replica was the last known leader. Records may be lost.
     LastKnown,
-    /// The replica is merely alive, which `unclean.leader.election.enable` allows. Records may be lost.
+    /// The replica is alive but not in sync. `unclean.leader.election.enable` allows electing it, and records may be
+    /// lost.
     Unclean,
 }
 

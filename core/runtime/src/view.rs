@@ -41,7 +41,7 @@ pub struct ClusterView {
     /// Number of events recorded so far.
     pub events: u64,
     pub nodes: Vec<NodeView>,
-    /// Serialized as one JSON list per kind: `producers`, `consumers`.
+    /// The clients. In JSON they form one list per kind: `producers`, `consumers` and `applications`.
     #[serde(flatten, with = "clients::by_kind")]
     pub clients: Vec<ClientView>,
     pub links: Vec<LinkView>,
@@ -106,7 +106,7 @@ pub struct ControllerView {
     pub storage_error: Option<String>,
     /// The newest records of the metadata log: offset, epoch, short name ("PartitionChange orders-0 leader 2").
     pub tail: Vec<MetadataRecordView>,
-    /// Filled by the active controller only.
+    /// The state that only the active controller has. `None` on other voters.
     pub active: Option<ActiveView>,
 }
 
@@ -239,8 +239,8 @@ pub struct GroupView {
     pub members: Vec<MemberView>,
     /// The group's committed offsets, regardless of the current assignment.
     pub committed: Vec<(TopicPartition, i64)>,
-    /// The total lag over the partitions that the group has committed or is assigned. Computed only by
-    /// [`ClusterView::groups`], which sees all brokers; otherwise 0.
+    /// The total lag over all partitions that the group is assigned or has committed offsets for. Only
+    /// [`ClusterView::groups`] computes it, because that needs all brokers; elsewhere it is 0.
     pub lag: i64,
 }
 
@@ -292,13 +292,14 @@ pub struct ReplicaView {
     /// to here.
     pub last_stable_offset: i64,
     pub log_end_offset: i64,
-    /// Followers: the number of records by which the log ends before the high watermark that the leader last reported.
+    /// On a follower, the number of records between its log end offset and the high watermark that the leader last
+    /// reported.
     #[serde(default)]
     pub lag: i64,
     /// Leader epochs and their start offsets. An offset of -1 means that the epoch started before the known part of the
     /// log.
     pub epochs: Vec<(i32, i64)>,
-    /// First offset of each segment, oldest first. The last one is being written.
+    /// The base offset of each segment, oldest first. The last segment is the active one.
     pub segments: Vec<i64>,
     /// The offset up to which the log has been compacted, or `None` if it never was. Gaps below it held superseded
     /// values.
@@ -416,7 +417,7 @@ pub struct FollowerView {
     pub id: NodeId,
     pub end_offset: i64,
     pub in_sync: bool,
-    /// Milliseconds since it was last caught up.
+    /// The time in milliseconds since the follower was last caught up.
     pub lag_ms: u64,
 }
 

@@ -12,8 +12,10 @@ use super::{Event, EventKind};
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
 /// Returns the leadership changes of a partition in order. The partition counts as unavailable from the leader's
-/// failure until a successor is elected, regardless of the controller's view. `now` is the current leader (-1 if none)
-/// and epoch, which are assumed for the start if no event shows otherwise.
+/// failure until a successor is elected, regardless of the controller's view.
+///
+/// `now` holds the current leader (-1 if none) and leader epoch. It is used as the initial state if the events show no
+/// earlier one.
 pub fn leaders<'a>(
     events: impl Iterator<Item = &'a Event> + Clone,
     partition: &TopicPartition,

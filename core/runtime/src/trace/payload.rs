@@ -34,7 +34,7 @@ impl RecordPreview {
     }
 }
 
-/// What a Produce request, its response or a Fetch response carries for one partition.
+/// A summary of one partition's data in a Produce request, a Produce response or a Fetch response.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Payload {
     #[serde(flatten)]

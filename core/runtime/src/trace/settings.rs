@@ -5,7 +5,8 @@ use lab_protocol::wire::error::ErrorCode;
 use crate::trace::{Elected, ElectionBasis, EventKind};
 
 impl EventKind {
-    /// Returns the dynamic topic settings, with their broker defaults, that influenced this event. Empty if none did.
+    /// Returns the names of the dynamic topic settings that influenced this event, whether they were set on the topic
+    /// or as a broker default. Empty if none did.
     pub fn settings(&self) -> &'static [&'static str] {
         match self {
             Self::PartitionChanged { leader: ..0, .. } => UNCLEAN,
@@ -26,5 +27,5 @@ impl EventKind {
     }
 }
 
-/// KIP-106.
+/// The setting that controls unclean leader elections (KIP-106).
 const UNCLEAN: &[&str] = &["unclean.leader.election.enable"];

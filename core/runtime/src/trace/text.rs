@@ -341,7 +341,7 @@ impl EventKind {
     }
 }
 
-/// Names a node by its controller role, even in a combined process.
+/// Returns "controller N", even for a node that is also a broker.
 fn controller(node: NodeId) -> String {
     format!("controller {node}")
 }

@@ -9,22 +9,22 @@ use crate::command::{AdminCommand, ConsumerCommand};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum Action {
-    /// SIGKILL.
+    /// Kills the node, as with SIGKILL.
     Kill {
         node: NodeId,
     },
-    /// SIGTERM.
+    /// Shuts the node down gracefully, as with SIGTERM.
     Stop {
         node: NodeId,
     },
     Start {
         node: NodeId,
     },
-    /// SIGSTOP.
+    /// Freezes the node, as with SIGSTOP.
     Pause {
         node: NodeId,
     },
-    /// SIGCONT.
+    /// Resumes a paused node, as with SIGCONT.
     Resume {
         node: NodeId,
     },
@@ -67,8 +67,8 @@ pub enum Action {
         node: NodeId,
         ms: u64,
     },
-    /// Delivers a duplicate of an earlier request, as from a client that reconnects after a network partition. `back`
-    /// counts backward through the node's recent requests with this API key.
+    /// Delivers a duplicate of an earlier request, as a client might after reconnecting. `back` selects the request by
+    /// counting backward through the node's recent requests with this API key.
     Repeat {
         node: NodeId,
         api_key: i16,

@@ -10,7 +10,7 @@ use strum::IntoStaticStr;
 
 use super::{PendingBatch, PositionView, ProcessState};
 
-/// One client. A new kind needs a variant here and an entry in [`Self::who`] and in [`by_kind`].
+/// The view of one client. A new kind of client needs a variant here, and an entry in [`Self::who`] and in [`by_kind`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum ClientView {
@@ -116,7 +116,7 @@ pub struct ProducerView {
     /// The leaders of the producer's topics according to its metadata. Empty before the first Metadata response.
     #[serde(default)]
     pub leaders: Vec<NodeId>,
-    /// Set only for a transactional producer.
+    /// The transactional ID, or `None` if the producer is not transactional.
     pub transactional_id: Option<String>,
     pub transaction: TransactionPhase,
 }
@@ -142,20 +142,20 @@ impl TransactionPhase {
     }
 }
 
-/// Where an application is in its read-process-write loop.
+/// The phase of an application's read-process-write loop.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ApplicationPhase {
     #[default]
     Polling,
     Processing,
-    /// `sendOffsetsToTransaction`
+    /// Adding the consumed offsets to the transaction (`sendOffsetsToTransaction`).
     SendingOffsets,
     CommittingTransaction,
     AbortingTransaction,
     /// Without transactions: waiting for the output records to be acknowledged.
     Flushing,
-    /// Without transactions: `commitSync`.
+    /// Without transactions: committing the consumed offsets with `commitSync`.
     CommittingOffsets,
     Closing,
 }
@@ -195,7 +195,7 @@ pub struct ConsumerView {
     /// The leaders of the consumer's partitions according to its metadata. Empty before the first Metadata response.
     #[serde(default)]
     pub leaders: Vec<NodeId>,
-    /// `isolation.level=read_committed`
+    /// Whether `isolation.level` is `read_committed`.
     #[serde(default)]
     pub reads_committed: bool,
     pub last_error: Option<String>,

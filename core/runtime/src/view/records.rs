@@ -8,20 +8,20 @@ use crate::trace::RecordPreview;
 /// A batch in a producer's buffer that has not been acknowledged.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PendingBatch {
-    /// The partition is -1 until the producer has metadata for the topic.
+    /// The target topic and partition. The partition is -1 until the producer has metadata for the topic.
     #[serde(flatten)]
     pub name: TopicPartition,
     pub count: u32,
     /// Whether it was sent and awaits a response.
     pub in_flight: bool,
-    /// How often it has been sent.
+    /// The number of times that the batch has been sent.
     pub attempts: u32,
     pub created: Time,
-    /// Its first records.
+    /// Previews of the batch's first records.
     pub records: Vec<RecordPreview>,
 }
 
 impl PendingBatch {
-    /// Batches listed per producer, oldest first.
+    /// The maximum number of batches listed per producer. The oldest are listed.
     pub const LISTED: usize = 12;
 }

@@ -28,8 +28,8 @@ impl Names for ClusterView {
 }
 
 impl ClusterView {
-    /// Returns the active controller. If several claim the role, live ones win, then the highest quorum epoch, which
-    /// excludes a deposed leader.
+    /// Returns the active controller. If several nodes claim the role, prefers one that is not down, and then the one
+    /// with the highest quorum epoch. This excludes a deposed leader.
     pub fn active_controller(&self) -> Option<&NodeView> {
         let active = |n: &&NodeView| n.controller.as_ref().is_some_and(|c| c.active.is_some());
         let epoch = |n: &&NodeView| (n.process != ProcessState::Down, n.controller.as_ref().map_or(-1, |c| c.epoch));
