@@ -48,7 +48,7 @@ pub struct ProducePlan {
 
 #[derive(Clone, Debug)]
 pub struct PlannedTopic {
-    /// Empty when the request identifies the topic by id.
+    /// The topic name. Empty when the request identifies the topic by id.
     pub name: String,
     pub topic_id: Uuid,
     pub partitions: Vec<PlannedAppend>,
@@ -68,8 +68,8 @@ pub struct PlannedBatch {
     pub bytes: Bytes,
     /// The result of validation by a background job. `None` if the batch is cheap enough to validate during the append.
     pub checked: Option<Result<ValidBatch, Rejection>>,
-    /// The verification guard, set if the coordinator was queried whether this partition is in the transaction
-    /// (`Log::verify_transaction`).
+    /// The verification guard. Set if the transaction coordinator was queried to confirm that this partition is in the
+    /// transaction (`Log::verify_transaction`).
     pub guard: Option<u64>,
 }
 
@@ -85,9 +85,10 @@ impl PlannedBatch {
 #[derive(Clone, Debug)]
 pub enum ProduceOutcome {
     Answered(Reply, ProduceResponse),
-    /// acks=all, and replication is still pending. The response is later returned by [`ReplicaManager::take_answers`].
+    /// The request has acks=all and is waiting for replication. `ReplicaManager::take_responses` returns its response
+    /// later.
     Parked,
-    /// acks=0: no response is sent. The flag is set if any partition failed.
+    /// The request has acks=0, so no response is sent. The flag is set if any partition failed.
     Silent(Reply, bool),
 }
 
@@ -250,8 +251,9 @@ impl ReplicaManager {
         partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
-    /// Starts transaction verification unless the producer already has an ongoing transaction on this partition.
-    /// Returns the guard that the batch must present and the partition's name; the caller then queries the coordinator.
+    /// Starts verifying that this partition is in the producer's transaction. Returns the guard that the batch must
+    /// present and the partition's name, with which the caller queries the coordinator. Returns `None` if the producer
+    /// already has an ongoing transaction here, or if this broker is not the leader.
     pub fn verify_transaction(
         &mut self,
         key: PartitionKey,

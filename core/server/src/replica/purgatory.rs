@@ -1,10 +1,10 @@
 //! Delayed requests: acks=all produces wait for the high watermark, fetches for data, and record deletions for the
 //! other replicas (`DelayedProduce`, `DelayedFetch`, `DelayedDeleteRecords`).
 //!
-//! Each request is stored once, and the caller that removes it sends the response. It therefore gets exactly one
+//! Each request is stored once, and the caller that removes it sends the response. A request therefore gets exactly one
 //! response, or none if its connection closes first.
 //!
-//! This file only stores them. They are completed in `produce.rs` (`try_complete_produces`), `fetch.rs`
+//! This file only stores the requests. They are completed in `produce.rs` (`try_complete_produces`), `fetch.rs`
 //! (`fetch_is_ready`) and `delete_records.rs` (`try_complete_deletions`), which `complete_delayed_requests` in
 //! `manager.rs` calls when a partition changes.
 
@@ -35,7 +35,7 @@ pub struct ParkedProduce {
 pub struct WaitingPartition {
     pub key: PartitionKey,
     pub name: TopicPartition,
-    /// The high watermark that it waits for.
+    /// The offset that the partition's high watermark must reach.
     pub required_offset: i64,
     pub topic_index: usize,
     pub partition_index: usize,
@@ -82,7 +82,7 @@ pub struct Purgatory {
     last_id: u64,
     produces: BTreeMap<u64, ParkedProduce>,
     fetches: BTreeMap<u64, ParkedFetch>,
-    /// Not indexed by partition: there are few, so all are scanned.
+    /// The delayed deletions. There are few, so they are scanned rather than indexed by partition.
     deletions: BTreeMap<u64, ParkedDeletion>,
     deadlines: BTreeSet<(Time, u64)>,
     by_conn: BTreeMap<ConnId, u64>,
@@ -180,8 +180,8 @@ impl Purgatory {
         !self.deletions.is_empty()
     }
 
-    /// Calls `decide` for each partition that a deletion waits for; if the partition is complete, it fills in the
-    /// response and returns true. Removes and returns the completed deletions.
+    /// Removes and returns the deletions whose partitions are all complete. `decide` is called for each waiting
+    /// partition, and returns true after filling in the response if that partition is complete.
     pub fn decide_deletions(
         &mut self,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,

@@ -12,7 +12,7 @@ use crate::metadata::{configs, image::MetadataImage};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
     pub min_insync_replicas: usize,
-    /// `cleanup.policy` contains `delete`, so `retention.ms` and `retention.bytes` apply.
+    /// Whether `cleanup.policy` contains `delete`, so that `retention.ms` and `retention.bytes` apply.
     pub deletes: bool,
     pub log: LogConfig,
 }

@@ -23,7 +23,8 @@ impl Walk {
         Self { next, after: None }
     }
 
-    /// Records a step that ended at `last` (`None` if no partition was left) and schedules the next one.
+    /// Records a step that visited `visited` partitions, ending at `last`, and schedules the next step. If the scan is
+    /// complete, the next one starts after `interval_ms`.
     pub(super) fn stepped(&mut self, last: Option<PartitionKey>, visited: usize, now: Time, interval_ms: u64) {
         self.after = last.filter(|_| visited == STEP);
         self.next = now.plus_ms(if self.after.is_some() { PAUSE_MS } else { interval_ms });

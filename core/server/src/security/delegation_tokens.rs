@@ -43,7 +43,8 @@ pub(super) fn expire(_: &ExpireDelegationTokenRequest) -> Option<ExpireDelegatio
     Some(ExpireDelegationTokenResponse { error_code: NOT_ALLOWED, expiry_timestamp_ms: NEVER, ..Default::default() })
 }
 
-/// Kafka's controller advertises this API but has no handler for it.
+/// Builds the DescribeDelegationToken error response. A controller returns UNKNOWN_SERVER_ERROR, because Kafka's
+/// controller advertises this API but has no handler for it.
 pub(super) fn describe(listener: Listener) -> Option<DescribeDelegationTokenResponse> {
     let error_code = match listener {
         Listener::Broker => NOT_ALLOWED,

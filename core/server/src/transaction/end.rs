@@ -95,7 +95,7 @@ impl Shard {
     }
 }
 
-/// Allocates the next producer ID if this epoch bump exhausts the epochs. Otherwise returns -1.
+/// Returns a newly allocated producer ID if this epoch bump exhausts the epochs, or -1 otherwise.
 fn next_producer_id(current: &Transaction, version: i16, ids: ProducerIds) -> Result<i64, ErrorCode> {
     if version >= EPOCH_BUMP && Transaction::is_epoch_exhausted(current.producer.epoch) {
         ids().ok_or(ErrorCode::CoordinatorLoadInProgress)
@@ -132,8 +132,8 @@ fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorC
     if is_valid { Ok(before_bump || before_rotation) } else { Err(ErrorCode::ProducerFenced) }
 }
 
-/// Implements the state table documented at `TransactionCoordinator.endTransaction`. An empty transaction can be
-/// aborted but not committed.
+/// Decides how to handle EndTxn under transaction version 2, following the state table at
+/// `TransactionCoordinator.endTransaction`. An empty transaction can be aborted but not committed.
 fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
     match (current.state, end.committed) {
@@ -145,8 +145,8 @@ fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decisio
     }
 }
 
-/// Decides for transaction versions below 2, where a retry looks like a new request. A delayed EndTxn can therefore end
-/// the next transaction (KIP-890).
+/// Decides how to handle EndTxn under transaction versions below 2. There a retry looks like a new request, so a
+/// delayed EndTxn can end the next transaction (KIP-890).
 fn decide_with_v1(current: &Transaction, end: &End) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Ongoing, PrepareAbort, PrepareCommit};
     match (current.state, end.committed) {

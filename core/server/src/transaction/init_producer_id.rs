@@ -69,8 +69,8 @@ fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
         || (expected.id == current.previous_producer_id && Transaction::is_epoch_exhausted(expected.epoch))
 }
 
-/// Bumps the epoch, or rotates to a new producer ID if the epochs are exhausted (`prepareIncrementProducerEpoch`,
-/// `prepareProducerIdRotation`).
+/// Returns the transaction's state with a bumped producer epoch, or with a new producer ID if the epochs are exhausted
+/// (`prepareIncrementProducerEpoch`, `prepareProducerIdRotation`).
 fn next_producer(current: &Transaction, init: &Init, now_ms: i64, ids: ProducerIds) -> Result<Transaction, ErrorCode> {
     let Producer { id, epoch } = current.producer;
     let expected = init.expected.map(|expected| expected.epoch);

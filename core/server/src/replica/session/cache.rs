@@ -41,7 +41,7 @@ pub(super) struct Session {
 #[derive(Clone, Debug)]
 struct Cached {
     planned: PlannedPartition,
-    /// The value last sent. -1 never matches, which forces the partition into the next response.
+    /// The high watermark last sent. The value -1 never matches, which forces the partition into the next response.
     high_watermark: i64,
     log_start_offset: i64,
 }
@@ -127,8 +127,8 @@ impl Session {
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Reactivates all partitions if the requester changed, since it may see different data. Returns those that were
-    /// idle.
+    /// Reactivates all partitions if the requester changed, since the new requester may see different data. Returns the
+    /// partitions that were idle.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();

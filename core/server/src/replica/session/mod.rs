@@ -24,9 +24,9 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// `max.incremental.fetch.session.cache.slots`.
+/// The maximum number of cached sessions (`max.incremental.fetch.session.cache.slots`).
 const SLOTS: usize = 1000;
-/// `min.incremental.fetch.session.eviction.ms`: a session unused for this long may be evicted.
+/// The time after which an unused session may be evicted (`min.incremental.fetch.session.eviction.ms`).
 const EVICTION_MS: u64 = 120_000;
 /// The session epoch that requests a new session. `FINAL_EPOCH` closes a session or fetches without one.
 const INITIAL_EPOCH: i32 = 0;
@@ -45,7 +45,7 @@ pub fn has_shard(session_id: i32) -> bool {
 /// The session parameters of a fetch response.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SessionContext {
-    /// 0: no session.
+    /// The session id, or 0 if the fetch has no session.
     pub id: i32,
     /// Whether to omit unchanged partitions.
     pub incremental: bool,
@@ -65,12 +65,12 @@ pub struct Sessions {
     sessions: BTreeMap<i32, Session>,
     /// The idle partitions of each session, as (partition, session id).
     resting: BTreeSet<(PartitionKey, i32)>,
-    /// Pending caught-up times for the followers of partitions that are no longer idle.
+    /// The caught-up times that `take_caught_up` has yet to return, for partitions that are no longer idle.
     level: Vec<CaughtUp>,
 }
 
-/// The time until which a follower was caught up. While a partition is idle, each fetch in the follower's session
-/// implies that it is caught up.
+/// The time until which a follower was caught up on an idle partition. While the partition is idle, each fetch in the
+/// follower's session implies that the follower is caught up on it.
 #[derive(Clone, Copy, Debug)]
 pub struct CaughtUp {
     pub key: PartitionKey,
@@ -262,9 +262,11 @@ fn planned(topic: &Arc<str>, topic_id: Uuid, p: FetchPartition) -> PlannedPartit
     }
 }
 
-/// Resolves the topic on every fetch, because a deleted and recreated topic is a different one. A session keeps the
-/// name that an id first resolved to, and reports INCONSISTENT_TOPIC_ID if the name now has another id
-/// (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
+/// Resolves the partition's topic against the current metadata. This runs on every fetch, because a deleted and
+/// recreated topic is a different topic.
+///
+/// A session keeps the name that an id first resolved to, and reports INCONSISTENT_TOPIC_ID if the name now has another
+/// id (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
 fn resolve(planned: &mut PlannedPartition, by_id: bool, image: &MetadataImage) {
     if by_id
         && planned.topic.is_empty()
