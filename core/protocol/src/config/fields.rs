@@ -18,8 +18,8 @@ impl Field {
         (self.get)(config)
     }
 
-    /// Sets the field from a validated `value`. An out-of-range value is replaced by the nearest one that the field can
-    /// hold. Kafka's -1 for "never" becomes the longest possible time.
+    /// Sets the field from a validated `value`. In an unsigned 64-bit field, Kafka's -1 for "never" becomes the longest
+    /// possible time. A narrower field is left unchanged if it cannot hold the value.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
@@ -79,7 +79,8 @@ pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// Parses a validated number, as closely as the field's type allows.
+/// Parses a validated number. A number that does not fit `T` becomes `i64::MAX`, or `otherwise` if that does not fit
+/// either.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
     // A negative time means "never".
