@@ -1,19 +1,20 @@
 //! The mapping from simulated time to screen time.
 //!
-//! A message takes 4 ms, too fast to follow. While one is in flight, time is stretched so that a hop takes [`HOP_MS`];
-//! while none is, time is compressed. Routine traffic, long after the last notable event, hops faster. The page shows
-//! both factors, and only the display speed changes.
+//! A network hop takes 4 ms, which is too fast to follow. While a message is in flight, playback slows down so that its
+//! hop takes [`HOP_MS`]. While none is in flight, playback speeds up. Hops of routine traffic, long after the last
+//! notable event, are shown faster. The page displays both speed factors. Neither affects the simulation itself.
 
 use lab_core::{seam::Time, trace::FrameFacts};
 
 use crate::backend::Backend;
 
-/// The screen time of a notable hop, and of a hop of routine traffic, in milliseconds.
+/// The screen time of one network hop after a notable event, in milliseconds. `ROUTINE_HOP_MS` applies to routine
+/// traffic.
 pub const HOP_MS: f64 = 450.0;
 pub const ROUTINE_HOP_MS: f64 = 60.0;
 /// The speed-up while no message is in flight.
 pub const WAITING: f64 = 10.0;
-/// How many simulated milliseconds after a notable event hops are shown at full length.
+/// The simulated time after a notable event during which each hop takes the full `HOP_MS` on screen.
 pub const ATTENTION_MS: u64 = 600;
 /// How long a quiescent cluster may be idle before playback pauses itself.
 pub const IDLE_MS: u64 = 10_000;
@@ -26,10 +27,10 @@ pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
 /// further behind.
 const FRAME_MS: f64 = 12.0;
 
-/// How long hops and waiting take on the screen.
+/// The pace of playback: how much screen time network hops and the waits between them take.
 pub(crate) struct Pace {
     speed: f64,
-    /// How much faster than real time waiting is shown, before `speed`.
+    /// The speed-up over real time while no message is in flight. It is multiplied by `speed`.
     waiting: f64,
     hop_ms: f64,
     /// Hops after this time count as routine.
@@ -41,12 +42,14 @@ impl Pace {
         Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
     }
 
-    /// A scene shows waiting in real time, so that its timers can be read, and every hop at full length.
+    /// Returns the pace for a scene. Waits pass in real time, so that the scene's timers can be read, and every hop
+    /// takes the full `hop_ms`.
     pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
         Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
     }
 
-    /// Plays `elapsed_ms` of screen time, slowly while a frame that `is_shown` is on the network.
+    /// Advances the simulation by `elapsed_ms` of screen time. Time passes slowly while a frame that `is_shown` accepts
+    /// is in flight.
     pub(crate) fn advance(&self, backend: &mut Backend, elapsed_ms: f64, is_shown: &dyn Fn(&FrameFacts) -> bool) {
         let (mut left_ms, begun_ms) = (elapsed_ms * self.speed, js_sys::Date::now());
         // Each iteration either uses up time or delivers a frame. The bound keeps a burst of frames from blocking the
@@ -63,7 +66,7 @@ impl Pace {
                 continue;
             };
             let hop_ms = if now <= self.attention_until { self.hop_ms } else { ROUTINE_HOP_MS };
-            // A frame on a slow link does not make time pass faster than waiting does.
+            // Cap the rate, so that a frame on a slow link does not play faster than a wait.
             let us_per_ms = (arrives.0.saturating_sub(sent.0).max(1) as f64 / hop_ms).min(1000.0 * self.waiting);
             let needed_ms = arrives.0.saturating_sub(now.0) as f64 / us_per_ms;
             if needed_ms > left_ms {
@@ -82,12 +85,12 @@ pub fn badge(speed: f64) -> String {
     format!("a 4 ms hop is shown ×{} slower, waiting ×{} faster", times(HOP_MS / 4.0 / speed), times(WAITING * speed))
 }
 
-/// `12.431 s`
+/// Formats a time in seconds with three decimals, such as `12.431 s`.
 pub fn seconds(at: Time) -> String {
     format!("{}.{:03} s", at.as_ms() / 1000, at.as_ms() % 1000)
 }
 
-/// `3.2 s`
+/// Formats milliseconds as seconds with one decimal, such as `3.2 s`.
 pub(crate) fn tenths(ms: u64) -> String {
     format!("{}.{} s", ms / 1000, ms % 1000 / 100)
 }

@@ -27,7 +27,7 @@ impl Section {
     }
 }
 
-/// A page that shows no cluster, with the text after `=` in its address.
+/// A page that shows no cluster. Each variant holds the text after `=` in the page's URL fragment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Document {
     Course(String),

@@ -1,6 +1,7 @@
 //! Roving tabindex: a list with `data-roving` is one tab stop, and the arrow keys move within it.
 //!
-//! Components render `tabindex` 0 on the current item and -1 on the rest. After that, it follows the focus.
+//! Components render `tabindex` 0 on the current item and -1 on the rest. This module then moves the 0 along with the
+//! focus.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, HtmlElement, KeyboardEvent};

@@ -1,4 +1,4 @@
-//! Whether an event changes the picture, so that stepping stops at it.
+//! Decides whether an event visibly changes the cluster diagram. Stepping stops only at such events.
 
 use lab_core::trace::{Event, EventKind};
 

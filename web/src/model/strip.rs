@@ -18,7 +18,7 @@ pub enum Role {
     Out,
 }
 
-/// One replica as a strip.
+/// The view model of one replica's log, which is drawn as a horizontal strip of records.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Strip {
     pub broker: NodeId,
@@ -42,7 +42,7 @@ pub struct Strip {
     pub cut: Option<(i64, i64)>,
     /// Whether earlier records may have been truncated too.
     pub cut_more: bool,
-    /// The newest records. Requested only where the user can point at them.
+    /// The newest records. They are included only for strips in which the user can hover over individual records.
     pub tail: Vec<Record>,
     /// The colour class of each of the newest records, in order of offset.
     pub colours: Vec<(i64, &'static str)>,
@@ -50,12 +50,12 @@ pub struct Strip {
     pub transactions: Vec<(i64, InTransaction)>,
     /// Half-open ranges of recent offsets whose records were removed by compaction.
     pub gaps: Vec<(i64, i64)>,
-    /// The offsets that slow applications are currently processing.
+    /// The offsets of the records that slow consumers are currently processing.
     pub at_work: Vec<i64>,
     pub isr: String,
-    /// `adding` or `removing` during a reassignment.
+    /// `adding` or `removing` if a reassignment is adding or removing this replica.
     pub reassignment: Option<&'static str>,
-    /// Whether another broker can take this replica.
+    /// Whether this replica can be reassigned to another broker.
     pub is_movable: bool,
     /// Whether this is a leader whose ISR is smaller than `min.insync.replicas`.
     pub under_min: bool,
@@ -69,7 +69,7 @@ pub struct Pin {
     /// The consumers' initials.
     pub names: String,
     pub position: i64,
-    /// -1 if no offset is committed.
+    /// The committed offset, or -1 if there is none.
     pub committed: i64,
 }
 
@@ -134,7 +134,8 @@ fn colour(record: &RecordView) -> (i64, &'static str) {
     (record.offset, KeyStyle::of(key).class)
 }
 
-/// Returns the missing offset ranges within the part of the log that the view lists completely.
+/// Returns the half-open offset ranges that compaction has removed. Covers only the newest part of the log, for which
+/// the view lists every record.
 fn gaps(r: &ReplicaView) -> Vec<(i64, i64)> {
     let mut next = match r.tail.first() {
         Some(first) if r.tail.len() == RecordView::KEPT => first.offset,

@@ -41,7 +41,7 @@ pub fn Nodes(props: &NodesProps) -> Html {
         let controllers = rack.controllers.iter().filter_map(|id| view.node(*id)).map(|node| controller(view, node));
         html! {
             <RackGroup key={rack.name.clone().unwrap_or_default()} rack={rack.clone()}>
-                // A rack has this button in its header.
+                // A named rack already has the "Add broker" button in its header.
                 <div class="nodes">{ for brokers }if rack.name.is_none() { <AddBroker /> }{ for controllers }</div>
             </RackGroup>
         }

@@ -27,11 +27,11 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub struct QuestionFormProps {
     pub asked: ActiveQuestion,
-    /// `Some` if the form also asks for the learner's confidence, as in an interview. Contains the answer once it is
-    /// given.
+    /// The learner's confidence. `None` if the form does not ask for it, and `Some(None)` if it asks, as in an
+    /// interview, but has no answer yet.
     #[prop_or_default]
     pub sure: Option<Option<bool>>,
-    /// In a scene lesson, the frame's primary button locks the answer in.
+    /// Whether the form is in a scene lesson, where the lesson's primary button locks the answer in.
     #[prop_or_default]
     pub is_framed: bool,
 }
@@ -122,7 +122,7 @@ fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     button
 }
 
-/// Once the answer is locked in and its button is gone, moves the focus and the viewport to the next element.
+/// Focuses `next` and scrolls it into view once the answer is locked in, because the "Lock in" button then disappears.
 #[hook]
 fn use_focus_after(locked: bool, next: &NodeRef) {
     let next = next.clone();

@@ -44,8 +44,8 @@ pub struct QuestionsProps {
     pub asked: Option<String>,
 }
 
-/// Lists the lesson's questions about the cluster's current state, which get new numbers each time. Those that do not
-/// apply yet show their precondition.
+/// Lists the lesson's questions about the cluster's current state. Each is asked with new values every time. A question
+/// that cannot be asked yet shows its precondition.
 #[component]
 pub fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();

@@ -9,7 +9,8 @@ use yew::prelude::*;
 use super::{AnswerProps, choices::Choices};
 use crate::context::use_lab;
 
-/// Selectors for the selectable cards, and for the buttons in them that keep their usual action.
+/// The CSS selector of the node cards that can be selected. `ACTS` matches the buttons inside them, which keep their
+/// usual action.
 const CARDS: &str = "#cluster [data-node]";
 const ACTS: &str = ".act";
 

@@ -26,7 +26,7 @@ pub(super) fn ComputedQuestion(ViewProps { interview }: &ViewProps) -> Html {
     html! {
         <article class="ui-card iv-card">
             <h1 class="ui-label" ref={heading} tabindex="-1">{ format!("{} · {topic}", if is_computed { "Scenario" } else { "Knowledge check" }) }</h1>
-            // Follow-ups stored by 0.2.0 may have a mere lead-in, which ends with a colon.
+            // In a follow-up stored by release 0.2.0, the text may be only a lead-in that ends with a colon. Omit it.
             if let Some(says) = says.as_ref().filter(|says| !says.ends_with(':')) { <p class="iv-change">{ filled(says) }</p> }
             <QuestionForm asked={(**asked).clone()} sure={Some(*sure)} />
             <Footer sitting={interview.sitting.clone()} />

@@ -63,7 +63,8 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
     page(body, has_scene)
 }
 
-/// The skip link leads to `#cluster`, which is the whole page when there is no scene.
+/// Renders the interview page around `body`. Without a scene, the whole page is `#cluster`, the target of the skip
+/// link.
 fn page(body: Html, has_scene: bool) -> Html {
     html! {
         <div class="ui-site iv-site">
@@ -75,7 +76,7 @@ fn page(body: Html, has_scene: bool) -> Html {
     }
 }
 
-/// A question whose lesson or model answer could not be loaded.
+/// The placeholder for a question whose lesson or model answer could not be loaded.
 #[component]
 fn Unavailable(ViewProps { interview }: &ViewProps) -> Html {
     let heading = use_heading();
@@ -125,7 +126,8 @@ fn Footer(FooterProps { sitting, follow_up, children }: &FooterProps) -> Html {
     }
 }
 
-/// Opens a new screen at its top, with the focus on the returned heading.
+/// Returns a ref for a screen's heading. When the screen opens, the heading gets the focus and the window scrolls to
+/// the top.
 #[hook]
 fn use_heading() -> NodeRef {
     let heading = use_node_ref();

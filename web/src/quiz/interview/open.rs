@@ -75,7 +75,7 @@ struct ComparisonProps {
 #[component]
 fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
     let (lab, answer) = (use_lab(), use_node_ref());
-    // The button that revealed the answer is gone.
+    // Focus the model answer, because the button that revealed it is gone.
     use_effect_with(answer.clone(), |answer| answer.cast::<HtmlElement>().iter().for_each(|it| drop(it.focus())));
     let point = |(index, (text, is_covered)): (usize, &(String, bool))| {
         let lab = lab.clone();

@@ -18,7 +18,7 @@ const RECENT: usize = 4;
 pub(super) fn ResultsSoFar(ViewProps { interview }: &ViewProps) -> Html {
     let sitting = &interview.sitting;
     let recent = &sitting.outcomes[sitting.outcomes.len().saturating_sub(RECENT)..];
-    // The current question is not missed yet: its key points are still being ticked.
+    // Exclude the current question from the review list, because its key points are still being ticked.
     let finished = &sitting.outcomes[..sitting.outcomes.len() - usize::from(sitting.outcome().is_some())];
     let row = |outcome: &Outcome| {
         let is_current = sitting.outcome() == Some(outcome);
@@ -114,7 +114,7 @@ fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
     }
 }
 
-/// The lessons behind the missed points.
+/// Renders the "Review next" list: the lessons for the questions on which points were missed, at most `limit` of them.
 fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
     let mut rows: Vec<(&Outcome, &Entry)> = Vec::new();
     for outcome in outcomes.iter().filter(|outcome| !outcome.is_complete()) {

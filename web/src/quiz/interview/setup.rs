@@ -123,7 +123,8 @@ fn set<T: Clone + 'static, E>(state: &UseStateHandle<T>, value: T) -> Callback<E
     Callback::from(move |_| state.set(value.clone()))
 }
 
-/// A radio button or checkbox as a tile. The detail is its description, not part of its name.
+/// Renders a radio button or checkbox as a tile. `detail` becomes its accessible description, not part of its
+/// accessible name.
 fn choice(
     kind: &'static str,
     group: &'static str,
