@@ -42,7 +42,7 @@ impl Source<'_> {
     pub fn scenario(&self, at: usize, mistake: &ScenarioError) -> Diagnostic {
         // TOML drops a newline that directly follows the opening triple quotes.
         let begins_below = self.text[at..].get(3..).is_some_and(|text| text.starts_with(['\n', '\r']));
-        let (problem, cure) = mistake.why.split_once("; ").unwrap_or((&mistake.why, "see core/src/sim/scenario.rs"));
+        let (problem, cure) = mistake.why.split_once("; ").unwrap_or((&mistake.why, "see docs/reference/scenarios.md"));
         let first = self.diagnostic(at, problem, cure);
         Diagnostic { line: first.line + mistake.line - 1 + usize::from(begins_below), ..first }
     }
