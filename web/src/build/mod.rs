@@ -18,7 +18,8 @@ use crate::{
     ui::{Dialog, Dock, UiAction},
 };
 
-/// The form's sections: the kinds of scenario line in each, its title, and the kinds that can be added.
+/// The form's sections. Each entry has the kinds of scenario line that the section shows, its title, and the kinds that
+/// the user can add.
 const SECTIONS: [(&[&str], &str, &[&str]); 7] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),
@@ -99,13 +100,13 @@ pub fn Builder(props: &BuilderProps) -> Html {
     }
 }
 
-/// The edits that were left in the dialog, or else the running scenario.
+/// Returns the builder's initial text: the draft left from its last use, or else the running scenario.
 fn opening_text(lab: &Lab) -> String {
     let edits = lab.workspace().draft.clone();
     edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
 }
 
-/// Opens a checked scenario at its address.
+/// Returns the callback that starts a validated scenario by navigating to its URL fragment.
 fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     let lab = lab.clone();
     Callback::from(move |(_, address): (String, String)| {
