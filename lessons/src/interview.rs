@@ -17,7 +17,7 @@ pub use crate::deprecated::interview::*;
 /// The interview durations that the learner can choose from, in minutes. A question with its follow-up takes about a
 /// minute and a half.
 pub const MINUTES: [usize; 3] = [5, 12, 30];
-#[deprecated(since = "0.2.0", note = "the number of questions follows from `Wish::minutes`")]
+#[deprecated(since = "0.2.0", note = "the number of questions follows from `InterviewOptions::minutes`")]
 pub const QUESTIONS: usize = 8;
 /// The letter and name of each level.
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];

@@ -22,7 +22,7 @@ impl Cleaning {
     }
 
     #[deprecated(since = "0.3.0", note = "renamed to `handle_work_result`")]
-    pub fn worked(&mut self, log: &Log, disk: &mut dyn Disk, handle_work_result: &WorkResult) -> DiskResult<()> {
-        self.handle_work_result(log, disk, handle_work_result)
+    pub fn worked(&mut self, log: &Log, disk: &mut dyn Disk, result: &WorkResult) -> DiskResult<()> {
+        self.handle_work_result(log, disk, result)
     }
 }

@@ -361,7 +361,7 @@ impl Checks {
         }
     }
 
-    #[deprecated(since = "0.2.0", note = "`answered` checks each vote")]
+    #[deprecated(since = "0.2.0", note = "`on_response` checks each vote")]
     pub fn vote_granted(&mut self, voter: NodeId, epoch: i32, candidate: i32, found: &mut Findings) {
         self.quorum.vote_once(voter, epoch, candidate, found);
     }
