@@ -63,7 +63,7 @@ impl Index<&PartitionKey> for Partitions {
 }
 
 #[cfg(not(debug_assertions))]
-fn looked() {}
+fn count_access() {}
 
 #[cfg(debug_assertions)]
 pub use counting::{access_count, count_access, uncounted};
