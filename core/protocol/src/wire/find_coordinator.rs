@@ -2,7 +2,8 @@
 
 use lab_derive::Message;
 
-/// The key types (`FindCoordinatorRequest.CoordinatorType`).
+/// The `key_type` that looks up a group's coordinator. This and the next two constants are Kafka's
+/// `FindCoordinatorRequest.CoordinatorType`.
 pub const GROUP: i8 = 0;
 pub const TRANSACTION: i8 = 1;
 pub const SHARE: i8 = 2;

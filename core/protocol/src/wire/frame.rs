@@ -150,7 +150,7 @@ mod tests {
         assert_eq!(decode_body::<ApiVersionsRequest>(99, &body), Err(version));
     }
 
-    /// Matches the behavior of Apache Kafka 4.3.1.
+    /// Tests that every negative string or array length decodes as null, not only -1, as in Apache Kafka 4.3.1.
     #[test]
     fn any_negative_length_is_null() {
         let frame = Bytes::from_static(&[0, 3, 0, 1, 0, 0, 0, 5, 0x80, 0, 0xff, 0xff, 0xff, 0xfe]);

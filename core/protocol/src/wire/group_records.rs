@@ -7,7 +7,7 @@ use lab_derive::Message;
 
 use super::schema::Schema;
 
-/// The schemas of all record types, each key followed by its value.
+/// The schemas of the record types in `__consumer_offsets`. Each key's schema is followed by that of its value.
 pub const SCHEMAS: &[&Schema] =
     &[OffsetCommitKey::SCHEMA, OffsetCommitValue::SCHEMA, GroupMetadataKey::SCHEMA, GroupMetadataValue::SCHEMA];
 

@@ -15,7 +15,8 @@ pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
 
     fn versions() -> RangeInclusive<i16>;
 
-    /// Returns the wire format of `version`.
+    /// Returns the encoding rules for `version` of this message, including whether it uses compact lengths and tagged
+    /// fields.
     fn format(version: i16) -> Format;
 
     /// Decodes one message and advances the reader past it.

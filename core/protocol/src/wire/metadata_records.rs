@@ -344,12 +344,12 @@ pub struct UnfenceBrokerRecord {
     pub epoch: i64,
 }
 
-/// Clears the eligible leader replicas when `min.insync.replicas` changes, because they qualified under the old minimum
-/// (KIP-966).
+/// A metadata record that clears the eligible leader replicas (ELR, KIP-966) of one topic or of all topics. It is
+/// written when `min.insync.replicas` changes, because those replicas qualified under the old minimum.
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 28, versions = "0", flexible = "0+")]
 pub struct ClearElrRecord {
-    /// The topic, or empty for all topics.
+    /// The topic whose eligible leader replicas are cleared, or an empty string for all topics.
     #[wire(versions = "0+")]
     pub topic_name: String,
 }

@@ -132,7 +132,8 @@ impl OffsetFetchRequest {
 }
 
 impl OffsetFetchResponse {
-    /// The result of a request for one group, in any version. Unbatched versions leave `group_id` empty.
+    /// Returns the committed offsets from the response to a single-group request of any version. Before version 8 the
+    /// response does not name the group, so `group_id` is empty.
     pub fn into_group(self) -> OffsetFetchResponseGroup {
         let partition = |p: OffsetFetchResponsePartition| OffsetFetchResponsePartitions {
             partition_index: p.partition_index,

@@ -70,7 +70,8 @@ impl EncodeError {
 pub trait Value: Sized {
     const KIND: &'static Kind;
 
-    /// Returns the minimum encoded size, which bounds the element count of an array.
+    /// Returns the fewest bytes that a value of this type takes on the wire. The decoder uses it to reject an array
+    /// count that cannot fit in the remaining input.
     fn min_size(format: Format) -> usize;
     fn read(reader: &mut Reader<'_>, format: Format) -> Result<Self, DecodeError>;
     fn write(&self, writer: &mut Writer, format: Format) -> Result<(), EncodeError>;

@@ -141,8 +141,8 @@ impl<'a> Reader<'a> {
         Ok(usize::try_from(self.i16()?).ok())
     }
 
-    /// Starts a tagged field and confines reads to it until [`Self::end_tag`]. Returns the tag and the end position of
-    /// the enclosing data, which must be passed to `end_tag`.
+    /// Reads the header of a tagged field and confines further reads to that field until [`Self::end_tag`]. Returns
+    /// (tag number, end position of the enclosing data); pass the latter to `end_tag`.
     pub fn begin_tag(&mut self) -> Result<(u32, usize), DecodeError> {
         let tag = self.uvarint()?;
         let len = self.uvarint()? as usize;

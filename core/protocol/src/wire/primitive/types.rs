@@ -74,7 +74,8 @@ impl Value for Uuid {
     }
 }
 
-/// Implements `read` and `write` through their nullable variants, rejecting null.
+/// Generates `Value::read` and `Value::write` by delegating to the type's `Nullable` methods. Reading a null is an
+/// error.
 macro_rules! not_null {
     () => {
         #[inline]
