@@ -53,7 +53,8 @@ impl Batch {
         }
     }
 
-    /// Returns the first records, for display.
+    /// Decodes the batch's first few records, for display. Returns none if the batch is still open and larger than
+    /// `MAX_PREVIEWED_BYTES`.
     pub(super) fn preview(&self) -> Vec<RecordPreview> {
         let bytes = match &self.content {
             Content::Sealed(bytes) => bytes.clone(),
@@ -63,7 +64,8 @@ impl Batch {
         batch::Batch::parse(&bytes).as_ref().map(RecordPreview::of).unwrap_or_default()
     }
 
-    /// Closes the batch and returns its bytes, with the given producer ID, epoch and base sequence.
+    /// Closes the batch to further records and returns its encoded bytes. `numbered` is the (producer ID, epoch, base
+    /// sequence) to write in the header, or `None` if the producer is not idempotent.
     pub(super) fn seal(&mut self, numbered: Option<(i64, i16, i32)>, is_transactional: bool) -> Bytes {
         if let Content::Filling(builder) = &mut self.content {
             let mut builder = std::mem::take(builder);
@@ -84,8 +86,8 @@ impl Batch {
         }
     }
 
-    /// Overwrites the producer ID, epoch and base sequence of a batch that is known not to have been appended
-    /// (KIP-360).
+    /// Overwrites the header of a sealed batch with `numbered`, a (producer ID, epoch, base sequence), and recomputes
+    /// the CRC. Safe only if the batch is known not to have been appended (KIP-360).
     fn renumber(&mut self, numbered: Option<(i64, i16, i32)>) {
         let Content::Sealed(bytes) = &mut self.content else { return };
         let (id, epoch, sequence) = numbered.unwrap_or((-1, -1, -1));
@@ -113,7 +115,7 @@ fn follows(sequence: i32, other: i32) -> bool {
     sequence.wrapping_sub(other) & i32::MAX < i32::MAX / 2
 }
 
-/// All of one partition's batches.
+/// The producer's unsent and in-flight batches for one partition, and that partition's sequence number state.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Queue {
     /// Batches waiting to be sent, oldest first. Retries come first, in sequence order.
@@ -135,14 +137,15 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Whether all pending batches are full or sealed, so that none is waiting for more records
-    /// (`RecordAccumulator.allBatchesFull`).
+    /// Whether no pending batch is waiting for more records: each is sealed or full
+    /// (`RecordAccumulator.allBatchesFull`). `limit` is the batch size in bytes.
     pub(super) fn is_full(&self, limit: usize) -> bool {
         self.pending.back().is_none_or(|last| !matches!(last.content, Content::Filling(_)) || last.size() >= limit)
     }
 
-    /// Appends a record to the last batch, or to a new one if the last is full or was already sent. Returns the number
-    /// of bytes added.
+    /// Appends a record to the last pending batch, and returns the number of bytes added. Starts a new batch,
+    /// identified by `serial`, if the last was already sent or would exceed `limit` bytes. `handle` identifies the
+    /// record in its delivery report.
     pub(super) fn push(
         &mut self,
         record: &Record,
@@ -178,7 +181,7 @@ impl Queue {
         batch.size() - before
     }
 
-    /// Re-enqueues a batch in sequence order.
+    /// Puts a batch that must be retried back among the pending batches, in sequence order.
     pub(super) fn requeue(&mut self, batch: Batch) {
         let before = |b: &Batch| match (b.numbered, batch.numbered) {
             (Some((_, _, theirs)), Some((_, _, ours))) => follows(ours, theirs),
@@ -203,7 +206,8 @@ impl Queue {
         }
     }
 
-    /// Returns the producer ID, epoch and base sequence for a batch, assigning the next sequence if it has none yet.
+    /// Returns (producer ID, epoch, base sequence) for `batch`, allocating the next sequence numbers if it has none
+    /// yet. Returns `None` if it has none and the producer is not idempotent or has no ID.
     pub(super) fn assign_sequence(&mut self, batch: &Batch, idempotent: bool) -> Option<(i64, i16, i32)> {
         let producer = self.producer.filter(|_| idempotent);
         batch.numbered.or_else(|| {

@@ -173,7 +173,8 @@ pub struct ConsumerConfig {
     pub allow_auto_topic_creation: bool,
     /// Fetching pauses while this many records are buffered.
     pub max_buffered_records: usize,
-    /// The simulated application. If `None`, the driver calls [`super::Consumer::poll`] itself.
+    /// The settings of a built-in, simulated `poll()` loop. If `None`, the code that runs the consumer must call
+    /// [`super::Consumer::poll`] itself.
     pub application: Option<PollingConfig>,
 }
 
@@ -216,7 +217,7 @@ impl Default for ConsumerConfig {
     }
 }
 
-/// Implements `network` for the configs that expose all network settings.
+/// Implements the `network` method, which extracts `NetworkSettings`, for each of the given config types.
 macro_rules! network_of {
     ($($config:ident),*) => {
         $(impl $config {

@@ -38,9 +38,10 @@ pub struct Application {
     given_from: BTreeMap<TopicPartition, i64>,
     /// The offsets that the current transaction commits.
     read_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
-    /// The producer's count of failed records at the time of the last poll.
+    /// The producer's count of failed records at the last poll. A higher count after flushing means that some output
+    /// was not delivered.
     failed_before: u64,
-    /// The number of side effects outside Kafka: one payment per processed record.
+    /// The number of simulated side effects outside Kafka. Processing a record counts as one, like charging a payment.
     effects: u64,
     /// The number of side effects repeated for reprocessed records.
     effects_again: u64,
@@ -126,7 +127,7 @@ impl Application {
         }
     }
 
-    /// Takes the delivery reports and the consumed records.
+    /// Removes and returns the producer's delivery reports and the records consumed since the last call.
     pub(super) fn take_results(&mut self) -> Results {
         Results { deliveries: self.producer.take_deliveries(), records: std::mem::take(&mut self.read) }
     }

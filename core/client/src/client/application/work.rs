@@ -33,7 +33,8 @@ pub(super) enum State {
 }
 
 impl Application {
-    /// Runs the loop until it has to wait.
+    /// Runs the consume-transform-produce loop until it has to wait. Stops the application if its producer has been
+    /// fenced.
     pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) {
         while self.failed.is_none() && self.step(ctx) {}
         if self.failed.is_none() && self.producer.is_fenced() {
@@ -41,7 +42,8 @@ impl Application {
         }
     }
 
-    /// Runs one step of the loop. Returns `false` if the loop has to wait.
+    /// Advances the consume-transform-produce loop by one state. Returns `false` if it has to wait for a response or a
+    /// timer.
     fn step(&mut self, ctx: &mut Ctx<'_>) -> bool {
         match self.doing {
             State::Polling => self.poll(ctx),
@@ -92,8 +94,9 @@ impl Application {
         true
     }
 
-    /// Processes one record: produces its output and performs a side effect outside Kafka. Returns `false` if the send
-    /// failed or has to wait.
+    /// Processes the next polled record, whose processing time ended at `done_ms`: produces its output and counts a
+    /// side effect outside Kafka. Starts the commit if no record is left. Returns `false` if the send failed or has to
+    /// wait.
     fn work(&mut self, ctx: &mut Ctx<'_>, done_ms: u64) -> bool {
         let Some(record) = self.given.front() else { return self.finish(ctx) };
         match self.producer.send(ctx, self.transformed(record)) {
@@ -161,8 +164,9 @@ impl Application {
         true
     }
 
-    /// Rewinds to the start of the last poll, which equals the group's committed offsets. The offsets are not fetched
-    /// from the coordinator, because a deposed coordinator could return stale values.
+    /// Seeks the consumer back to the first records of the last poll, so that they are processed again. These offsets
+    /// equal the group's committed offsets, but are not fetched, because a deposed coordinator could return stale
+    /// values.
     fn rewind(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
             // The seek fails for a revoked partition, which another member will process.
@@ -197,7 +201,8 @@ impl Application {
     }
 }
 
-/// Parses an output record's source header into the group, partition and offset of its input record.
+/// Returns the (consumer group, partition, offset) of the input record from which the application produced a record
+/// with these `headers`. Returns `None` if the `source` header is missing or malformed.
 pub fn source_of(headers: &[(String, Option<Bytes>)]) -> Option<(String, TopicPartition, i64)> {
     let source = headers.iter().find(|(name, _)| name == SOURCE)?.1.as_ref()?;
     let (rest, offset) = std::str::from_utf8(source).ok()?.rsplit_once('@')?;

@@ -18,7 +18,7 @@ pub struct PollingConfig {
     /// The number of records processed concurrently. 0 is the same as 1.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub workers: usize,
-    /// Records with this value take ten times as long.
+    /// Records whose value equals this string take ten times as long to process.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slow_value: Option<String>,
 }
@@ -130,7 +130,7 @@ impl Application {
         if let State::Working { done_ms } = self.doing { Some(done_ms) } else { None }
     }
 
-    /// Starts processing the next records, or goes back to polling if there are none.
+    /// Gives the next polled records to idle workers, or goes back to polling if all records are finished.
     fn advance(&mut self, now_ms: u64) {
         let next = self.pool.start_records(&self.config, now_ms);
         self.doing = next.map_or(State::Polling, |done_ms| State::Working { done_ms });
@@ -138,7 +138,8 @@ impl Application {
 }
 
 impl Consumer {
-    /// Finishes the records whose processing time has elapsed, and commits offsets as configured.
+    /// Advances the simulated application: finishes the records whose processing time has elapsed, then commits offsets
+    /// according to its commit strategy.
     pub(super) fn work(&mut self, ctx: &mut Ctx<'_>) {
         let waits = self.waits_for_commit();
         let Some(application) = &mut self.application else { return };
@@ -178,7 +179,8 @@ impl Consumer {
         }
     }
 
-    /// Passes buffered records to the application if it is polling. Returns whether it now has work to do.
+    /// Passes buffered records to the simulated application if it is polling. Returns `true` if the application can
+    /// make progress, because it received records or its `commitSync` completed.
     pub(super) fn deliver_to_application(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let waits = self.waits_for_commit();
         match &self.application {
@@ -212,7 +214,8 @@ impl Consumer {
         self.membership.as_ref().is_some_and(Membership::waits_for_commit)
     }
 
-    /// Commits the current positions with `commitSync` or `commitAsync`. Does nothing without a group.
+    /// Commits the current positions, like `commitSync` if `sync` is set and like `commitAsync` otherwise. Does nothing
+    /// without a group.
     pub(in crate::client) fn commit_manually(&mut self, ctx: &Ctx<'_>, sync: bool) {
         let positions = self.positions();
         if let Some(membership) = &mut self.membership {

@@ -12,8 +12,8 @@ use crate::client::{
 };
 
 impl Consumer {
-    /// Returns whether the application is inside `poll()`. A driver that is closing the consumer counts as inside
-    /// `poll()`, because it has finished processing its records.
+    /// Returns whether the application is inside `poll()`, or else when it last polled. Without a simulated
+    /// application, a closing consumer counts as inside `poll()`, because its caller has finished processing.
     pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),
@@ -22,7 +22,8 @@ impl Consumer {
         }
     }
 
-    /// Assigns all partitions of the configured topics, as their metadata arrives.
+    /// Assigns every configured partition to a consumer that has no group, adding a topic's partitions once its
+    /// metadata arrives. `now_ms` is the Unix time, used by a duration-based offset reset.
     pub(super) fn assign(&mut self, now_ms: i64) {
         let config = &self.config;
         let all = config.topics.iter().flat_map(|name| {
@@ -94,15 +95,16 @@ impl Consumer {
         self.closing && done && self.membership.as_ref().is_none_or(Membership::has_left)
     }
 
-    /// Returns the group ID, the assignment's generation, the member or instance ID, and the owned partitions. For the
-    /// invariant checkers.
+    /// Returns (group ID, generation of the assignment, member or instance ID, owned partitions), or `None` without a
+    /// group. The simulator's invariant checkers use it.
     pub fn ownership(&self) -> Option<(&str, i32, &str, Vec<&TopicPartition>)> {
         let m = self.membership.as_ref()?;
         let (member_id, generation, owned) = m.owned();
         Some((m.group_id(), generation, member_id, owned.collect()))
     }
 
-    /// Returns the offset commit counts, for the invariant checkers.
+    /// Returns this consumer's offset commit counters, which the simulator's invariant checkers use. All are zero
+    /// without a group.
     pub fn offset_commits(&self) -> OffsetCommitCounts {
         self.membership.as_ref().map_or_else(Default::default, Membership::offset_commits)
     }

@@ -41,14 +41,15 @@ impl Consumer {
         self.membership.as_ref().map(|membership| membership.offsets_for_transaction(positions))
     }
 
-    /// Records that the transaction containing [`Self::group_offsets`] was committed.
+    /// Records `offsets`, taken from [`Self::group_offsets`], as the group's committed offsets. Call this after the
+    /// transaction that contained them has committed.
     pub(in crate::client) fn committed_in_transaction(&mut self, offsets: BTreeMap<TopicPartition, OffsetAndEpoch>) {
         if let Some(membership) = &mut self.membership {
             membership.committed_in_transaction(offsets);
         }
     }
 
-    /// Runs a command for the simulated application.
+    /// Applies a seek, pause, resume or change of processing time. A failure is stored as the consumer's last error.
     pub(super) fn command(&mut self, ctx: &mut Ctx<'_>, command: ConsumerCommand) {
         let done = match command {
             ConsumerCommand::Processing { ms } => {

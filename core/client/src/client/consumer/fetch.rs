@@ -159,8 +159,8 @@ impl Consumer {
         }
     }
 
-    /// Buffers the response's records from the fetch offset on. Records that precede a corrupt one are still returned
-    /// to the application (`CompletedFetch`).
+    /// Buffers the records that a fetch response holds for `partition`, skipping those of aborted transactions. Stops
+    /// at a corrupt record; earlier records are still returned to the application (`CompletedFetch`).
     fn buffer_records(&mut self, partition: &TopicPartition, answer: &PartitionData) {
         let position = self.positions.get_mut(partition).expect("the caller checked the assignment");
         let mut aborted = Aborted::new(answer);
@@ -232,7 +232,8 @@ impl Consumer {
 /// The aborted transactions in a fetch response (`CompletedFetch.abortedProducerIds`). Their records remain in the log,
 /// and a `read_committed` consumer skips them.
 struct Aborted {
-    /// The first offset and producer ID of the transactions not yet reached, in descending order.
+    /// The (first offset, producer ID) of each aborted transaction that starts after the batches seen so far, highest
+    /// offset first.
     ahead: Vec<(i64, i64)>,
     producers: BTreeSet<i64>,
 }
@@ -260,8 +261,8 @@ impl Aborted {
     }
 }
 
-/// Buffers the batch's records and advances the fetch offset past the batch. At a corrupt record, stops there and
-/// returns the error.
+/// Adds the records of `batch` from the fetch offset on to the buffer of `position`, and advances the fetch offset past
+/// the batch. At a corrupt record, stops there and returns the error.
 fn take_batch(partition: &TopicPartition, position: &mut Position, batch: &Batch) -> Result<(), BatchError> {
     let header = &batch.header;
     let mut next = position.fetch_offset.expect("it was fetched");

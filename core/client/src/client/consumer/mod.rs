@@ -68,10 +68,10 @@ pub struct Consumer {
     /// Partitions with buffered records, in order of arrival.
     ready: VecDeque<TopicPartition>,
     application: Option<Application>,
-    /// Whether the driver is currently inside `poll()`. Applies when there is no simulated application.
+    /// Whether a call to `Consumer::poll` is in progress. Used only if there is no simulated application.
     polling: bool,
     polled_ms: u64,
-    /// Records returned to the simulated application.
+    /// Records that the simulated application has polled, kept until `take_records` collects them.
     given: Vec<FetchedRecord>,
     rng: fastrand::Rng,
     wake_ms: Option<u64>,
@@ -124,8 +124,8 @@ impl Consumer {
         self.config.read_committed
     }
 
-    /// Returns up to `max.poll.records` fetched records, in offset order within each partition. A driver that acts as
-    /// the application must call this at least once every `max.poll.interval.ms`.
+    /// Returns up to `max.poll.records` fetched records, in offset order within each partition. Unless a simulated
+    /// application is configured, the caller must call this at least once every `max.poll.interval.ms`.
     pub fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         self.polled_ms = ctx.ms();
         self.polling = true;
@@ -151,8 +151,8 @@ impl Consumer {
         self.failed.as_deref()
     }
 
-    /// Returns the error that is currently making the consumer retry. Unlike `last_error` in the view, it is cleared on
-    /// recovery.
+    /// Describes the error that is currently making the consumer retry, such as a partition without a leader. Returns
+    /// `None` once the consumer has recovered, unlike `ConsumerView::last_error`.
     pub fn retry_cause(&self) -> Option<String> {
         let group = self.membership.as_ref().and_then(Membership::retry_cause).map(str::to_owned);
         let partition = self.positions.iter().find_map(|(name, position)| {
@@ -171,8 +171,8 @@ impl Consumer {
         Some(self.links.connect_error().map_or_else(|| cause.clone(), |error| format!("{cause}; {error}")))
     }
 
-    /// Stops automatic offset commits, including the commit on close. A driver calls this if it could not process the
-    /// records that it polled.
+    /// Stops automatic offset commits, including the commit on close. Call this if polled records could not be
+    /// processed, so that their offsets are not committed.
     pub fn disable_auto_commit(&mut self) {
         self.membership.iter_mut().for_each(Membership::disable_auto_commit);
     }
@@ -254,8 +254,8 @@ impl Consumer {
         }
     }
 
-    /// Returns the partitions that match `wanted`, grouped by leader. Skips partitions that have a request in flight or
-    /// are backing off.
+    /// Returns the assigned partitions whose position satisfies `wanted`, grouped by leader. Skips those that have a
+    /// request in flight or are backing off. An unknown leader triggers a metadata refresh.
     fn by_leader(&mut self, now_ms: u64, wanted: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
         let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, position) in &self.positions {

@@ -9,7 +9,7 @@ use lab_common::id::TopicPartition;
 use super::{FetchedRecord, PollingConfig};
 use crate::client::OffsetAndEpoch;
 
-/// A record with the slow value takes this many times as long as the others.
+/// Processing a record whose value is `PollingConfig::slow_value` takes this many times as long as usual.
 const SLOW_FACTOR: u64 = 10;
 
 type Offsets = BTreeMap<TopicPartition, OffsetAndEpoch>;
@@ -43,7 +43,8 @@ impl Pool {
         }));
     }
 
-    /// Gives every idle worker a record. Returns the time at which the next record will be finished.
+    /// Gives every idle worker a record to process. Returns the time at which the next record finishes, or `None` if no
+    /// records are left.
     pub(super) fn start_records(&mut self, config: &PollingConfig, now_ms: u64) -> Option<u64> {
         let start = |task: &mut Task| {
             let duration = config.processing_ms.saturating_mul(if task.is_slow { SLOW_FACTOR } else { 1 });

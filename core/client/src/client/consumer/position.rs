@@ -41,7 +41,8 @@ pub(super) struct Position {
 }
 
 impl Position {
-    /// Starts at the committed offset, or according to `reset` if there is none. `now_ms` is in Unix milliseconds.
+    /// Creates a position at the `committed` offset or, if there is none, where the `reset` policy says. `now_ms` is
+    /// the Unix time, used by a duration-based reset.
     pub(super) fn start(reset: OffsetReset, committed: Option<OffsetAndEpoch>, now_ms: i64) -> Self {
         let committed_offset = committed.map(|committed| committed.offset);
         bug!(CommittedIgnored => committed_offset = None);
@@ -83,12 +84,14 @@ impl Position {
         self.timestamp_types.iter().rfind(|(from, _)| *from <= offset).is_some_and(|(_, is)| *is)
     }
 
-    /// The position and leader epoch to commit.
+    /// Returns the offset to commit for this partition, with the leader epoch of the last consumed record. Returns
+    /// `None` if the position is not known yet.
     pub(super) fn reached(&self) -> Option<OffsetAndEpoch> {
         self.position().map(|offset| OffsetAndEpoch { offset, leader_epoch: self.given_epoch })
     }
 
-    /// Moves the position. Buffered records are dropped, as is the response to any fetch in flight.
+    /// Moves the position to `to`, dropping buffered records and the response to any fetch in flight. `now_ms` is the
+    /// Unix time, used if `to` is a duration.
     pub(super) fn seek(&mut self, to: OffsetReset, now_ms: i64) {
         let Self { fetch_offset, reset_to, .. } = Self::start(to, None, now_ms);
         (self.fetch_offset, self.reset_to) = (fetch_offset, reset_to);
