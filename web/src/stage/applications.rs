@@ -7,7 +7,7 @@ use yew::prelude::*;
 use super::ProcessButtons;
 use crate::{icon::Icon, model};
 
-/// Height of an application's card, including the gap above it.
+/// The height in pixels of the card that shows a consume-transform-produce application, including the gap above it.
 pub const HEIGHT: f64 = 84.0;
 
 #[derive(Properties, PartialEq)]
@@ -43,7 +43,8 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     }
 }
 
-/// Describes the application's external side effects and how many of them were repeated.
+/// Returns a label that counts the application's side effects outside Kafka (such as payments), and how many of them
+/// were repeated.
 fn effects(a: &ApplicationView) -> String {
     match a.effects_again {
         0 => format!("External side effects since its start: {}", a.effects),

@@ -41,17 +41,19 @@ pub struct Card {
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether the selected partition is assigned to this broker. If so and no replica is shown, the broker has not
-    /// opened the log yet.
+    /// Whether the partition that the user selected is assigned to this broker. If it is and the card shows no replica,
+    /// the broker has not opened that partition's log yet.
     awaits_picked: bool,
     foot: AttrValue,
-    /// The groups that the broker coordinates.
+    /// The ids of the groups for which this broker is the group coordinator.
     coordinates: Vec<String>,
     /// The transactional ids that the broker coordinates, each with its state.
     transactions: Vec<String>,
 }
 
-/// Builds a broker's card with the partitions of `shown`.
+/// Collects the data for drawing broker `node` in the cluster diagram. `shown` selects which of the cluster's
+/// partitions (`headlines`) appear. `foot` is the footer text; if it is empty, a summary of the broker's activity is
+/// used.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
     let records =
@@ -79,18 +81,20 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
     }
 }
 
-/// The partitions to draw, which are the same on every card.
+/// The subset of the cluster's partitions whose replicas are drawn on the broker cards. All brokers use the same
+/// subset.
 pub struct Shown {
     picked: TopicPartition,
-    /// The indices of the drawn partitions in the `Headline` list.
+    /// The partitions to draw, as ascending indices into the list of all partitions passed to `Shown::new`.
     partitions: Vec<usize>,
     unfolded: bool,
     flat: bool,
 }
 
 impl Shown {
-    /// Chooses as many partitions as fit: the selected one first, then those of its topic, then others. Internal
-    /// partitions without records come last, so that the one in use is visible.
+    /// Chooses up to `density.replicas` partitions from `headlines` to draw: the selected one (`picked`) first, then
+    /// the rest of its topic, then others. Within each group, empty internal partitions come last. `unfolded` is
+    /// whether the user has expanded the broker cards.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
             let Headline { partition, log_end_offset, .. } = &headlines[*at];
@@ -105,10 +109,12 @@ impl Shown {
     }
 }
 
-/// Maximum number of partitions on a card. More are shown in the Fleet matrix.
+/// The maximum number of partitions listed on a broker's card. If the broker has more, the "+N" button switches to the
+/// Fleet layout, a matrix of partitions and brokers.
 pub const MAX_PARTITIONS: usize = 12;
 
-/// Returns a healthy broker's footer: its delayed Produce requests, or else how many partitions it leads.
+/// Returns the footer text of a healthy broker's card: its delayed Produce requests if it has any, otherwise how many
+/// of its partitions it leads, as in "leads 2 of 3".
 fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
     // Fetch requests wait all the time, so only a waiting producer is worth showing.
@@ -125,7 +131,8 @@ fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     format!("leads {leads} of {holds}").into()
 }
 
-/// Returns the footer of each unhealthy broker, built from the events, such as "killed 12.431, fenced 20.904".
+/// Returns, for each unhealthy broker, the footer text of its card: what happened to it and when, in seconds, such as
+/// "killed 12.431, fenced 20.904". Only events up to `now` are considered.
 pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
     let unwell = model::brokers(view).filter(|(node, _)| model::condition(view, node) != Condition::Alive);
     lab.story(|story| {
@@ -218,7 +225,8 @@ pub fn Broker(props: &BrokerProps) -> Html {
     }
 }
 
-/// Returns the text that explains why a card shows no replica.
+/// Returns the text that explains why a broker's card shows no replica. `can_move` is whether the user may reassign
+/// replicas, in which case the text for an empty broker suggests doing so.
 fn empty_text(card: &Card, can_move: bool) -> String {
     match card.more {
         _ if card.awaits_picked => format!("has not opened {} yet", card.picked_partition),
@@ -227,7 +235,8 @@ fn empty_text(card: &Card, can_move: bool) -> String {
     }
 }
 
-/// Renders the button that expands the hidden partitions, or opens the Fleet matrix if there are too many for a card.
+/// Renders the "+N" or "−" button on a broker's card, which shows or hides the partitions that do not fit. If the
+/// broker has more than `MAX_PARTITIONS`, the button switches to the Fleet layout instead.
 fn more(card: &Card, choose: &UiDispatcher) -> Html {
     if card.more == 0 && !card.unfolded {
         return Html::default();
@@ -251,7 +260,8 @@ fn more(card: &Card, choose: &UiDispatcher) -> Html {
     html! { <button class="btn low more" aria-label={name.clone()} title={name} {onclick}>{ mark }</button> }
 }
 
-/// Renders the state icon: a ring when running, a cross when down, bars when paused.
+/// Renders a node's status icon: a ring with a dot when it is running, a cross when it is down, and two bars when it is
+/// paused.
 pub fn ring(condition: Condition) -> Html {
     let inner = match condition {
         Condition::Down => {
@@ -267,7 +277,8 @@ pub fn ring(condition: Condition) -> Html {
     html! { <svg width="14" height="14" viewBox="0 0 14 14" aria-hidden="true">{ inner }</svg> }
 }
 
-/// Renders the state as text badges, so that no state is conveyed by colour or pattern alone.
+/// Renders a broker's state as text badges (DOWN, PAUSED, STOPPING, FENCED), so that no state is conveyed by colour or
+/// pattern alone.
 fn state_badges(card: &Card) -> Html {
     html! {
         <>

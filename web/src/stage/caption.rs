@@ -71,8 +71,8 @@ pub fn Caption(props: &CaptionProps) -> Html {
     }
 }
 
-/// Shortens each member id in `text` from a name plus a UUID (`ClassicGroup.generateMemberId`) to just the name, as on
-/// the group's card. If the event is about the id itself, the start of the UUID is kept. The Why tab shows the full id.
+/// Removes the UUID that `ClassicGroup.generateMemberId` appends to each member id in the event description `text`,
+/// leaving only the name. If the event (`kind`) is about the id itself, the first four digits of the UUID are kept.
 fn without_uuids(text: &str, kind: &EventKind) -> String {
     const UUID: &[u8] = b"-00000000-0000-0000-0000-000000000000";
     let fits = |(form, letter): (&u8, &u8)| if *form == b'-' { *letter == b'-' } else { letter.is_ascii_hexdigit() };

@@ -11,7 +11,7 @@ pub struct ChipProps {
     pub api_key: i16,
     pub response: bool,
     pub records: u32,
-    /// Whether this is the message being followed.
+    /// Whether to highlight this message as the one that the user is following.
     #[prop_or_default]
     pub hot: bool,
     #[prop_or_default]
@@ -22,7 +22,8 @@ pub struct ChipProps {
     pub onclick: Callback<MouseEvent>,
 }
 
-/// Draws the chip centred on its position.
+/// Draws a request or response as a small SVG marker centred on (`x`, `y`). The marker shows the API's two-letter label
+/// and the record count, if any.
 #[component]
 pub fn Chip(props: &ChipProps) -> Html {
     let (letters, family) = api_mark(props.api_key);

@@ -53,8 +53,8 @@ struct AnotherProps {
     like: NodeId,
 }
 
-/// The button that adds a consumer. It is hidden in lessons, which fix their consumers, and on real clusters, where
-/// users run their own.
+/// The button that starts another consumer of the same partitions as the consumer `like`. It is hidden in lessons,
+/// which have a fixed set of consumers, and on real clusters, where users run their own.
 #[component]
 fn Another(props: &AnotherProps) -> Html {
     let lab = use_lab();
@@ -86,7 +86,8 @@ fn rows(consumer: &ConsumerView) -> Html {
     consumer.positions.iter().enumerate().take(4).map(row).collect()
 }
 
-/// Renders a gauge: the pin is the position, the flag the high watermark, and the shading between them the lag.
+/// Renders a small gauge of consumer `name`'s lag in one partition. A pin marks its position, a flag marks the high
+/// watermark, and the gap between them is shaded.
 fn gauge(name: &str, p: &PositionView) -> Html {
     let lag = lag(p);
     let shown = lag.min(6);

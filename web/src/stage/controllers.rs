@@ -55,7 +55,8 @@ pub fn epoch(view: &ClusterView) -> i32 {
     model::controllers(view).filter_map(|n| n.controller.as_ref()).map(|c| c.epoch).max().unwrap_or(0)
 }
 
-/// Lists the cut links between voters, such as `cut: 102–104`, because their lines are hidden behind the cards.
+/// Returns a label that lists the pairs of controllers whose network link is cut, such as `cut: 102–104`, or `None` if
+/// there are none. A label is needed because the diagram's cards hide the lines between controllers.
 fn cut_links(view: &ClusterView) -> Option<String> {
     let is_voter = |id| model::controllers(view).any(|node| node.id == id);
     let cut = view.links.iter().filter(|link| link.cut && is_voter(link.a) && is_voter(link.b));

@@ -11,7 +11,8 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Crown, lab::Snapshot, settings::less_motion};
 
-/// The longest time step that is animated. A longer jump counts as a seek.
+/// The longest advance of simulated time between two renders, in milliseconds, for which a leader change is animated. A
+/// longer jump counts as a seek on the timeline.
 const LONGEST_MS: u64 = 3000;
 
 #[derive(Properties, PartialEq)]
@@ -19,7 +20,8 @@ pub struct CrownsProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// The start and end of a crown's animation, in stage pixels.
+/// The animation of a leader change: the crown icon moves from the old leader's replica to the new one's. Positions are
+/// in pixels within the cluster diagram.
 #[derive(Clone, PartialEq)]
 struct Flight {
     event: EventId,
@@ -69,7 +71,9 @@ pub fn Crowns(props: &CrownsProps) -> Html {
     }
 }
 
-/// Returns the crown's path, if this event changed the leader and both replicas are drawn.
+/// Returns the animation that moves the crown icon to a partition's new leader, or `None` unless `event` is a leader
+/// change and both replicas are drawn. `world` is the cluster diagram's element, and `before` holds the earlier events,
+/// which identify the previous leader.
 fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     let EventKind::BecameLeader { partition, .. } = &event.kind else { return None };
     let previous = before.iter().rev().find_map(|earlier| match &earlier.kind {
@@ -83,7 +87,8 @@ fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     Some(Flight { event: event.id, from, to })
 }
 
-/// Returns the position of a replica's crown, relative to the stage's top left corner.
+/// Returns the pixel position of the leader's crown icon on `broker`'s replica of `partition`, relative to the cluster
+/// diagram `world`. Returns `None` if that replica is not drawn.
 fn place_of(world: &Element, broker: NodeId, partition: &TopicPartition) -> Option<(f64, f64)> {
     let replica =
         world.query_selector(&format!("[data-node=\"{broker}\"] [data-partition=\"{partition}\"]")).ok()??;

@@ -14,7 +14,7 @@ use yew::prelude::*;
 use super::reassign::move_replica;
 use crate::{context::use_lab, lab::Lab, model::reassign};
 
-/// A press that moves fewer pixels than this is a click.
+/// The distance in pixels that the pointer must move while pressed to start a drag. A shorter movement is a click.
 const THRESHOLD_PX: i32 = 6;
 
 struct Drag {
@@ -24,7 +24,7 @@ struct Drag {
     start: (i32, i32),
     /// The pointer's position, or `None` until it has moved at least `THRESHOLD_PX`.
     position: Option<(i32, i32)>,
-    /// The target under the pointer.
+    /// The broker under the pointer, if the dragged replica may be moved to it.
     over: Option<NodeId>,
 }
 
@@ -54,7 +54,8 @@ fn broker_of(element: &Element) -> Option<NodeId> {
     element.closest("[data-node]").ok()??.get_attribute("data-node")?.parse().ok().map(NodeId)
 }
 
-/// Applies one event to the drag state, and returns whether a redraw is needed.
+/// Updates the drag-and-drop `state` for one pointer or key event, and starts a reassignment when a replica is dropped
+/// on an eligible broker. Returns whether a redraw is needed.
 fn handle(lab: &Lab, state: &RefCell<Option<Drag>>, event: &Event) -> bool {
     let before = state.take();
     let was_visible = before.as_ref().is_some_and(|drag| drag.position.is_some());
@@ -77,7 +78,8 @@ fn handle(lab: &Lab, state: &RefCell<Option<Drag>>, event: &Event) -> bool {
     was_visible || is_visible
 }
 
-/// Follows the pointer, and draws the dragged replica and its possible targets.
+/// Implements dragging a replica to another broker. During a drag, it draws a label at the pointer and outlines the
+/// brokers that can accept the replica.
 #[component]
 pub(super) fn ReplicaDrag() -> Html {
     let (lab, redraw) = (use_lab(), use_force_update());

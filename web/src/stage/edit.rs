@@ -19,7 +19,8 @@ use crate::{
 /// The most brokers that the Brokers layout shows without scrolling on a 1440 px screen.
 pub(crate) const MAX_BROKER_CARDS: usize = 5;
 
-/// The edits that the stage offers. Lessons offer none, and neither does an attached cluster.
+/// The changes that the user may make to the cluster from its diagram. None are allowed in a lesson, or when the page
+/// is attached to an external cluster.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Editing {
     pub moves_replicas: bool,
@@ -79,7 +80,7 @@ pub(crate) struct SlowConsumerProps {
     pub processing_ms: u64,
 }
 
-/// Opens the dialog that sets a consumer's processing time.
+/// The clock button that opens the dialog for setting a consumer's processing time per record.
 #[component]
 pub(crate) fn SlowConsumer(props: &SlowConsumerProps) -> Html {
     let (choose, consumer) = (use_choose(), props.consumer);
@@ -94,7 +95,8 @@ pub(crate) fn SlowConsumer(props: &SlowConsumerProps) -> Html {
     }
 }
 
-/// Renders the button that slows a consumer without a group. It is shown only while the consumer runs.
+/// Renders the button for slowing down a consumer that is not in a group. Renders nothing unless the consumer is
+/// running.
 pub(crate) fn slow_button(consumer: &ConsumerView) -> Html {
     html! {
         if consumer.process == ProcessState::Alive {

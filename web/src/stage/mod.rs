@@ -144,7 +144,7 @@ pub fn Stage(props: &StageProps) -> Html {
 struct BrokersProps {
     snapshot: Rc<Snapshot>,
     ui: Rc<Ui>,
-    /// The available width and height.
+    /// The width and height available for the cluster diagram, in pixels.
     room: (f64, f64),
 }
 
@@ -191,7 +191,8 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     }
 }
 
-/// The brokers' cards, grouped by rack.
+/// Renders a card for each broker, grouped by rack. `headlines` lists the cluster's partitions, and `feet` holds the
+/// footer text of each unhealthy broker.
 fn broker_cards(
     view: &ClusterView,
     headlines: &[Headline],

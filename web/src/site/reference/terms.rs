@@ -32,8 +32,8 @@ pub(super) fn articles() -> Vec<Article> {
     glossary::words().iter().map(article).collect()
 }
 
-/// Returns a term's synonyms and abbreviations or, for a protocol request, the two letters that mark it in the cluster
-/// diagram.
+/// Returns the other names of a glossary entry. For an ordinary term, these are its synonyms and abbreviations. For a
+/// protocol request, it is the two-letter label of that request in the cluster diagram.
 pub(crate) fn aliases(word: &Word) -> Vec<&'static str> {
     if !word.is_message {
         return word.aliases();

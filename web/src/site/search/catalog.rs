@@ -49,14 +49,15 @@ impl Kind {
     }
 }
 
-/// The part of an item that a phrase comes from. The value is its weight in percent.
+/// The part of a searchable item (such as its title or description) that a piece of text comes from. The discriminant
+/// is the weight of a match in that part, in percent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     Title = 100,
-    /// A lesson's term, or another name of an article.
+    /// One of a lesson's key terms, or an alias of a glossary term, setting or error.
     Term = 85,
     Keyword = 50,
-    /// A description, or a lesson's module.
+    /// Supporting text, such as a description or the name of the course module that contains a lesson.
     Context = 25,
 }
 
@@ -64,7 +65,7 @@ pub(super) struct Phrase {
     pub source: Source,
     pub text: String,
     pub tokens: Vec<Token>,
-    /// The number of words that are not stop words.
+    /// The number of words in `text`, not counting stop words such as "the".
     pub length: usize,
 }
 

@@ -21,13 +21,13 @@ const MIN_TYPO_LENGTH: usize = 5;
 
 pub(super) struct Index {
     items: Vec<Item>,
-    /// Pairs of a phrase and its replacement.
+    /// Synonym rules, as (phrase that the user may type, phrase to search for in its place).
     synonyms: Vec<(Vec<Token>, Vec<Token>)>,
 }
 
 pub(super) struct Hit<'a> {
     pub item: &'a Item,
-    /// The variant of the query that matched.
+    /// The query words that matched `item`, after typo correction and synonym replacement.
     pub tokens: Vec<Token>,
     score: u32,
 }
@@ -43,7 +43,8 @@ impl Index {
         Self { items: catalog::items(lessons, pages, answers), synonyms }
     }
 
-    /// The best matches, best first.
+    /// Returns up to `MAX_HITS` items that match `query`, best first, with at most `MAX_HITS_PER_KIND` of each kind
+    /// (lesson, setting and so on).
     pub(super) fn search(&self, query: &str) -> Vec<Hit<'_>> {
         let query: String = query.chars().take(MAX_QUERY_CHARS).collect();
         let variants = self.variants(&tokens(&query));
@@ -64,7 +65,8 @@ impl Index {
         hits
     }
 
-    /// Returns the query with its typos corrected, plus one variant for each synonym that applies.
+    /// Returns the word lists to search for: the query `typed` with its typos corrected, plus one copy for each synonym
+    /// that applies, with the synonym substituted. Stop words are dropped.
     fn variants(&self, typed: &[Token]) -> Vec<Vec<Token>> {
         let topical = without_stop_words(typed);
         let correct = |token: &Token| topical.contains(token).then(|| self.correction(token)).flatten();
@@ -106,7 +108,8 @@ impl Index {
 }
 
 impl Hit<'_> {
-    /// Returns the line shown under the hit's title. It names the matching phrase if the title does not contain it.
+    /// Returns the line shown under a search result's title, normally the item's description. If the query matched an
+    /// alias, key term or lesson keyword instead of the title, the line names that match.
     pub(super) fn detail(&self) -> String {
         let Item { kind, detail, phrases, .. } = self.item;
         let matched = phrases.iter().find(|phrase| self.tokens.iter().all(|token| similarity(token, phrase) > 0));
@@ -120,8 +123,8 @@ impl Hit<'_> {
     }
 }
 
-/// Scores an item against the query, or returns `None` if the item lacks a query word. The score is higher when the
-/// words occur in one phrase and make up most of it.
+/// Returns the relevance of `item` to `query`, or `None` if a query word does not occur in the item. The score is
+/// higher when all the words occur in the same text, such as the title, and make up most of it.
 fn score(item: &Item, query: &[Token]) -> Option<u32> {
     let mut sum = 0;
     for token in query {

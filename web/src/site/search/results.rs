@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// The index used until the handbook and the model answers have been downloaded.
+/// The search index without handbook pages and model answers. It is used until those have been downloaded.
 static BASIC_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, &[], &[]));
 static FULL_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, loaded_pages(), answers::all()));
 

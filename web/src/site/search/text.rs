@@ -3,7 +3,7 @@
 /// Words that carry no topic. They are dropped from a query that has other words.
 const STOP_WORDS: &str = "a about against an and apache are between can difference do does explain for how i in is it \
                           kafka my of on or the to versus vs what when which why with work works";
-/// Names whose first word is otherwise a stop word.
+/// Two-word names, such as "Kafka Connect", whose first word is a stop word but must stay in the query.
 const NAMES: [(&str, &str); 3] = [("kafka", "connect"), ("kafka", "streams"), ("in", "sync")];
 const SUFFIXES: [&str; 6] = ["ing", "ed", "ion", "ence", "ent", "e"];
 const MIN_STEM: usize = 4;
@@ -21,7 +21,8 @@ impl Token {
         Self { stem: stem(&word), word }
     }
 
-    /// Returns how well this query word matches a word of a document, in percent.
+    /// Returns how well this query word matches the indexed word `other`, in percent: 100 for the same stem, 70 if this
+    /// word is a prefix of `other` and does not start with a digit, otherwise 0.
     pub(super) fn similarity(&self, other: &Self) -> u32 {
         if self.stem == other.stem {
             100
@@ -45,7 +46,7 @@ pub(super) fn tokens(text: &str) -> Vec<Token> {
     text.split(is_separator).filter(|word| !word.is_empty()).map(Token::new).collect()
 }
 
-/// Drops the stop words, unless nothing else would remain.
+/// Returns `tokens` without stop words such as "the" and "how". If all of them are stop words, returns them unchanged.
 pub(super) fn without_stop_words(tokens: &[Token]) -> Vec<Token> {
     let starts_name =
         |index: usize| tokens.get(index + 1).is_some_and(|next| NAMES.contains(&(&tokens[index].word, &next.word)));
