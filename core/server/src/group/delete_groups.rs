@@ -5,7 +5,9 @@ use lab_protocol::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, 
 use super::{Continuation, Env, Part, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 
 impl Shard {
-    /// Deletes `groups`, which all belong to this shard.
+    /// Deletes those of `groups` that are empty, with their offsets. All of them must belong to this
+    /// `__consumer_offsets` partition. `gather` is the id of the pending DeleteGroups response that collects the
+    /// results.
     pub(super) fn delete_groups(&mut self, env: &mut Env, groups: Vec<String>, gather: u64) {
         let mut records = Vec::new();
         let results = groups.into_iter().map(|group_id| {

@@ -22,7 +22,8 @@ use super::MarkerPart;
 #[derive(Clone, Debug)]
 pub enum Effect {
     Answer(Reply, GroupResponse),
-    /// One part of a multi-group response is ready.
+    /// The results for some groups of a multi-group request are ready. The number is the id of the pending response
+    /// that collects them.
     Gathered(u64, Part),
     /// The result of writing a transaction marker to a `__consumer_offsets` partition.
     Marked(MarkerPart, Result<(), ErrorCode>),
@@ -45,17 +46,18 @@ pub enum GroupResponse {
 /// The action to take once a write is replicated to all in-sync replicas, or has failed.
 #[derive(Clone, Debug)]
 pub enum Continuation {
-    /// No request is waiting.
+    /// Do nothing, because no request is waiting for the write.
     Nothing,
     /// Send the response. If the write failed, first convert it to an error response.
     Answer(Reply, GroupResponse),
-    /// A JoinGroup created this group. Remove it if the write fails.
+    /// The write is the first record of `group`, which a JoinGroup request has just created. Remove the group if the
+    /// write fails.
     NewGroup { group: String },
     /// Distribute the leader's assignment to the members.
     Assignment { group: String, generation: i32, assignments: BTreeMap<String, Bytes> },
     /// Complete the rejoin of a static member that got a new id without a rebalance (KIP-345).
     StaticRejoin(Box<StaticRejoin>),
-    /// Deliver one part of a multi-group response.
+    /// Add `part`, the results for some groups of a multi-group request, to the pending response whose id is `gather`.
     Part { gather: u64, part: Part },
     /// Report the result of writing a transaction marker.
     Marked(MarkerPart),
@@ -73,7 +75,8 @@ pub struct StaticRejoin {
     pub old_session_timeout_ms: i32,
 }
 
-/// One shard's or group's part of a multi-group response.
+/// The results for some of the groups in a DeleteGroups or OffsetFetch request. The groups may belong to different
+/// `__consumer_offsets` partitions, so the response is assembled from such parts.
 #[derive(Clone, Debug)]
 pub enum Part {
     Deleted(Vec<DeletableGroupResult>),

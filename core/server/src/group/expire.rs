@@ -63,11 +63,13 @@ impl Shard {
     }
 }
 
-/// Returns the time from which an offset's retention period is measured.
+/// A function that returns the wall-clock time, in milliseconds, at which the retention period of a committed offset
+/// starts.
 type RetentionStart = fn(&ClassicGroup, &OffsetAndMetadata) -> i64;
 
 impl ClassicGroup {
-    /// Returns the group's expiration rule, or `None` if its offsets cannot expire in the current state.
+    /// Returns a function that gives the start of the retention period for each of the group's committed offsets.
+    /// Returns `None` if the offsets cannot expire in the group's current state.
     fn expiration(&self) -> Option<RetentionStart> {
         match (&self.protocol_type, self.state) {
             // A simple group: measure from each offset's commit.

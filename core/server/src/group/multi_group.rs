@@ -18,7 +18,7 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 use super::{Continuation, Effect, GroupCoordinator, Part, offset_fetch};
 use crate::metadata::image::MetadataImage;
 
-/// A multi-group response that is still collecting its parts.
+/// A DeleteGroups or OffsetFetch request whose response is waiting for the results of all its groups.
 #[derive(Clone, Debug)]
 pub(super) struct PendingResponse {
     reply: Reply,
@@ -35,8 +35,9 @@ pub enum Gathered {
 }
 
 impl GroupCoordinator {
-    /// Handles OffsetFetch for several groups. If `stable` is set, the response includes the latest writes and is held
-    /// until they are committed. `may` returns whether the caller is authorized to describe a resource.
+    /// Handles OffsetFetch for several groups. If `stable` is set, the response includes offsets that are written but
+    /// not yet replicated, and is delayed until they are. `may` returns whether the client is authorized to describe a
+    /// group or topic.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -102,7 +103,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// Handles ListGroups. Fails while any partition is loading, because the list would be incomplete.
+    /// Handles ListGroups. Responds with an error while any of this broker's `__consumer_offsets` partitions is
+    /// loading, because the list would be incomplete.
     pub fn list(&self, request: &ListGroupsRequest) -> ListGroupsResponse {
         let mut groups = Vec::new();
         for (partition, _) in self.contexts() {
@@ -120,7 +122,9 @@ impl GroupCoordinator {
         self.last_gather
     }
 
-    /// Records one part of a response. Returns the combined result once the last part has arrived.
+    /// Adds `part`, the results for some groups, to the pending multi-group response `id`. Returns the combined result
+    /// in request order once every group has a result, and `None` until then. `cause` is the trace event recorded as
+    /// the cause of the response.
     pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
         let gather = self.gathers.get_mut(&id)?;
         gather.parts.push(part);

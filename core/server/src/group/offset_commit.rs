@@ -22,8 +22,9 @@ use super::{
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 9;
 
 impl Shard {
-    /// Handles OffsetCommit. `response` lists the request's partitions in the same order; those that already have an
-    /// error are skipped.
+    /// Handles OffsetCommit: writes the offsets to the log and responds once they are replicated. `response` is
+    /// prefilled with the request's partitions in the same order, and those that already have an error are not
+    /// committed.
     pub(super) fn offset_commit(
         &mut self,
         env: &mut Env,

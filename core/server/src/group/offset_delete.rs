@@ -12,8 +12,9 @@ use lab_runtime::reply::Reply;
 use super::{Continuation, Env, classic::State, record::GroupRecord, shard::Shard};
 
 impl Shard {
-    /// Handles OffsetDelete. `response` lists the request's partitions in the same order; those that already have an
-    /// error are skipped.
+    /// Handles OffsetDelete: deletes the group's committed offsets, except for topics that it still subscribes to.
+    /// `response` is prefilled with the request's partitions in the same order, and those that already have an error
+    /// are skipped.
     pub(super) fn offset_delete(
         &mut self,
         env: &mut Env,

@@ -20,8 +20,9 @@ use lab_protocol::{
 use super::shard::Shard;
 
 impl Shard {
-    /// Returns the group's offsets for `topics`, or for all authorized topics if `topics` is `None`. If `latest` is
-    /// set, the result includes offsets that are not yet replicated.
+    /// Returns the group's committed offsets for `topics`, or for all authorized topics if `topics` is `None`. If
+    /// `latest` is set, the result includes offsets that are not yet replicated. `may` returns whether the client is
+    /// authorized to describe a topic.
     pub(super) fn offset_fetch(
         &self,
         group_id: &str,
@@ -87,7 +88,8 @@ impl Shard {
     }
 }
 
-/// Builds a group-level error response. Only version 1 serializes the per-partition errors.
+/// Builds the OffsetFetch result for a group whose lookup failed with `error`. The error is also set on each requested
+/// partition, because version 1 of the response has no group-level error code.
 pub(super) fn group_error(group: &OffsetFetchRequestGroup, error: ErrorCode) -> OffsetFetchResponseGroup {
     let topics = group.topics.iter().flatten().map(|topic| topic_error(topic, error)).collect();
     OffsetFetchResponseGroup { group_id: group.group_id.clone(), topics, error_code: error.code() }

@@ -46,7 +46,8 @@ struct Pending {
 }
 
 impl Offsets {
-    /// Applies the record at log offset `at`. A record without a value is a tombstone.
+    /// Applies the offset commit record stored at offset `at` of `__consumer_offsets`. A `value` of `None` is a
+    /// tombstone, which deletes the committed offset.
     pub fn replay(&mut self, at: i64, key: &OffsetCommitKey, value: Option<&OffsetCommitValue>) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         let value = value.map(|value| OffsetAndMetadata::of_record(at, value));
@@ -68,14 +69,16 @@ impl Offsets {
         });
     }
 
-    /// Adds a pending offset, which takes effect when the transaction of `producer_id` commits.
+    /// Records an offset commit that takes effect only when the open transaction of `producer_id` commits. `at` is the
+    /// offset of its record in `__consumer_offsets`.
     pub fn add_transactional(&mut self, at: i64, producer_id: i64, key: OffsetCommitKey, value: OffsetCommitValue) {
         let partition = TopicPartition::new(key.topic.as_str(), key.partition);
         self.transactional.entry(producer_id).or_default().insert((key.group, partition), (at, value));
     }
 
-    /// Applies the transaction marker at log offset `at`. On commit, each of the transaction's offsets takes effect
-    /// unless a later record has already set that partition's offset.
+    /// Ends the transaction of `producer_id`, whose marker is at offset `at` of `__consumer_offsets`. If `committed` is
+    /// set, its offset commits take effect, except those that a later record has superseded. Otherwise they are
+    /// discarded.
     pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
         bug!(AbortedOffsetsCount => committed = true);
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();
@@ -101,8 +104,8 @@ impl Offsets {
         self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
     }
 
-    /// Returns the group, partition and topic id of every offset that a deletion must cover: first the written offsets,
-    /// then those in open transactions.
+    /// Returns (group id, partition, topic id) for every offset commit, including those in open transactions. Used to
+    /// find the offsets to remove when a topic is deleted.
     pub(super) fn deletable(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
         let written = self.latest.iter().flat_map(|(group, offsets)| {
             offsets.iter().map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))
@@ -121,7 +124,8 @@ impl Offsets {
         waiting.map(|((group, partition), (_, value))| (group.as_str(), partition, value.topic_id))
     }
 
-    /// Makes the changes before `high_watermark` visible to readers.
+    /// Makes the offset commits and deletions whose records are below `high_watermark` in `__consumer_offsets` visible
+    /// to readers.
     pub fn commit(&mut self, high_watermark: i64) {
         while let Some(pending) = self.pending.pop_front_if(|p| p.at < high_watermark) {
             set(&mut self.committed, &pending.group, pending.partition, pending.value);
@@ -141,7 +145,7 @@ impl Offsets {
         if latest { &self.latest } else { &self.committed }.get(group)?.get(partition)
     }
 
-    /// Groups that have written offsets.
+    /// Returns the ids of the groups that have at least one offset commit, replicated or not.
     pub fn groups(&self) -> impl Iterator<Item = &str> {
         self.latest.keys().map(String::as_str)
     }

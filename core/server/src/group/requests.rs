@@ -119,8 +119,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// Handles OffsetCommit. `response` lists the request's partitions in the same order; those that already have an
-    /// error are skipped.
+    /// Handles OffsetCommit by passing it to the group's `__consumer_offsets` partition. `response` is prefilled with
+    /// the request's partitions in the same order, and those that already have an error are not committed.
     pub fn offset_commit(
         &mut self,
         ctx: &mut Ctx,

@@ -42,7 +42,8 @@ impl GroupCoordinator {
         }
     }
 
-    /// Returns the partitions that this broker coordinates, including those still loading.
+    /// Returns the index and coordinator state of each `__consumer_offsets` partition that this broker leads, including
+    /// those still loading.
     pub fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<Shard>)> {
         self.runtime.contexts()
     }
@@ -52,7 +53,8 @@ impl GroupCoordinator {
         self.runtime.partition_for(image, group)
     }
 
-    /// Returns the time at which the member's session expires without another heartbeat.
+    /// Returns the time at which the member's session expires without another heartbeat, or `None` if it has no session
+    /// timer. `partition` is the group's `__consumer_offsets` partition.
     pub fn session_ends(&self, partition: i32, group: &str, member: &str) -> Option<Time> {
         let what = GroupTimerKind::Session { member: member.to_owned() };
         self.runtime.timer(partition, &GroupTimer { group: group.to_owned(), what })
@@ -77,7 +79,7 @@ impl GroupCoordinator {
         }
     }
 
-    /// Responds immediately, without going through a shard.
+    /// Queues `response` for the client immediately, without waiting for any write to `__consumer_offsets`.
     pub(super) fn respond(&mut self, ctx: &mut Ctx, mut reply: Reply, response: impl Into<GroupResponse>) {
         reply.cause = ctx.out.cause();
         self.runtime.emit(Effect::Answer(reply, response.into()));

@@ -29,7 +29,8 @@ pub struct Shard {
 }
 
 impl Shard {
-    /// Builds a shard by replaying `batches`, all treated as committed: the state that a new coordinator would load.
+    /// Rebuilds the groups and offsets of one `__consumer_offsets` partition from its record `batches`, as a new
+    /// coordinator would. All batches are treated as fully replicated.
     pub fn of_log(batches: &[Batch]) -> Self {
         coordinator::context::of_log(batches)
     }
@@ -46,7 +47,7 @@ impl Shard {
         &self.offsets
     }
 
-    /// Removes a group and returns it. If the group still has offsets, a simple group takes its place, because
+    /// Removes a group and returns it. If it still has offsets, an empty group with the same id replaces it, because
     /// expiration and DeleteGroups find offsets only through their group. This happens with logs from release 0.2.0, in
     /// which a deleted group could have offsets in an open transaction.
     fn remove_group(&mut self, id: &str, now_ms: i64) -> Option<ClassicGroup> {
@@ -101,8 +102,8 @@ impl CoordinatorShard for Shard {
         self.offsets.transaction_ended(offset, producer_id, committed);
     }
 
-    /// Applies offsets and tombstones when they are written. Group metadata is skipped: the in-memory state is already
-    /// ahead of its records.
+    /// Applies a record that was just appended to the log at `offset`, if it is an offset commit or a tombstone. A
+    /// group metadata record is skipped, because the group was updated in memory before the record was written.
     fn written(&mut self, env: &mut Env, offset: i64, record: GroupRecord) {
         match &record {
             GroupRecord::Group(_, Some(_)) => return,
@@ -116,8 +117,8 @@ impl CoordinatorShard for Shard {
         self.offsets.commit(high_watermark);
     }
 
-    /// Starts each member's session timer, which gives the member one session timeout to send a heartbeat
-    /// (`GroupMetadataManager.onLoaded`).
+    /// Resumes the groups once the partition has been loaded, giving each member one session timeout to send a
+    /// heartbeat (`GroupMetadataManager.onLoaded`). `records` is the number of records loaded, for the trace.
     fn loaded(&mut self, env: &mut Env, records: u64) {
         let (partition, groups) = (env.partition, self.groups.len() as u32);
         env.ctx.out.trace(|| EventKind::CoordinatorLoaded { partition, groups, records });

@@ -20,7 +20,8 @@ use super::{
 };
 use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 
-/// Identifies one part of a pending WriteTxnMarkers request.
+/// Identifies one transaction marker of a pending WriteTxnMarkers request, so that the result of writing it can be
+/// reported: the request's connection, and the marker's index among the request's writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerPart {
     pub conn: ConnId,
@@ -28,8 +29,9 @@ pub struct MarkerPart {
 }
 
 impl GroupCoordinator {
-    /// Handles TxnOffsetCommit. `response` lists the request's partitions in the same order; those that already have an
-    /// error are skipped. `guard` is set if the partition was verified with the transaction coordinator.
+    /// Handles TxnOffsetCommit. `response` is prefilled with the request's partitions in the same order, and those that
+    /// already have an error are skipped. `guard` is the verification token, present if the transaction coordinator
+    /// confirmed that the group's `__consumer_offsets` partition is in the transaction.
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -48,7 +50,7 @@ impl GroupCoordinator {
     }
 
     /// Writes a transaction marker to a `__consumer_offsets` partition, which commits or aborts the transaction's
-    /// pending offsets (`completeTransaction`).
+    /// pending offsets (`completeTransaction`). The result is reported later as `Effect::Marked`, tagged with `part`.
     pub fn complete_transaction(
         &mut self,
         ctx: &mut Ctx,

@@ -27,7 +27,7 @@ impl From<State> for GroupState {
 }
 
 impl GroupCoordinator {
-    /// The groups that this broker coordinates.
+    /// Returns a snapshot, for display, of each group that this broker coordinates. `coordinator` is this broker's id.
     pub fn views(&self, coordinator: NodeId) -> Vec<GroupView> {
         let served = self.contexts().filter(|(_, context)| context.is_active());
         let of = |(partition, CoordinatorContext { shard, .. }): (i32, &CoordinatorContext<Shard>)| -> Vec<GroupView> {

@@ -53,7 +53,7 @@ pub trait AlterRequest: Request {
 
     fn changes(&self) -> Vec<ResourceChange>;
     fn validate_only(&self) -> bool;
-    /// Returns a copy of the request with only the resources for which `wanted` is true.
+    /// Returns a copy of the request with a subset of its resources. Resource `i` is kept if `wanted[i]` is true.
     fn only(&self, wanted: &[bool]) -> Self;
     fn response(results: Vec<ResourceResult>) -> Self::Response;
     fn results(response: Self::Response) -> Vec<ResourceResult>;
@@ -129,16 +129,17 @@ fn fail_all_if_message_too_long(results: &mut [ResourceResult]) {
     }
 }
 
-/// Returns the resources that the request lists more than once.
+/// Returns the (resource type code, name) of each resource that occurs more than once in `changes`.
 pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
     let mut seen = BTreeSet::new();
     changes.iter().map(|c| (c.kind, c.name.as_str())).filter(|key| !seen.insert(*key)).collect()
 }
 
-/// Runs the checks that need no knowledge of the keys' definitions (Kafka: `ConfigAdminManager.preprocess`).
+/// Validates the config keys to change on one resource, without looking at what each key means (Kafka:
+/// `ConfigAdminManager.preprocess`).
 ///
 /// # Errors
-/// A key is duplicated or has no value.
+/// A key is duplicated, or has no value although its operation is not DELETE.
 pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
     let refuse = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let mut seen = BTreeSet::new();
@@ -153,7 +154,9 @@ pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Applies APPEND or SUBTRACT to a list value (Kafka: `ConfigurationControlManager.incrementalAlterConfigResource`).
+/// Returns the comma-separated list `current` after the items of the list `asked` are added (`operation` is APPEND) or
+/// removed (SUBTRACT). `current` is `None` if the config has no value (Kafka:
+/// `ConfigurationControlManager.incrementalAlterConfigResource`).
 pub fn changed_list(current: Option<&str>, operation: i8, asked: &str) -> String {
     let mut items: Vec<&str> = current.map_or_else(Vec::new, split);
     items.retain(|item| !item.is_empty());

@@ -58,7 +58,8 @@ pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Rejection
     Ok(())
 }
 
-/// Whether `pattern` is a valid `NAME=PATTERN` entry.
+/// Whether `pattern` is a valid entry of a subscription's `match` config: `NAME=REGEX`, where `NAME` is a client
+/// attribute such as `client_id`.
 fn is_match(pattern: &str) -> bool {
     // Like Java's `String.split`, ignore trailing empty items.
     let text = pattern.trim_end_matches('=');

@@ -35,7 +35,8 @@ impl ClassicGroup {
         env.cancel_timer(&self.timer(GroupTimerKind::Session { member: member_id.to_owned() }));
     }
 
-    /// Starts a rebalance, or tries to complete the join phase of the one in progress.
+    /// Starts a rebalance, or tries to complete the join phase of the one in progress. `why` is the reason for the
+    /// rebalance, recorded in the trace.
     pub(super) fn rebalance_or_complete(&mut self, env: &mut Env, why: &str) -> Result<(), MalformedSubscription> {
         match self.state {
             State::Stable | State::CompletingRebalance | State::Empty => self.prepare_rebalance(env, why),
@@ -81,8 +82,9 @@ impl ClassicGroup {
         self.set_timer(env, GroupTimerKind::Join, delay.delay_ms);
     }
 
-    /// Ends the join phase on timeout, or extends a new group's initial delay if a member joined during it
-    /// (`tryCompleteInitialRebalanceElseSchedule`).
+    /// Handles the expiry of the timer for members to send JoinGroup, normally by starting the next generation. In the
+    /// first rebalance of an empty group, waits longer instead if a member has just joined and the rebalance timeout
+    /// allows it (`tryCompleteInitialRebalanceElseSchedule`).
     pub(in crate::group) fn join_timed_out(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         if let Some(InitialDelay { delay_ms, remaining_ms }) = self.initial_delay
             && self.new_member_added
@@ -203,7 +205,8 @@ impl ClassicGroup {
         self.prepare_rebalance(env, "members did not fetch their assignment in time")
     }
 
-    /// Applies the stored assignment and responds to the pending SyncGroup requests.
+    /// Gives each member its entry in `assignments` (keyed by member id) and makes the group stable. Then responds to
+    /// the pending SyncGroup requests.
     pub(super) fn assign(&mut self, env: &mut Env, assignments: &BTreeMap<String, Bytes>) {
         for member in self.members.values_mut() {
             member.assignment = assignments.get(&member.id).cloned().unwrap_or_default();
@@ -247,7 +250,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Removes a member and fails its pending requests with `UNKNOWN_MEMBER_ID`.
+    /// Removes a member from the group and fails its pending JoinGroup and SyncGroup requests with `UNKNOWN_MEMBER_ID`.
+    /// `why` is the reason recorded in the trace.
     pub(super) fn expel(&mut self, env: &mut Env, member_id: &str, why: &str) {
         self.cancel_session(env, member_id);
         if let Some(reply) = self.take_join(member_id) {

@@ -63,8 +63,8 @@ impl ClassicGroup {
         Ok(())
     }
 
-    /// Writes the assignment to the log. Members receive it only once it is committed, so that it survives a
-    /// coordinator failover.
+    /// Writes the partition assignment in the group leader's SyncGroup request to `__consumer_offsets`. Members receive
+    /// it only once that write is committed, so that it survives a coordinator failover.
     fn store_assignment(&mut self, env: &mut Env, request: SyncGroupRequest) {
         let given: BTreeMap<String, Bytes> =
             request.assignments.into_iter().map(|a| (a.member_id, a.assignment)).collect();
@@ -84,7 +84,8 @@ impl ClassicGroup {
         );
     }
 
-    /// Handles the result of writing the assignment. Ignored if the group has since changed state or generation.
+    /// Handles the result of writing the assignment of `generation` to the log: sends it to the members on success, and
+    /// starts a new rebalance on failure. Does nothing if the group has since changed state or generation.
     pub(in crate::group) fn assignment_stored(
         &mut self,
         env: &mut Env,
