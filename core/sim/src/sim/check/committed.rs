@@ -34,7 +34,8 @@ pub(super) struct Committed {
     /// For each partition name, the keys of the deleted partitions that had that name.
     former: BTreeMap<TopicPartition, Vec<PartitionKey>>,
     logs: BTreeMap<PartitionKey, CommittedLog>,
-    /// The current key for each partition name, since clients identify partitions by name.
+    /// Maps each partition name to the key (topic id and index) of the partition that has it now. Clients identify
+    /// partitions by name only.
     names: BTreeMap<TopicPartition, PartitionKey>,
     /// The offset up to which each replica's log has been compared.
     compared: BTreeMap<(NodeId, PartitionKey), i64>,
@@ -42,8 +43,8 @@ pub(super) struct Committed {
     /// one input.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
-    /// The application outputs whose transactions ended since the last `take_outputs`, as (partition, output, whether
-    /// committed).
+    /// Records written by consume-transform-produce applications whose transactions have ended since the last
+    /// `take_outputs`, as (output partition, record, whether the transaction committed).
     outputs: Vec<(TopicPartition, Output, bool)>,
 }
 
@@ -65,7 +66,7 @@ struct CommittedLog {
     has_lost: bool,
 }
 
-/// The state of other checkers that this one consults.
+/// Read-only references to the other checkers whose state is needed to check a committed batch.
 #[derive(Clone, Copy)]
 pub(super) struct CheckContext<'a> {
     pub(super) losses: &'a Losses,
@@ -99,7 +100,8 @@ impl BatchIdentity {
         }
     }
 
-    /// Whether this can be the same batch as `known`. If `compacted`, the checksum and timestamp are ignored.
+    /// Whether this can be the same batch as `known`. If the log is `compacted`, the checksum and timestamp are
+    /// ignored, because compaction rewrites them.
     fn matches(&self, known: &Self, compacted: bool) -> bool {
         let Self { crc, timestamp, .. } = if compacted { *known } else { *self };
         Self { crc, timestamp, ..*self } == *known
@@ -164,8 +166,8 @@ impl Committed {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Registers new partitions. Returns the names of those that replace a deleted partition, to whose old data the
-    /// invariants no longer apply.
+    /// Starts tracking each partition in `changed` that has not been seen before. Returns the names of those that reuse
+    /// the name of a deleted partition, so that the other checkers can discard its old data.
     pub(super) fn register_partitions(&mut self, changed: &[&Partition]) -> Vec<TopicPartition> {
         let mut again = Vec::new();
         for partition in changed {
@@ -195,7 +197,8 @@ impl Committed {
         log.matching.check(&partition.name, id, start, end, read, found);
     }
 
-    /// Checks that each log equals the committed history. Call only once writes have stopped.
+    /// Checks that every online replica on broker `id` holds the partition's committed history, and adds any violation
+    /// to `found`. Call only once writes have stopped.
     pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for partition in broker.replicas().partitions().filter(|p| p.offline.is_none()) {
             let Some(log) = self.logs.get(&partition.key) else { continue };
@@ -227,7 +230,8 @@ impl Committed {
         self.logs.get(&key).map_or(0, |log| log.end)
     }
 
-    /// The oldest timestamp of the batches committed in this range. `None` if there are none, or if records were lost.
+    /// Returns the oldest timestamp of the committed batches that start within `offsets`. Returns `None` if there are
+    /// none, or if the partition lost records in an unclean election.
     pub(super) fn oldest_timestamp(&self, key: PartitionKey, offsets: Range<i64>) -> Option<i64> {
         let log = self.logs.get(&key).filter(|log| !log.has_lost)?;
         let batches = log.batches.since(offsets.start).take_while(|(at, _)| *at < offsets.end);
@@ -238,8 +242,8 @@ impl Committed {
         self.names.get(partition).copied()
     }
 
-    /// Returns the first offset at or after `from` that a consumer must receive. Returns `i64::MAX` for a compacted
-    /// log, where any record may be gone.
+    /// Returns the first offset at or after `from` that a consumer must receive, skipping batches that are hidden at
+    /// its isolation level (`read_committed`). Returns `i64::MAX` for a compacted log, where any record may be gone.
     pub(super) fn next_to_read(&self, partition: &TopicPartition, mut from: i64, read_committed: bool) -> i64 {
         let Some(log) = self.names.get(partition).and_then(|key| self.logs.get(key)) else { return from };
         if log.is_compacted {
@@ -254,7 +258,7 @@ impl Committed {
         from
     }
 
-    /// Whether the batch at this base offset belongs to an open or aborted transaction.
+    /// Whether the batch whose base offset is `batch` belongs to an open or aborted transaction.
     pub(super) fn is_uncommitted(&self, key: PartitionKey, batch: i64) -> bool {
         self.logs.get(&key).is_some_and(|log| log.transactions.is_uncommitted(batch))
     }
@@ -265,7 +269,8 @@ impl Committed {
         (batch.last_offset == last_offset).then_some(batch.producer_id)
     }
 
-    /// Checks a record delivered to a `read_committed` consumer.
+    /// Checks that a record delivered to a `read_committed` consumer is not part of an open or aborted transaction.
+    /// Adds any violation to `found`.
     pub(super) fn read(&self, record: &FetchedRecord, found: &mut Findings) {
         let Some(key) = self.names.get(&record.partition) else { return };
         let batch = self.logs[key].batches.before(record.offset + 1);
@@ -278,8 +283,9 @@ impl Committed {
         }
     }
 
-    /// Checks that a batch acknowledged with acks=all is already below the high watermark (`DelayedProduce`). Returns
-    /// whether the durability and ordering checks apply to the batch.
+    /// Checks that the batch `delivery`, acknowledged at `base_offset` with acks=all, is already below the high
+    /// watermark (`DelayedProduce`). Returns `true` if the durability and ordering checks apply to it: it is in the
+    /// committed history, and the leader had not lost its producer's state.
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,
@@ -309,8 +315,8 @@ impl Committed {
         false
     }
 
-    /// Adopts this leader's log as the committed history after an unclean election. Returns the range of lost offsets,
-    /// if any.
+    /// Replaces the committed history with the log of `partition`, the new leader after an unclean election. Returns
+    /// the committed offsets that were lost as (start, exclusive end), or `None` if none were.
     pub(super) fn lose(&mut self, partition: &Partition, disk: &MemDisk, found: &mut Findings) -> Option<(i64, i64)> {
         let log = self.logs.get_mut(&partition.key)?;
         let mut at = partition.log.log_start_offset();
@@ -449,8 +455,8 @@ impl CommittedLog {
         }
     }
 
-    /// Drops the history from offset `from` onwards. Rebuilds the producer sequences only from batches at or after the
-    /// log start offset `start`, because the state of earlier producers may be gone.
+    /// Truncates the committed history to offset `from`. Then rebuilds each producer's last sequence number from the
+    /// batches at or after the log start offset `start`, because the leader may have no state for earlier producers.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);
@@ -472,8 +478,8 @@ impl CommittedLog {
         }
     }
 
-    /// Tracks a batch without a sequence number: a marker, or a coordinator's transactional write. A marker may bump
-    /// the producer epoch.
+    /// Updates the producer's epoch from a batch that has no sequence number: a transaction marker, or a coordinator's
+    /// transactional write. A changed epoch resets the producer's sequence.
     fn without_sequence(&mut self, header: &BatchHeader) {
         let (epoch, last) = self.sequences.entry(header.producer_id).or_insert((header.producer_epoch, -1));
         if *epoch != header.producer_epoch {
@@ -481,8 +487,9 @@ impl CommittedLog {
         }
     }
 
-    /// Checks a batch's sequence number (`ProducerAppendInfo.checkSequence`). A new epoch starts at 0. An unknown
-    /// producer may start anywhere, since its earlier batches may have been rejected.
+    /// Checks that a batch's sequence number follows the producer's previous batch
+    /// (`ProducerAppendInfo.checkSequence`). A new producer epoch must start at 0. A producer not seen before may start
+    /// anywhere, since its earlier batches may have been rejected.
     fn check_sequence(&mut self, id: NodeId, partition: &Partition, header: &BatchHeader, found: &mut Findings) {
         if header.base_sequence < 0 {
             return self.without_sequence(header);

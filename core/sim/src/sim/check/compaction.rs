@@ -16,7 +16,8 @@ use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {
     histories: BTreeMap<PartitionKey, History>,
-    /// The offset up to which each replica had been cleaned at its last check.
+    /// The offset up to which the log cleaner had compacted each replica at its last check, or `None` if it had not
+    /// compacted it.
     cleaned: BTreeMap<(NodeId, PartitionKey), Option<i64>>,
 }
 
@@ -94,7 +95,8 @@ impl Compaction {
         }
     }
 
-    /// Records that the log was lost from offset `from` onwards.
+    /// Records that the unclean election that started `leader_epoch` lost the partition's records from offset `from`
+    /// onwards. If tracked records are affected, the compaction checks start again from that offset.
     pub(super) fn lose(&mut self, key: PartitionKey, leader_epoch: i32, from: i64, found: &mut Findings) {
         if let Some(history) = self.histories.get_mut(&key).filter(|it| from < it.end || it.cut.is_some()) {
             found.waive(Exemption::CompactedBeforeLoss, true);
@@ -144,8 +146,8 @@ impl History {
         }
     }
 
-    /// Checks that the cleaned part of the log has only the newest record of each key, and no value whose tombstone has
-    /// since expired.
+    /// Checks that the compacted part of broker `id`'s log has only the newest record of each key, and no value whose
+    /// tombstone has since expired. `there` holds the records now in that log, by offset.
     fn check_cleaned(
         &mut self,
         id: NodeId,
@@ -222,7 +224,8 @@ impl History {
     }
 }
 
-/// Returns the keyed records from `from` onwards, by offset.
+/// Reads the replica's log from the batch that contains offset `from`, and returns its records by offset. Omits control
+/// records and records without a key.
 fn records(partition: &Partition, disk: &MemDisk, from: i64) -> BTreeMap<i64, Written> {
     let batches = partition.log.read_batches(disk, from, usize::MAX).unwrap_or_default();
     let of_clients = batches.iter().filter(|batch| !batch.header.is_control());

@@ -17,7 +17,7 @@ use super::{Exemption, Findings, losses::Losses};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Deletions {
-    /// Requests without a response yet, by broker and connection.
+    /// The DeleteGroups and OffsetDelete requests that have no response yet, by broker and connection.
     requests: BTreeMap<(NodeId, ConnId), Request>,
     /// The successful deletions, keyed by group and partition. A partition of `None` means that the whole group was
     /// deleted.
@@ -98,7 +98,8 @@ impl Deletions {
 }
 
 impl Request {
-    /// The groups, or partitions of a group, that the response reports as deleted.
+    /// Parses the response `frame` and returns each successful deletion as (group, partition). The partition is `None`
+    /// if the whole group was deleted.
     fn deleted(&self, frame: &Bytes) -> Vec<(String, Option<TopicPartition>)> {
         if self.api_key == ApiKey::DeleteGroups {
             let Ok((_, response)) = parse_response::<DeleteGroupsRequest>(self.version, frame) else {
@@ -124,8 +125,8 @@ impl Request {
     }
 }
 
-/// Returns the current position of the group's `__consumer_offsets` partition, or `None` if this broker does not
-/// coordinate the group.
+/// Returns the leader epoch and log end offset of the group's `__consumer_offsets` partition, and whether the group has
+/// offsets in an open transaction. Returns `None` if this broker does not coordinate the group.
 fn position(broker: &Broker, group: &str) -> Option<Position> {
     let (index, context) =
         broker.groups().contexts().find(|(_, it)| it.is_active() && it.shard.group(group).is_some())?;

@@ -11,7 +11,8 @@ use lab_server::broker::Broker;
 
 use super::{Checks, Exemption, Findings, losses::Losses, shared_map::SharedMap};
 
-/// A record that an application derived from an input record.
+/// A result record that a consume-transform-produce application wrote, with the consumer group, partition and offset of
+/// the input record that it came from.
 #[derive(Clone, Debug)]
 pub(super) struct Output {
     group: String,
@@ -22,7 +23,8 @@ pub(super) struct Output {
     producer_id: i64,
 }
 
-/// The transactional application outputs in one partition.
+/// Tracks the result records that consume-transform-produce applications write to one partition, until their
+/// transactions end.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outputs {
     /// The outputs of open transactions, by producer id.
@@ -58,11 +60,13 @@ impl Outputs {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
-    /// The location of each input offset's committed result, by group and input partition.
+    /// For each (group, input partition), maps every processed input offset to the (partition, offset) of its committed
+    /// result record.
     done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
     /// The lowest processed input offset, by group and input partition.
     first: BTreeMap<(String, TopicPartition), i64>,
-    /// The output partitions and producer ids of each group.
+    /// For each consumer group, the (output partition, producer id) pairs through which its application has written
+    /// results.
     writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
     /// Deleted topics, whose names may have been reused.
     deleted: BTreeSet<String>,
@@ -102,7 +106,8 @@ impl ExactlyOnce {
         }
     }
 
-    /// Whether an unclean election affected the input partition, the group's offsets, its results or their transactions.
+    /// Whether an unclean election may have lost data that exactly-once processing by `group` relies on: the `input`
+    /// partition, the group's offsets, its output topics or its transaction state.
     fn has_lost(&self, group: &str, input: &TopicPartition, losses: &Losses) -> bool {
         let mut writers = self.writers.get(group).into_iter().flatten();
         losses.affects_partition(input)
@@ -118,7 +123,8 @@ impl ExactlyOnce {
         self.rewound.insert(group.to_owned());
     }
 
-    /// Checks, in a quiescent cluster, that a group's committed offsets cover exactly the records that have a result.
+    /// Checks that the groups coordinated by `broker` have committed exactly the input offsets for which they wrote a
+    /// result record. Call only once the cluster is quiescent.
     pub(super) fn check_quiescent(&self, broker: &Broker, checks: &Checks, found: &mut Findings) {
         let Checks { committed, groups, reads, losses, .. } = checks;
         for (_, context) in broker.groups().contexts().filter(|(_, context)| context.is_active()) {

@@ -25,19 +25,20 @@ use super::{Exemption, Findings, losses::Losses};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {
-    /// The owning member, by group, generation and partition.
+    /// The id of the member that owns each partition, keyed by (group, generation, partition).
     owners: BTreeMap<(String, i32, TopicPartition), String>,
     /// The highest durable offset commit by group and partition, as (coordinator's leader epoch, offset).
     committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
     /// Partitions in which a consumer was deliberately rewound.
     sought: BTreeSet<TopicPartition>,
-    /// Groups for which an offset commit was replayed.
+    /// Groups for which an old OffsetCommit request was sent again, so that their committed offsets may go back.
     repeated: BTreeSet<String>,
     /// Groups that an administrator may have deleted, after which their generations start again.
     deleted: BTreeSet<String>,
     /// The newest generation in which a member of each group received an assignment.
     newest: BTreeMap<String, i32>,
-    /// Each consumer's last offset commit, as (commit number, the group's newest generation when it was sent).
+    /// Each consumer's last offset commit, as (the number of commits it has sent, the group's newest generation when
+    /// this one was sent).
     sent: BTreeMap<NodeId, (u64, i32)>,
     /// A fingerprint of each consumer's assignment at its last check, to skip the many inputs that change nothing.
     looked: BTreeMap<NodeId, Fold>,
@@ -47,8 +48,8 @@ pub(super) struct Groups {
 }
 
 impl Groups {
-    /// Checks that a partition has at most one owner per generation, and that only the newest generation commits
-    /// offsets.
+    /// Checks consumer `id` against the rest of its group: a partition has at most one owner per generation, and offset
+    /// commits are accepted only from the newest generation. Adds any violation to `found`.
     pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
         let is_deleted = self.deleted.contains(group);
@@ -100,7 +101,8 @@ impl Groups {
         self.owners.retain(|(g, of, _), _| g != group || *of + 8 > generation);
     }
 
-    /// Resets the commit counter of a process that exited.
+    /// Records that the process on node `id` has exited. Clears its count of offset commits and marks it as yet to
+    /// rejoin its group.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.sent.remove(&id);
         self.returned.insert(id, None);
@@ -116,7 +118,8 @@ impl Groups {
         self.sought.insert(partition.clone());
     }
 
-    /// Records a replayed offset commit, which is accepted within its generation however old it is.
+    /// Records that an old OffsetCommit request of `group` was sent again. The coordinator accepts it within the same
+    /// generation, so the group's committed offsets may go back.
     pub(super) fn repeated(&mut self, group: &str) {
         self.repeated.insert(group.to_owned());
     }
@@ -125,7 +128,8 @@ impl Groups {
         self.deleted.insert(group.to_owned());
     }
 
-    /// Whether the group was deliberately rewound, so that its offset may go back.
+    /// Whether the committed offset of `group` in `partition` is allowed to decrease, because a consumer seeked in that
+    /// partition or an old offset commit was sent again.
     pub(super) fn may_go_back(&self, group: &str, partition: &TopicPartition) -> bool {
         self.sought.contains(partition) || self.repeated.contains(group)
     }
@@ -178,7 +182,8 @@ impl Groups {
     }
 }
 
-/// Returns a group's generation, protocol, leader and member assignments.
+/// Returns the fields on which two copies of a group are compared: (generation, protocol name, leader's member id,
+/// assignment by member id).
 fn group_summary(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, BTreeMap<&str, &Bytes>) {
     let members = group.members().map(|m| (m.id.as_str(), &m.assignment)).collect();
     (group.generation(), group.protocol(), group.leader(), members)

@@ -24,7 +24,7 @@ pub(super) struct HighWatermark {
 
 #[derive(Clone, Copy, Debug)]
 struct ReplicaState {
-    /// The leader epoch, or `None` if the replica is not the leader.
+    /// The leader epoch in which this replica leads the partition, or `None` if it is not the leader.
     leads_in: Option<i32>,
     high_watermark: i64,
     log_end: i64,
@@ -73,7 +73,9 @@ impl HighWatermark {
         }
     }
 
-    /// Checks an advance of the leader's high watermark. `read` is the leader's offset in the metadata log.
+    /// Checks that leader `id` was allowed to advance the high watermark of `p`: the ISR meets `min.insync.replicas`,
+    /// and each in-sync follower has the records. `read` is the offset up to which the leader has applied the metadata
+    /// log.
     fn check_advance(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
         let high_watermark = p.high_watermark();
         let (min_isr, known) = (ledger.min_isr(&p.name.topic, read), ledger.at(p.key, p.registration.partition_epoch));
@@ -95,8 +97,8 @@ impl HighWatermark {
         }
     }
 
-    /// Checks that a replica joining the ISR has every committed record, since it may be elected immediately
-    /// (`Partition.isFollowerInSync`).
+    /// Checks that a replica joining the ISR has every record below offset `committed`, since it may be elected leader
+    /// immediately (`Partition.isFollowerInSync`).
     pub(super) fn joined(&self, joined: Joined, committed: i64, found: &mut Findings) {
         found.cover("a replica joins the ISR");
         let seen = self.replicas.get(&(joined.replica, joined.key));
@@ -107,7 +109,8 @@ impl HighWatermark {
         }
     }
 
-    /// Drops the state of partitions moved off this broker, which start from scratch if they return.
+    /// Discards the tracked state of replicas that broker `id` no longer hosts, so that they are checked from scratch
+    /// if they are reassigned to it.
     pub(super) fn assigned(&mut self, id: NodeId, broker: &Broker) {
         self.replicas.retain(|(node, key), _| *node != id || broker.replicas().get(*key).is_some());
     }

@@ -15,9 +15,9 @@ use super::Findings;
 pub(super) struct LeadershipCheck {
     /// The last metadata offset checked, by controller.
     seen: BTreeMap<NodeId, i64>,
-    /// The newest metadata offset, leader epoch and partition epoch of each partition.
+    /// The newest state of each partition seen on any controller, as (metadata offset, leader epoch, partition epoch).
     decided: BTreeMap<PartitionKey, (i64, i32, i32)>,
-    /// The leader in each leader epoch.
+    /// The broker that was seen leading each (partition, leader epoch).
     leaders: BTreeMap<(PartitionKey, i32), NodeId>,
 }
 

@@ -14,9 +14,9 @@ use super::Findings;
 
 /// The `PartitionChangeRecord` leader value that leaves the leader and its epoch unchanged.
 const NO_LEADER_CHANGE: i32 = -2;
-/// `LeaderRecoveryState`: the leader was elected uncleanly.
+/// The `LeaderRecoveryState` value that marks a leader as elected uncleanly.
 const RECOVERING: i8 = 1;
-/// `ConfigResource.Type`.
+/// The `ConfigResource.Type` id of a topic.
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 
@@ -49,8 +49,8 @@ pub(super) struct Ledger {
     names: BTreeMap<Uuid, String>,
     /// The state of each broker, as (fenced, in controlled shutdown).
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The broker that the current batch unfences. The same batch may elect this broker even if it is in controlled
-    /// shutdown, which happens when a delayed heartbeat unfences it (`brokerToAdd` of
+    /// The broker that the metadata batch being replayed unfences, if any. That batch may elect it leader even during
+    /// controlled shutdown, which happens when a delayed heartbeat unfences it (`brokerToAdd` of
     /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
     /// The history of `min.insync.replicas` by topic, as (metadata offset of the change, new value). The empty topic
@@ -59,7 +59,8 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    /// Replays a committed batch atomically, and returns the replicas that it adds to an ISR.
+    /// Applies a committed batch of the metadata log, and checks the leader elections in it. Returns the replicas that
+    /// it adds to an ISR without changing the leader epoch.
     pub(super) fn read(&mut self, batch: &Batch, found: &mut Findings) -> Vec<Joined> {
         let mut changes = Vec::new();
         self.unfenced = None;
@@ -177,7 +178,8 @@ impl Ledger {
         format!("{}-{}", self.names.get(&key.topic_id).map_or("?", String::as_str), key.partition)
     }
 
-    /// The partition as of a partition epoch.
+    /// Returns the partition's replicas, ISR and leader as they were in `partition_epoch`, or `None` if that epoch has
+    /// not been replayed.
     pub(super) fn at(&self, key: PartitionKey, partition_epoch: i32) -> Option<&PartitionState> {
         self.partitions.get(&key)?.get(&partition_epoch)
     }
@@ -200,7 +202,8 @@ impl Ledger {
         of(topic).or_else(|| of("")).unwrap_or(1)
     }
 
-    /// Checks that a controller at the same metadata offset has the same partition states.
+    /// Checks that controller `id` has the same partition states as this independent replay of the metadata log. Does
+    /// nothing unless both have reached the same offset.
     pub(super) fn compare(&self, id: NodeId, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         if image.offset() + 1 != self.offset {

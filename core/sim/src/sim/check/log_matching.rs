@@ -9,18 +9,20 @@ use lab_protocol::wire::batch::Batch;
 
 use super::{Findings, shared_map::SharedMap};
 
-/// The log matching checker for all replicas of one log.
+/// Checks log matching across all replicas of one log: batches with the same offset and leader epoch must be identical.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogMatching {
-    /// The last offset and checksum first seen for each base offset and leader epoch.
+    /// Maps each (base offset, leader epoch) to the (last offset, checksum) of the first batch seen there on any
+    /// replica.
     known: SharedMap<(i64, i32), (i64, u32)>,
     /// The offset up to which each replica's log has been checked.
     looked: BTreeMap<NodeId, i64>,
 }
 
 impl LogMatching {
-    /// Checks the new batches in a replica's log. `read` returns the batches from an offset onwards, or none if they
-    /// cannot be read.
+    /// Checks log matching for the new batches in replica `id`'s log, which spans offsets `start..end`. `what` names
+    /// the log in violation messages. `read` returns the batches from an offset onwards, or none if they cannot be
+    /// read.
     pub(super) fn check(
         &mut self,
         what: &dyn Display,
@@ -58,7 +60,8 @@ impl LogMatching {
         *looked = next;
     }
 
-    /// Resets a process that exited, so that its log is checked again from the start.
+    /// Discards the checking progress for node `id`, whose process has exited, so that its log is checked again from
+    /// the start.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.looked.remove(&id);
     }

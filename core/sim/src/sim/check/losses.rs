@@ -20,14 +20,16 @@ use super::Findings;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Losses {
-    /// The newest metadata offset and registration seen on any controller.
+    /// The newest registration of each partition seen on any controller, as (metadata offset at which it was seen,
+    /// registration).
     decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
     /// Leader epochs that started with an unclean election and whose leader has not been observed yet.
     pending: BTreeMap<PartitionKey, i32>,
     /// The unclean elections of each partition, as (new leader epoch, offset from which records of earlier epochs may
     /// be lost).
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// The offsets of `cuts` by partition name, which is how clients and coordinators refer to a partition.
+    /// For each partition name, the offsets from which unclean elections may have lost records. It repeats `cuts`,
+    /// because clients and coordinators know a partition only by name.
     lost: BTreeMap<TopicPartition, Vec<i64>>,
     /// The partition counts of `__consumer_offsets` and `__transaction_state`.
     offsets_partitions: i32,
@@ -39,7 +41,8 @@ pub(in crate::sim) struct Losses {
 }
 
 impl Losses {
-    /// Detects unclean elections in a controller's newly committed metadata.
+    /// Detects unclean elections in a controller's newly committed metadata. Adds a violation to `found` if one passed
+    /// over a replica with every committed record, without being enabled or requested.
     pub(super) fn controller(&mut self, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         let count = |name| image.topic(name).map_or(0, |topic| topic.partitions.len() as i32);
@@ -97,18 +100,20 @@ impl Losses {
         TopicPartition::new(OFFSETS_TOPIC, partition_for(group, self.offsets_partitions))
     }
 
-    /// Whether the group's coordinator may have lost records.
+    /// Whether an unclean election may have lost records of the `__consumer_offsets` partition that stores this group.
     pub(super) fn affects_group(&self, group: &str) -> bool {
         !self.lost.is_empty() && self.affects_partition(&self.offsets_partition(group))
     }
 
-    /// Whether the coordinator of this transactional id may have lost records.
+    /// Whether an unclean election may have lost records of the `__transaction_state` partition that stores this
+    /// transactional id.
     pub(in crate::sim) fn affects_transactional_id(&self, id: &str) -> bool {
         let partition = partition_for(id, self.transaction_partitions);
         self.affects_partition(&TopicPartition::new(TRANSACTION_STATE_TOPIC, partition))
     }
 
-    /// Whether the transaction coordinator of this producer may have lost records.
+    /// Whether an unclean election may have lost this producer's transaction state. If its transactional id is unknown,
+    /// a loss in any `__transaction_state` partition counts.
     pub(in crate::sim) fn affects_producer(&self, producer_id: i64) -> bool {
         match self.transactional_ids.get(&producer_id) {
             Some(id) => self.affects_transactional_id(id),
@@ -121,7 +126,8 @@ impl Losses {
         self.transactional_ids.entry(producer_id).or_insert_with(|| transactional_id.to_owned());
     }
 
-    /// Whether the leader of `epoch` is the first since an unclean election, so that its log defines the history.
+    /// Whether the leader in leader epoch `epoch` is the first one observed since an unclean election of this
+    /// partition. If so, its log becomes the new committed history.
     pub(super) fn is_first_after_unclean(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
     }
@@ -137,7 +143,8 @@ impl Losses {
         self.cuts.get(&key).is_some_and(|cuts| cuts.iter().any(|&(unclean, at)| epoch < unclean && offset >= at))
     }
 
-    /// Whether a record at `offset` may ever have been lost.
+    /// Whether an unclean election may have lost a record at `offset` of this partition, in any leader epoch. Always
+    /// true while the leader chosen by an unclean election has not been observed yet.
     pub(super) fn may_have_lost(&self, key: PartitionKey, offset: i64) -> bool {
         self.pending.contains_key(&key) || self.covers(key, -1, offset)
     }

@@ -20,9 +20,9 @@ pub(super) struct MetadataCheck {
     /// The committed batches by base offset, as (next offset, epoch, checksum).
     committed: SharedMap<i64, (i64, i32, u32)>,
     end: i64,
-    /// High watermark up to which each replica was compared.
+    /// For each node, the offset up to which its metadata log has been compared with the committed batches.
     compared: BTreeMap<NodeId, i64>,
-    /// The newest epoch whose leader has been checked for completeness.
+    /// The newest quorum epoch whose leader has been checked to have every committed batch.
     led: i32,
     images: SharedMap<i64, MetadataImage>,
     /// The offset of the last image checked, by node.
@@ -30,7 +30,8 @@ pub(super) struct MetadataCheck {
 }
 
 impl MetadataCheck {
-    /// Checks a replica's new batches. Returns the batches that no replica had committed before, in offset order.
+    /// Checks the new batches in node `id`'s metadata log for log matching and against the committed history. Returns
+    /// the batches that this call is the first to see committed, in offset order.
     pub(super) fn log(&mut self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) -> Vec<Batch> {
         let mut committed = Vec::new();
         let (start, end) = (raft.log_start_offset(), raft.log_end_offset());
@@ -69,8 +70,8 @@ impl MetadataCheck {
         committed
     }
 
-    /// Checks leader completeness. By log matching, equal batches have equal prefixes, so comparing the last committed
-    /// batch is enough.
+    /// Checks that the new quorum leader `id` has every committed batch (Raft's leader completeness). Comparing the
+    /// last committed batch is enough, because log matching makes the prefixes equal.
     fn leader_is_complete(&self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) {
         let Some(&(offset, committed)) = self.committed.before(i64::MAX) else { return };
         // The batch is covered by a snapshot, which holds only committed state.

@@ -19,7 +19,8 @@ use lab_server::replica::partition::Partition;
 
 use super::{Findings, committed::CheckContext, producer_state::ProducerStateHistory, shared_map::SharedMap};
 
-/// A partition's batches, indexed by content.
+/// Detects records that an idempotent producer stored twice in one partition, by indexing the committed batches by
+/// content.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoredOnce {
     /// Maps each batch's (timestamp, producer id, content checksum) to its (base offset, producer epoch).
@@ -59,7 +60,7 @@ impl StoredOnce {
         }
     }
 
-    /// Drops the batches lost from this offset onwards.
+    /// Removes the batches at or after offset `from` from the index, because an unclean election lost them.
     pub(super) fn lose(&mut self, from: i64) {
         self.stored.retain(|_, (offset, _)| *offset < from);
     }

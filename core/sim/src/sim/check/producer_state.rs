@@ -45,12 +45,14 @@ impl ProducerStateHistory {
         self.ends.entry(id).and_modify(|end| *end = i64::MAX);
     }
 
-    /// The offset before which this leader may have only the producer state from a snapshot.
+    /// Returns the leader's log end offset when it last reloaded its producer state, or 0 if it never did or is
+    /// unknown. Below that offset it may know only each producer's last batch.
     pub(super) fn reloaded_at(&self, leader: Option<NodeId>) -> i64 {
         leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
     }
 
-    /// The offset from which this leader has producer state. `None` means from the first record.
+    /// Returns the offset below which `leader` may have lost its producer state. Returns `None` if its state goes back
+    /// to the first record, or if the leader is unknown.
     pub(super) fn begin(&self, leader: Option<NodeId>) -> Option<i64> {
         self.begins.get(&leader?).copied().filter(|begin| *begin > 0)
     }
