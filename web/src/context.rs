@@ -32,7 +32,8 @@ pub fn use_marked() -> Marked {
     use_context::<Marked>().unwrap_or_default()
 }
 
-/// Highlighted records. This is a separate context so that a change re-renders only the records.
+/// The records to highlight: the selected record and those with a processing anomaly. They have their own Yew context,
+/// so that a change re-renders only the components that show records.
 #[derive(Clone, Default, PartialEq)]
 pub struct Marked {
     /// The record selected in the inspector.
@@ -40,7 +41,7 @@ pub struct Marked {
     pub mishaps: Rc<[ProcessingAnomaly]>,
 }
 
-/// Returns a click handler that dispatches `choice()`.
+/// Returns a click handler that dispatches the `UiAction` returned by `choice`.
 #[hook]
 pub fn use_click<F: Fn() -> UiAction + 'static>(choice: F) -> Callback<MouseEvent> {
     let choose = use_choose();

@@ -8,9 +8,9 @@ use crate::{
     icon::Icon,
 };
 
-/// An edit to a scenario line.
+/// An edit that the form makes to one line of the scenario text, such as the line that declares a topic.
 pub enum LineEdit {
-    /// Sets a key. `None` restores its default.
+    /// Sets the named key of the line to a value. `None` restores the key's default.
     Choice(&'static str, Option<String>),
     Name(String),
     /// Removes the line.
@@ -23,7 +23,8 @@ pub struct PartProps {
     pub put: Callback<LineEdit>,
 }
 
-/// Whether a key gets a field even if it is not set.
+/// Whether the form shows a field for `key` even if the scenario does not set it. `kind` is the type of the scenario
+/// line, such as `topic` or `producer`.
 fn is_always_shown(kind: &str, key: &str) -> bool {
     let keys: &[&str] = match kind {
         "broker" => &["broker.rack"],
@@ -71,7 +72,8 @@ pub fn Part(props: &PartProps) -> Html {
     }
 }
 
-/// Renders the line's name, which is editable for topics, traffic, load and faults.
+/// Renders the name of the item that a scenario line declares. For topics, traffic, load and faults it is an input
+/// field, which reports changes to `put`.
 fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
     let label = match line.kind {
         "" => return Html::default(),

@@ -12,7 +12,8 @@ use crate::model::{self, group::Group};
 
 type Points = Vec<(f64, f64)>;
 
-/// Returns the title and points of each lag chart: one per group, and one for all consumers without a group.
+/// Returns (title, points) for each consumer lag chart: one per group, and one for all consumers without a group. Each
+/// point is (seconds, lag in records).
 pub(super) fn series(events: &[Event], past: &ChartWindow<'_>) -> Vec<(String, Points)> {
     // Take the last point from the view, unless the view is from a later time. Events can differ from it, because an
     // offset commit's event slightly precedes its effect.
@@ -109,7 +110,7 @@ mod tests {
     use super::*;
     use crate::backend::Sim;
 
-    /// The sum of the LAG column.
+    /// Runs `kafka-consumer-groups --describe` for the group `billing` and returns the sum of its LAG column.
     fn describe(sim: &mut Sim) -> i64 {
         sim.act(&Action::Type { line: "kafka-consumer-groups --describe --group billing".into() }).unwrap();
         while sim.typed().is_some_and(|typed| typed.runs) {

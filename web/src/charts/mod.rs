@@ -24,11 +24,12 @@ const STEPS: u64 = 200;
 pub struct MetricsProps {
     pub snapshot: Rc<Snapshot>,
     pub partition: TopicPartition,
-    /// Colours are read from the stylesheet, so a theme change requires a redraw.
+    /// The current colour theme. Charts read their colours from the stylesheet, so they must be redrawn when it
+    /// changes.
     pub theme: Theme,
 }
 
-/// All charts, side by side.
+/// Renders the charts of the partition's log, consumer lag, throughput and the ISR, side by side.
 #[component]
 pub fn Metrics(props: &MetricsProps) -> Html {
     let charts = use_charts(&props.snapshot, &props.partition, props.theme);
@@ -73,10 +74,11 @@ fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<
     })
 }
 
-/// Computes charts from events.
+/// A function that computes a partition's charts from the events, for the given time range.
 type Source = fn(&[Event], &TopicPartition, &ChartWindow<'_>) -> Vec<Chart>;
 
-/// Returns the charts of the current run, with those of its baseline run behind them.
+/// Computes charts up to `now` with `source`. If there is a baseline run (the same seed before a setting was changed),
+/// its lines are added to each chart for comparison.
 fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source: Source) -> Vec<Chart> {
     let past = ChartWindow { from: s.from, now, view: &s.view, after: &[] };
     let charts = lab.story(|story| source(story.until(now), partition, &past));

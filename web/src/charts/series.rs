@@ -59,7 +59,8 @@ pub struct Line {
 pub struct Chart {
     pub title: String,
     pub lines: Vec<Line>,
-    /// The same lines for the baseline run.
+    /// The same lines from the baseline run (the same seed before a setting was changed), drawn for comparison. Empty
+    /// if there is no such run.
     pub before: Vec<Line>,
     pub seconds: (f64, f64),
     /// The minimum upper bound of the value axis, so that small values do not look large.
@@ -71,8 +72,8 @@ pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// The known events after the range. If the range has no ISR change, the first one among these events shows what
-    /// the ISR was.
+    /// The events after the end of the range, if any are known. If the ISR does not change within the range, the first
+    /// ISR change among them gives its earlier size.
     pub after: &'a [Event],
 }
 
@@ -132,7 +133,8 @@ fn isr(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> 
     past.chart(format!("In-sync replicas of {partition}"), lines, 3.0)
 }
 
-/// The points of each line: a time in seconds and the value from then on.
+/// A partition's log end offset (`end`), high watermark (`high`) and ISR size (`isr`) over time. Each point is
+/// (seconds, value from then on).
 #[derive(Default)]
 struct Readings {
     end: Vec<(f64, f64)>,
@@ -169,8 +171,8 @@ impl Readings {
     }
 }
 
-/// Returns the number of records acknowledged in each whole second. Omits the unfinished last second, which would look
-/// like a drop.
+/// Returns (second, records acknowledged in that second) for the time up to `now`. Omits the unfinished last second,
+/// which would look like a drop.
 fn acked(events: &[Event], now: Time) -> Vec<(f64, f64)> {
     let mut points: Vec<(f64, f64)> = Vec::new();
     let mut add = |second: u64, records: f64| match points.last_mut() {
@@ -220,21 +222,23 @@ impl Line {
         self.points.iter().rev().find(|(at, _)| *at <= second).map(|(_, value)| *value)
     }
 
-    /// The newest value.
+    /// Returns the line's latest value as text, rounded to a whole number, or a dash if the line has no points.
     pub fn now(&self) -> String {
         self.points.last().map_or_else(|| "–".into(), |(_, value)| format!("{value:.0}"))
     }
 }
 
 impl Chart {
-    /// Adds the lines of the baseline run's chart with the same title.
+    /// Attaches comparison lines to this chart. `before` holds the charts of the baseline run; the lines come from the
+    /// one with the same title.
     pub fn with_baseline(mut self, before: &[Self]) -> Self {
         let same = before.iter().find(|chart| chart.title == self.title);
         self.before = same.map_or_else(Vec::new, |chart| chart.lines.clone());
         self
     }
 
-    /// The latest value of this line in the baseline run.
+    /// Returns, as text, the latest value of the line with the same name in the baseline (comparison) run. Returns
+    /// `None` if there is no such line.
     pub fn baseline_value(&self, line: &Line) -> Option<String> {
         self.before.iter().find(|before| before.name == line.name).map(Line::now)
     }
@@ -255,7 +259,8 @@ impl Chart {
         format!("{} from {from:.1} s to {to:.1} s. {}.", self.title, lines.join("; "))
     }
 
-    /// Returns the chart as table rows at evenly spaced times, oldest first.
+    /// Samples the chart at evenly spaced times for its data table, oldest first. Each row is (time in seconds, one
+    /// value per line), formatted as text.
     pub fn rows(&self) -> Vec<(String, Vec<String>)> {
         let (from, to) = self.seconds;
         let instant = |i: usize| from + (to - from) * i as f64 / (TABLE_ROWS - 1) as f64;

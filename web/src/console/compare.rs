@@ -118,7 +118,8 @@ fn played_on(name: &str, side: &Side) -> String {
     }
 }
 
-/// Lists the events that occurred only in this branch.
+/// Renders the list of events that occurred in only one of the two compared timeline branches. `name` is that branch's
+/// name, and `side` holds its events.
 fn only(name: &str, side: &Side) -> Html {
     let line = |(event, words): (&Happened, &String)| {
         html! { <li key={event.id.0}><span class="mono dim">{ pace::seconds(event.at) }</span>{ " " }{ words }</li> }

@@ -13,7 +13,8 @@ use crate::{
 pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
-/// Space reserved to the right of the largest value, enough for one dot per seed.
+/// The space in pixels to the right of the dot plot's largest value. It fits the stacks of dots even if every seed has
+/// that value.
 const RIGHT_MARGIN: f64 = 9.0 * DOT;
 /// The maximum height of a stack of dots. Further dots of the same value start a new stack beside it.
 const MAX_STACK_HEIGHT: usize = 6;
@@ -21,7 +22,7 @@ const MAX_STACK_HEIGHT: usize = 6;
 #[derive(Properties, PartialEq)]
 pub struct SeedsProps {
     pub setting: String,
-    /// The session, in link form, whose actions are replayed with each seed.
+    /// The session to replay with each seed (the scenario and the user's actions), encoded as in a share link.
     pub session: String,
 }
 
@@ -104,7 +105,8 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     }
 }
 
-/// Returns the index of the metric that the setting changed on the most seeds.
+/// Returns the index in `MEASURES` of the metric that differs, with and without the setting, for the most seeds.
+/// `ended` holds the results of the completed seeds.
 fn most_changed(ended: &[SeedResult]) -> usize {
     let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
     // Reversed so that the first wins a tie, because `max_by_key` returns the last.
@@ -135,7 +137,8 @@ fn summary(ended: &[SeedResult], measure: &Measure, setting: &str) -> String {
     )
 }
 
-/// Renders a dot plot with one dot per run, stacking equal values. Each dot links to its run.
+/// Renders a dot plot of one metric, in two rows: without and with the changed setting. Each seed in `ended` gets one
+/// dot per row, which links to that run; dots of similar value are stacked.
 fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
     let most = all.max().unwrap_or(0).max(1);

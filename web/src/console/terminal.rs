@@ -32,7 +32,7 @@ pub(crate) enum Line {
     Tool(Rc<TerminalCommand>),
 }
 
-/// Executes one of the lab's own commands and returns the response to print.
+/// Executes a console command that is not a Kafka tool, such as `kill 1` or `help`, and returns the line to print.
 fn execute(lab: &Lab, command: &str) -> Line {
     match command {
         "help" => Line::Said(words::help(&lab.view())),
@@ -128,7 +128,7 @@ pub struct TerminalProps {
     /// Whether the input field takes the focus when the console appears.
     #[prop_or(true)]
     pub focus: bool,
-    /// The latest tool command and its output.
+    /// The latest Kafka tool command, such as `kafka-topics`, with its output so far. `None` if no tool has been run.
     pub typed: Option<Rc<TerminalCommand>>,
 }
 
@@ -190,8 +190,8 @@ fn wants_shell(line: &str) -> bool {
     line.split_whitespace().any(|word| ["|", ">", ">>", "<", "&&", "||", ";", "&"].contains(&word))
 }
 
-/// Returns the console's scrollback, and appends a running tool's output as it arrives. The scrollback is stored with
-/// the cluster, so it survives closing the console.
+/// Returns the console's scrollback, and updates it as the output of the running tool (`typed`) arrives. The scrollback
+/// is stored with the cluster, so it survives closing the console.
 #[hook]
 fn use_screen(typed: Option<Rc<TerminalCommand>>) -> UseReducerHandle<Screen> {
     let lab = use_lab();
@@ -217,7 +217,8 @@ fn print(key: usize, line: &Line) -> Html {
     }
 }
 
-/// Returns the callback that sends a line to the running tool, or executes it as a command if no tool is running.
+/// Returns the callback for a line entered in the console. If a Kafka tool is running (`runs`), the line becomes its
+/// input; otherwise the line is executed as a command.
 fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<String> {
     let (lab, screen) = (lab.clone(), screen.dispatcher());
     Callback::from(move |text: String| {
@@ -238,7 +239,8 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
     })
 }
 
-/// Returns the key handler: Tab completes, the arrow keys recall history, and Ctrl+C and Ctrl+D go to the running tool.
+/// Returns the console's key handler: Tab completes, the arrow keys recall history, and Ctrl+C and Ctrl+D go to the
+/// running tool. `ago` is the position in the history, and `running` sends input to the tool if one is running.
 fn keys(
     lab: &Lab,
     screen: &UseReducerHandle<Screen>,

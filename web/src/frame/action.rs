@@ -23,19 +23,20 @@ pub(super) struct ActionProps {
     pub is_summary: bool,
 }
 
-/// The action of the primary button.
+/// The action that the lesson's primary button performs when pressed.
 #[derive(Clone, PartialEq)]
 enum Primary {
-    /// Performs the step's action and plays.
+    /// Performs the current lesson step's action and starts playback. Holds the button's label.
     Run(String),
     Pause,
     LockIn,
     Next,
     BackToMyRun,
-    /// Navigates to a URL fragment.
+    /// Navigates within the site. Holds the button's label and the URL fragment to open.
     Go(String, String),
     Restart,
-    /// Disabled until the learner has acted or answered, or until a live cluster has reached the expected state.
+    /// The button is disabled until the learner has acted or answered, or until a live cluster has reached the expected
+    /// state. Holds the button's label.
     Wait(&'static str),
 }
 
@@ -75,8 +76,8 @@ impl Primary {
         }
     }
 
-    /// Returns the primary action on the summary card: open the next lesson or interview practice, or restart the
-    /// lesson if it was not passed.
+    /// Returns the primary button's action on a lesson's final summary. It opens the next lesson (or interview practice
+    /// after the last one), or restarts a lesson that was not passed.
     fn after(course: &CourseView) -> Self {
         match LIST.iter().find(|entry| entry.number > course.number) {
             _ if !course.passed => Self::Restart,
@@ -112,7 +113,7 @@ impl Primary {
     }
 }
 
-/// Deletes the saved position and reloads, so that the lesson starts from the beginning.
+/// Restarts the current lesson by deleting the learner's saved position in it and reloading the page.
 fn restart(lab: &Lab) {
     lab.lesson().iter().for_each(|lesson| SavedPosition::remove(&lesson.name));
     let _ = gloo::utils::window().location().reload();
@@ -167,8 +168,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
-/// Moves the focus to the primary button if no element has it. This happens when a button in the scene disappears after
-/// being pressed.
+/// Moves the focus to `button` if no element has it, as happens when a pressed button disappears. Checks whenever
+/// `place`, the lesson's (step index, phase), changes.
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

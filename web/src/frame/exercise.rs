@@ -13,14 +13,15 @@ use crate::{
 };
 
 pub(crate) const TITLE: &str = "Do it for real";
-/// How long the result of copying is shown.
+/// How long the status message, such as "Copied.", stays visible after the user presses a copy button.
 const STATUS_MS: u32 = 4000;
 
 pub(super) fn of(lesson: &str) -> Option<Exercise> {
     Exercise::parse(lesson, exercise::text(lesson)?).ok()
 }
 
-/// The exercise's goal, and the button that opens its commands.
+/// Renders the goal of the current lesson's hands-on exercise, and the button that opens its shell commands in a
+/// dialog.
 #[component]
 pub(super) fn ExerciseNote() -> Html {
     let (lab, choose) = (use_lab(), use_choose());
@@ -34,7 +35,7 @@ pub(super) fn ExerciseNote() -> Html {
     }
 }
 
-/// The body of the dialog.
+/// Renders the body of the exercise dialog: the goal, then each step's instruction, shell command and expected result.
 #[component]
 pub(crate) fn ExerciseSteps() -> Html {
     let lab = use_lab();

@@ -72,7 +72,7 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
     }
 }
 
-/// Gives the focus back to the button that opens the tools.
+/// Moves the keyboard focus back to the Inspect button after the inspection overlay closes.
 fn return_focus() {
     let button = gloo::utils::document().get_element_by_id("inspect").and_then(|it| it.dyn_into::<HtmlElement>().ok());
     button.iter().for_each(|button| drop(button.focus()));

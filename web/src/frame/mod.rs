@@ -75,8 +75,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     }
 }
 
-/// Returns the scene part that a DOM event targets. The target may be in the scene, or be a term in the text that links
-/// to the part.
+/// Returns the element of the lesson's diagram, such as a broker, that a DOM event refers to. It is read from the
+/// nearest `data-part` attribute, which both the diagram and linked terms in the text carry.
 fn part_at(event: &Event) -> Option<Part> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-part]").ok()??;
     Some(Part::parse(&element.get_attribute("data-part")?))

@@ -19,7 +19,8 @@ use crate::{
 pub(super) struct PaneProps {
     pub course: Rc<CourseView>,
     pub playing: bool,
-    /// The index of the what-if run that the scene is showing, if any.
+    /// The index of the what-if run (a rerun of the lesson for comparison) that is shown instead of the learner's own
+    /// run, if any.
     pub watching: Option<usize>,
     pub pointed: Option<Part>,
 }
@@ -61,7 +62,8 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     }
 }
 
-/// Returns the position label, such as "Step 2 of 6".
+/// Returns the label for the learner's position in the lesson, such as "Step 2 of 6", or "Incident" for an incident
+/// lesson.
 pub(super) fn place(course: &CourseView) -> String {
     if course.boss { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
 }
@@ -85,7 +87,8 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
     }
 }
 
-/// Buttons for the actions that the scene has no button for.
+/// Renders the current lesson step's extra action buttons, for actions that have no button in the diagram. Pressing one
+/// runs its script.
 fn offers(lab: &Lab, course: &CourseView) -> Html {
     let offers = &course.scene.offers;
     let button = |(label, lines): &(String, String)| {
@@ -95,8 +98,8 @@ fn offers(lab: &Lab, course: &CourseView) -> Html {
     html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
 }
 
-/// Renders the lesson's goals, visible only if `is_shown`. The steps already lead through the goals, so they are shown
-/// only in an incident or after one was missed.
+/// Renders the checklist of the lesson's goals, visually hidden unless `is_shown`. Guided steps already lead through
+/// the goals, so the caller shows the list only in an incident or after a goal was missed.
 fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
         let key = format!("goal.{}", goal.name);

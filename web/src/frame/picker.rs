@@ -55,7 +55,8 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
     }
 }
 
-/// Renders a drop-down list if there is more than one name.
+/// Renders a drop-down list of `names` with `chosen` selected, or nothing if there are fewer than two names. `onchoose`
+/// receives the index of the user's choice.
 fn select(label: &'static str, names: Vec<String>, chosen: Option<&String>, onchoose: Callback<usize>) -> Html {
     let onchange =
         onchoose.reform(|event: Event| event.target_unchecked_into::<HtmlSelectElement>().selected_index() as usize);
