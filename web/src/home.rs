@@ -22,7 +22,8 @@ use crate::{
     site::SiteHeader,
 };
 
-/// The Sandbox's cluster with slower traffic. The first four keys hash to the partition on screen.
+/// The scenario of the home page's cluster: the Sandbox's cluster with slower traffic. The first producer's four keys
+/// hash to the partition on screen.
 pub(crate) const SCENARIO: &str = "sandbox,quiet,opens=8000,\
     traffic orders every=900 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\
     traffic orders every=1800 by=P2 keys=\"ana,eve\" from=4400";

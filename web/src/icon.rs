@@ -15,13 +15,14 @@ pub fn Icon(props: &IconProps) -> Html {
     html! { <svg class={classes!("i", props.class.clone())} aria-hidden="true"><use href={format!("#{}", props.name)} /></svg> }
 }
 
-/// An icon of the larger set, which scenes and the site use.
+/// Renders an icon from the larger icon set (sprite ids that start with `g-`), which the lesson diagrams and the site's
+/// pages use.
 #[component]
 pub(crate) fn Glyph(props: &IconProps) -> Html {
     html! { <svg class={classes!("ui-glyph", props.class.clone())} aria-hidden="true"><use href={format!("#g-{}", props.name)} /></svg> }
 }
 
-/// The leader's crown. `was` marks a former leader.
+/// Renders the crown icon that marks a leader. If `was` is set, it is styled for a former leader.
 #[component]
 pub fn Crown(props: &CrownProps) -> Html {
     let class = classes!("crown", props.was.then_some("was"));

@@ -15,13 +15,14 @@ use crate::{
     ui::UiAction,
 };
 
-/// The maximum number of recent actions marked on the slider.
+/// The maximum number of recent user actions that get a tick mark on the time slider.
 const MAX_MARKS: usize = 12;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct PlaybackProps {
     pub snapshot: Rc<Snapshot>,
-    /// Whether the full timeline covers the bar. The bar keeps its space, so that the scene does not move.
+    /// Whether the inspection overlay, which has its own timeline, covers the playback bar. The bar is then empty but
+    /// keeps its space, so that the diagram above it does not move.
     pub is_covered: bool,
 }
 

@@ -6,7 +6,7 @@ use yew::prelude::*;
 
 use crate::{icon::Glyph, lesson::explained, model::key::KeyStyle};
 
-/// A renderer for the text of one step. It explains each glossary term where the term first appears.
+/// A renderer for the text of one lesson step. It explains each glossary term where the term first appears.
 pub(super) struct Prose<'a> {
     variables: &'a Variables,
     pointed: Option<&'a Part>,
@@ -18,7 +18,8 @@ impl<'a> Prose<'a> {
         Self { variables, pointed, explained: Vec::new() }
     }
 
-    /// Renders the sentences of `text` whose variables have values. Returns `None` if there are none.
+    /// Renders lesson text as HTML, substituting its variables and omitting any sentence that uses an unset one.
+    /// Returns `None` if no text remains.
     pub(super) fn render(&mut self, text: &str) -> Option<Html> {
         let text = Some(self.variables.fill_known_sentences(text)).filter(|text| !text.is_empty())?;
         let mut piece = |piece| match piece {
@@ -67,7 +68,8 @@ fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'st
     }
 }
 
-/// Returns the icon name and the CSS colour class that the scenes use for a kind of part.
+/// Returns (icon name, optional CSS colour class) for a kind of diagram element, such as `producer` or `isr`, so that a
+/// term in the text looks like the element it links to.
 fn icon_and_tone(kind: &str) -> (&'static str, Option<&'static str>) {
     match kind {
         "producer" | "buffer" => ("producer", None),

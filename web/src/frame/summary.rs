@@ -70,7 +70,8 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
 }
 
-/// Returns the message that says whether an incident was solved in few enough moves to test out of its module.
+/// Returns the message shown after an incident is solved in `moves` actions. It says whether that is few enough to test
+/// out of the lesson's module.
 fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
     let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.max_actions());
     match moves {

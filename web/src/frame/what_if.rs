@@ -12,13 +12,13 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Glyph, lesson::filled, scene::pauses};
 
-/// The delay before each run, which lets the page render its progress.
+/// The delay before simulating each of the two compared runs, which gives the page time to update its progress bar.
 const BEFORE_RUN_MS: u32 = 30;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct WhatIfProps {
     pub variables: Variables,
-    /// The index of the run that the scene is showing, if any.
+    /// The index (0 or 1) of the compared run that the user is watching in the diagram, if any.
     pub watching: Option<usize>,
 }
 
@@ -100,8 +100,8 @@ fn rows(what_if: &WhatIf, runs: &[Rc<Measured>; 2], label: impl Fn(&str) -> Stri
     rows.collect()
 }
 
-/// Renders the table row that shows when each partition was paused: one line per partition, with a bar for each pause.
-/// Both runs use the same time axis.
+/// Renders the table row that shows, for each of the two runs, when each partition's consumption was paused: one line
+/// per partition, with a bar for each pause. Both runs share a time axis that begins at `start`.
 fn pause_bars(runs: &[Rc<Measured>; 2], start: Time) -> Html {
     let length = runs.iter().map(|run| run.session.cursor.ms_since(start)).max().unwrap_or_default().max(1);
     let percent = |at: Time| 100 * at.ms_since(start) / length;

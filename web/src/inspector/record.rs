@@ -43,7 +43,7 @@ pub fn Journey(props: &JourneyProps) -> Html {
     }
 }
 
-/// Returns the reason why no lifecycle is available.
+/// Returns the message that explains why the inspector cannot show the selected record's lifecycle events.
 fn unknown(snapshot: &Snapshot) -> &'static str {
     match (&snapshot.live, &snapshot.no_faults) {
         (None, _) => "The record was written before the oldest retained event.",
@@ -54,7 +54,8 @@ fn unknown(snapshot: &Snapshot) -> &'static str {
     }
 }
 
-/// Renders, for each replica, whether it has the record and sees it as committed.
+/// Renders a table that shows, for each replica of the partition, whether it has the record `id` and whether its high
+/// watermark is past that record.
 fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
     let view = &snapshot.view;
     let headline = model::headlines(view).into_iter().find(|h| h.partition.name == id.partition);

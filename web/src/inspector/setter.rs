@@ -7,7 +7,8 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
-/// The latest change of a setting before an event that depended on it, and the action that caused the change.
+/// The latest change to a config `key` that an event depended on. `told` holds the `ConfigChanged` event, followed by
+/// the user action that caused it, if known.
 pub(super) struct SettingChange {
     key: &'static str,
     told: Vec<Event>,
@@ -26,7 +27,8 @@ impl SettingChange {
     }
 }
 
-/// Returns the latest change of each setting that one of these events depended on, if it was ever changed.
+/// For each config key that an event in `chain` depended on, returns the key's latest change before that event. Keys
+/// that were never changed are omitted.
 pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
     let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {

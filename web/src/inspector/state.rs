@@ -103,7 +103,7 @@ fn of_leader(r: &ReplicaView, h: &Headline) -> Html {
     }
 }
 
-/// Renders the log's newest segments.
+/// Renders a table of the offset ranges of the six newest log segments of the leader replica `r`.
 fn segments(r: &ReplicaView, h: &Headline) -> Html {
     let row = |(i, base): (usize, &i64)| {
         let last = r.segments.get(i + 1).map_or_else(|| "active".into(), |next| (next - 1).to_string());
@@ -118,7 +118,8 @@ fn segments(r: &ReplicaView, h: &Headline) -> Html {
     }
 }
 
-/// Renders the conditions for the high watermark to advance.
+/// Renders the conditions under which the partition's high watermark will advance, such as which in-sync followers must
+/// still fetch. Renders nothing if there is no leader or the high watermark is at the log end offset.
 pub fn high_watermark_conditions(h: &Headline, leader: Option<&ReplicaView>) -> Html {
     let Some(r) = leader else { return Html::default() };
     if r.high_watermark >= r.log_end_offset || h.partition.leader < 0 {

@@ -16,7 +16,7 @@ use crate::{
     ui::{Selection, UiAction},
 };
 
-/// The number of events shown initially.
+/// The maximum number of events that the Why tab shows until the user expands the whole causal chain.
 const CLAUSES: usize = 5;
 /// The maximum length of a causal chain.
 const MAX_CHAIN_LENGTH: usize = 60;
@@ -81,7 +81,7 @@ pub struct ClauseProps {
     /// record selected.
     #[prop_or_default]
     pub what: Option<&'static str>,
-    /// Whether the event is later than the current time.
+    /// Whether the event is later than the current playback position.
     #[prop_or_default]
     pub is_ahead: bool,
 }
@@ -117,7 +117,8 @@ pub fn Clause(props: &ClauseProps) -> Html {
     }
 }
 
-/// Returns the heading for the selection, phrased as a question, and the event that answers it.
+/// Returns the Why tab's heading for the selected item, such as "Why does broker 2 lead?", and the event whose causes
+/// the tab lists. Returns `None` if there is no relevant event yet.
 fn question(lab: &Lab, props: &WhyProps) -> Option<(String, Event)> {
     let now = props.snapshot.now;
     let newest = |wanted: &dyn Fn(&Event) -> bool| {
@@ -159,7 +160,8 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
     Some((question, decided))
 }
 
-/// Returns the causal chain of `start`, newest first: the event itself, its cause, that event's cause, and so on.
+/// Returns the causal chain of `start`, newest first: the event itself, its cause, that event's cause, and so on. If
+/// `partition` is given, a metadata commit is traced to the latest change of that partition.
 pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
     let mut chain = vec![start];
     while let Some(event) = chain.last()
@@ -174,8 +176,8 @@ pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>
     chain
 }
 
-/// Returns the cause of an event that no single frame triggered: the decision behind a metadata commit, the fault
-/// behind a fencing, or the election behind a loss or truncation.
+/// Infers an event's cause where no single protocol message triggered it: the decision behind a metadata commit, the
+/// fault behind a broker's fencing, or the election behind a loss or truncation. Returns `None` for other events.
 fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
     let before = |wanted: &dyn Fn(&Event) -> bool| {
         lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && wanted(e)).cloned())
@@ -207,8 +209,8 @@ fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) 
     }
 }
 
-/// Whether an event belongs in the short chain. Frames and metadata replays are omitted because they only carry a cause
-/// between nodes. Events about other partitions are omitted too.
+/// Whether `event` is listed in the abridged causal chain. Sent messages and metadata replays are omitted, because they
+/// only carry a cause between nodes. If `partition` is given, events about other partitions are omitted too.
 fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     match &event.kind {
         EventKind::Sent(_) | EventKind::MetadataReplayed { .. } => false,
@@ -216,7 +218,8 @@ fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     }
 }
 
-/// Keeps at most [`CLAUSES`] events: the newest ones and the root cause.
+/// Shortens a causal chain, given newest first, to at most [`CLAUSES`] events. Keeps the newest events and the last
+/// one, which is the root cause.
 fn shorten<'a>(told: &[&'a Event]) -> Vec<&'a Event> {
     if told.len() <= CLAUSES {
         return told.to_vec();

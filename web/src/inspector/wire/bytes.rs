@@ -16,7 +16,7 @@ use yew::prelude::*;
 
 use super::meaning;
 
-/// The maximum number of bytes shown. The remainder is only counted.
+/// The maximum number of a message's bytes shown in the hex dump. The rest are summarized as "and N more bytes".
 const MAX_BYTES: usize = 4096;
 const MAX_FIELDS: usize = 400;
 
@@ -24,7 +24,7 @@ const MAX_FIELDS: usize = 400;
 pub struct BytesProps {
     pub bytes: Bytes,
     pub facts: FrameFacts,
-    /// Bytes per row.
+    /// The number of bytes per row of the hex dump.
     pub row: usize,
     /// Whether to use the wide layout: fields in columns under headings, and a description of the highlighted one.
     #[prop_or_default]
@@ -77,7 +77,8 @@ fn id_of(facts: &FrameFacts) -> AttrValue {
     if facts.response { "answer".into() } else { "question".into() }
 }
 
-/// Renders the description of the highlighted field.
+/// Renders the name, value, meaning and byte position of the highlighted protocol field. `notes` are the message's
+/// decoded fields, and `lit` is the index of the highlighted one.
 fn field_description(notes: &[Note], lit: Option<usize>) -> Html {
     let Some(note) = lit.and_then(|lit| notes.get(lit)) else { return Html::default() };
     let length = note.range.len();

@@ -1,6 +1,7 @@
 //! One-sentence descriptions of the most important protocol fields.
 
-/// Kafka's field names, in snake case as in our paths, with their descriptions.
+/// (field name, description) pairs for the most important protocol fields, in order of importance. Names are Kafka's,
+/// in snake case; each description continues a sentence that starts with the field.
 const MEANINGS: [(&str, &str); 20] = [
     ("fetch_offset", "is also an acknowledgement: a follower that fetches from this offset has every record below it."),
     ("high_watermark", "updates the follower's own high watermark when this response arrives."),
@@ -30,7 +31,8 @@ const MEANINGS: [(&str, &str); 20] = [
     ("crc", "covers everything after it; the receiver of the batch verifies it."),
 ];
 
-/// Returns the description of the field at the end of a path, if there is one.
+/// Returns the description of the protocol field at `path`, such as `topics[0].partitions[2].fetch_offset`. Returns
+/// `None` if the field has no description.
 pub fn of(path: &str) -> Option<&'static str> {
     let leaf = leaf(path);
     MEANINGS.iter().find(|(name, _)| *name == leaf).map(|(_, sentence)| *sentence)
@@ -46,7 +48,8 @@ pub fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("message", |(parent, _)| parent)
 }
 
-/// Returns the field's priority for being highlighted initially. The highest wins.
+/// Returns the importance of the protocol field at `path`, or 0 if it has no description. The wide view initially
+/// highlights a message's most important field.
 pub fn weight(path: &str) -> usize {
     let leaf = leaf(path);
     MEANINGS.iter().position(|(name, _)| *name == leaf).map_or(0, |at| MEANINGS.len() - at)

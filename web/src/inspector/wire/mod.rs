@@ -29,9 +29,9 @@ use crate::{
 use bytes::BytesOf;
 pub use room::Room;
 
-/// The number of messages in the list.
+/// The maximum number of recent protocol messages that the Wire tab lists.
 const LISTED: usize = 40;
-/// Bytes per row in the narrow view.
+/// The number of bytes per row of the hex dump in the inspector's narrow layout.
 const ROW: usize = 8;
 
 #[derive(Properties, PartialEq)]
@@ -123,7 +123,8 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// Renders the link from a request to its response, or from a response to its request.
+/// Renders a button that goes from the `chosen` request to its response, or from a response to its request. Renders a
+/// note instead if the other message is not available.
 fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Html {
     let pair = pair::of(lab, snapshot, chosen, facts);
     let other = if facts.response { pair.question } else { pair.answer };
@@ -139,7 +140,7 @@ fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFact
 #[derive(Properties, PartialEq)]
 struct OtherProps {
     id: EventId,
-    /// Whether the current message is the response.
+    /// Whether the message on display is the response, in which case the button leads to its request.
     response: bool,
 }
 

@@ -8,7 +8,7 @@ use lab_core::{
 
 use crate::lab::{Lab, Snapshot};
 
-/// One message of a pair.
+/// A request or a response, as one half of a `Pair`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Half {
     pub id: EventId,
@@ -16,14 +16,16 @@ pub struct Half {
     pub facts: FrameFacts,
 }
 
-/// A request and its response. Either is `None` if it has not been sent or is hidden.
+/// A request (`question`) and its response (`answer`). Either is `None` if it has not been sent yet or is hidden as
+/// background traffic.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pair {
     pub question: Option<Half>,
     pub answer: Option<Half>,
 }
 
-/// Returns the pair that a message belongs to. Correlation ids increase, so the newest match is the right one.
+/// Returns the request and response pair that the message `chosen`, described by `facts`, belongs to. The other message
+/// is the newest one in the opposite direction with the same API key and correlation id.
 pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Pair {
     let fits = |other: &FrameFacts| {
         other.correlation_id == facts.correlation_id

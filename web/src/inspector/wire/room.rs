@@ -22,7 +22,7 @@ use crate::{
     ui::{Ui, UiAction},
 };
 
-/// Bytes per row.
+/// The number of bytes per row of the hex dump in the side-by-side view.
 const ROW: usize = 16;
 
 #[derive(Properties, PartialEq)]

@@ -17,12 +17,13 @@ const SERVER_Y: f64 = 72.0;
 #[derive(Properties, PartialEq)]
 pub struct SequenceProps {
     pub pair: Pair,
-    /// Supplies the names of the two nodes.
+    /// The cluster state, used to look up the names of the sender and the receiver.
     pub view: Rc<ClusterView>,
     pub now: Time,
 }
 
-/// The sequence diagram. Instants are evenly spaced to show their order, and labelled with their actual times.
+/// Renders a sequence diagram of a request and its response. The send and arrival times are evenly spaced to show their
+/// order, and labelled with their actual values.
 #[component]
 pub fn Sequence(props: &SequenceProps) -> Html {
     let Pair { question, answer } = &props.pair;
@@ -51,7 +52,8 @@ pub fn Sequence(props: &SequenceProps) -> Html {
     }
 }
 
-/// Renders one message's path. The part not yet travelled is dashed.
+/// Renders one message as a line between the SVG points `from` and `to`, labelled with its send and arrival times. The
+/// part that it has not travelled by `now` is dashed.
 fn flight(half: &Half, now: Time, from: (f64, f64), to: (f64, f64)) -> Html {
     let arrives = half.facts.arrives_at;
     let whole = arrives.0.saturating_sub(half.sent_at.0).max(1) as f64;
