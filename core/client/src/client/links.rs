@@ -11,7 +11,7 @@ use lab_runtime::{
     trace::EventKind,
 };
 
-/// A broker ID, or a negative number for a bootstrap address.
+/// Identifies a server that a client connects to: a broker ID, or a negative number for a bootstrap address.
 pub(crate) type Peer = i32;
 
 /// The time to wait for a new connection before also trying another broker.
@@ -48,7 +48,7 @@ impl<T> Links<T> {
         self.brokers = brokers;
     }
 
-    /// Records one broker's address from a hint in a response (KIP-951).
+    /// Adds or updates one broker's address, learned from a FindCoordinator response or a new-leader hint (KIP-951).
     pub(crate) fn add_broker(&mut self, peer: Peer, endpoint: Endpoint) {
         self.brokers.insert(peer, endpoint);
     }
@@ -90,14 +90,15 @@ impl<T> Links<T> {
         self.network.in_flight(NodeId(peer)).count()
     }
 
-    /// Returns the highest version of `R` that both sides support, up to `limit`. `None` if there is none or the peer
-    /// is not ready.
+    /// Returns the highest version of request type `R`, at most `limit`, that both this client and the broker `peer`
+    /// support. Returns `None` if there is none or the connection is not ready.
     pub(crate) fn version<R: Request>(&self, peer: Peer, limit: i16) -> Option<i16> {
         self.network.version::<R>(NodeId(peer), limit)
     }
 
-    /// Returns the version of `R` to use, like [`Self::version`]. If the peer is ready but has no usable version, also
-    /// sets [`Self::request_error`] (`UnsupportedVersionException`).
+    /// Returns the highest version of request type `R`, at most `limit`, that the broker `peer` supports too. Unlike
+    /// [`Self::version`], sets [`Self::request_error`] if the connection is ready but no version is usable
+    /// (`UnsupportedVersionException`).
     pub(crate) fn negotiate<R: Request>(&mut self, peer: Peer, limit: i16) -> Option<i16> {
         let version = self.version::<R>(peer, limit);
         if version.is_none() && self.network.is_ready(NodeId(peer)) {
@@ -124,7 +125,8 @@ impl<T> Links<T> {
         endpoint.map_or_else(|| format!("broker {peer}"), Endpoint::to_string)
     }
 
-    /// Sends a request to a ready peer. The response or failure event carries `tag`.
+    /// Sends a request to the broker `peer`, whose connection must be ready. `tag` comes back in the response or
+    /// failure event, so that the caller can match it to the request.
     pub(crate) fn send<R: Request>(&mut self, ctx: &mut Ctx<'_>, peer: Peer, version: i16, request: &R, tag: T) {
         self.network.send(&mut in_ms(ctx), NodeId(peer), version, request, tag);
     }
@@ -154,7 +156,8 @@ impl<T> Links<T> {
         self.network.send_without_response(ctx, NodeId(peer), version, request);
     }
 
-    /// Handles connection events.
+    /// Passes a network input, such as a received frame or a closed connection, to the `NetworkClient`. Collect the
+    /// results with `take_events`.
     pub(crate) fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         self.network.handle(&mut in_ms(ctx), input);
     }
@@ -192,7 +195,8 @@ impl<T> Links<T> {
     }
 }
 
-/// Rounds the clock down to whole milliseconds, as Kafka's clients do.
+/// Returns a context like `ctx` whose monotonic time is rounded down to whole milliseconds, the resolution of Kafka's
+/// clients.
 fn in_ms<'a>(ctx: &'a mut Ctx<'_>) -> Ctx<'a> {
     let mono = Time::from_ms(ctx.ms());
     Ctx { now: Now { mono, ..ctx.now }, disk: &mut *ctx.disk, out: &mut *ctx.out }

@@ -97,7 +97,8 @@ impl Metadata {
         self.stale = true;
     }
 
-    /// Sends a Metadata request, marked with `tag`, if a refresh is due.
+    /// Sends a Metadata request to any ready broker if the cache is stale or older than `metadata.max.age.ms`. `tag`
+    /// comes back with the response, so that the caller can recognize it.
     pub(super) fn refresh<T: Clone>(&mut self, ctx: &mut Ctx<'_>, links: &mut Links<T>, tag: T) {
         let now = ctx.ms();
         let old = self.updated_ms.is_some_and(|at| now >= at + self.settings.max_age_ms);
@@ -213,7 +214,8 @@ impl Metadata {
         }
     }
 
-    /// Applies a leader hint from a response (KIP-951). Returns whether it is newer than the cached leader.
+    /// Updates a partition's cached leader from the `leader` and leader `epoch` named in an error response (KIP-951).
+    /// Returns `false` and changes nothing unless the partition is known and the epoch is newer.
     pub(super) fn hint(&mut self, ctx: &mut Ctx<'_>, topic: &str, partition: i32, leader: Peer, epoch: i32) -> bool {
         let Some(known) = self.topics.get_mut(topic).and_then(|t| t.partitions.get_mut(partition as usize)) else {
             return false;

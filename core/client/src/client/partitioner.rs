@@ -23,7 +23,8 @@ pub fn murmur2(data: &[u8]) -> i32 {
     (hash ^ (hash >> 15)) as i32
 }
 
-/// Returns the partition for `key`, out of `partitions`. The chosen partition may have no leader.
+/// Returns the partition index for `key` in a topic with `partitions` partitions, using Kafka's murmur2 hash. The
+/// chosen partition may have no leader.
 pub fn partition_for_key(key: &[u8], partitions: usize) -> usize {
     (murmur2(key) & 0x7fff_ffff) as usize % partitions
 }
@@ -42,7 +43,8 @@ impl Sticky {
         self.partition
     }
 
-    /// Chooses among `count` partitions, preferring those for which `has_leader` is true.
+    /// Returns the sticky partition for keyless records. If there is none, picks one of the topic's `count` partitions
+    /// at random, preferring those for which `has_leader` is true.
     pub(super) fn choose(
         &mut self,
         count: usize,
@@ -60,8 +62,9 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// Counts bytes appended to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). Switches to another
-    /// partition after `batch.size` bytes if all batches are full, and always after twice that many.
+    /// Counts `bytes` appended to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). The next record
+    /// picks a partition again after `batch_size` bytes if `all_full` is set, and always after twice that many.
+    /// `all_full` means that the partition has no partly filled batch.
     pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {

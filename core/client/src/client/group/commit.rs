@@ -24,8 +24,9 @@ pub(super) struct ManualCommit {
 }
 
 impl Membership {
-    /// Starts a `commitSync` or `commitAsync`. Only `commitSync` blocks and is retried, for up to
-    /// `default.api.timeout.ms` (`ConsumerCoordinator.commitOffsetsSync`).
+    /// Queues a commit of `offsets`, like `commitSync` if `sync` is set and like `commitAsync` otherwise. Only
+    /// `commitSync` blocks the application and is retried, for up to `default.api.timeout.ms`
+    /// (`ConsumerCoordinator.commitOffsetsSync`).
     pub(in crate::client) fn commit_manually(
         &mut self,
         ctx: &Ctx<'_>,
@@ -100,8 +101,8 @@ impl Membership {
         self.config.enable_auto_commit || self.commits_on_revoke()
     }
 
-    /// Commits the positions of the owned partitions. Returns `false` if nothing was sent, for example because no
-    /// position changed.
+    /// Sends OffsetCommit for the owned partitions whose entry in `positions` differs from the committed offset.
+    /// Returns `false` if nothing was sent, for example because no position changed or a commit is in flight.
     pub(super) fn commit(
         &mut self,
         ctx: &mut Ctx<'_>,

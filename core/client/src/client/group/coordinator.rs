@@ -14,7 +14,8 @@ use super::{Membership, Tag};
 use crate::client::links::Peer;
 
 impl Membership {
-    /// Returns the coordinator if it is known, and otherwise sends FindCoordinator.
+    /// Returns the group coordinator's broker ID if it is known. Otherwise returns `None`, and sends FindCoordinator
+    /// unless a lookup is in flight or backing off.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>) -> Option<Peer> {
         if self.coordinator.is_some() || self.finding || self.not_before_ms > ctx.ms() {
             return self.coordinator;

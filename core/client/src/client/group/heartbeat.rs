@@ -71,8 +71,8 @@ impl Membership {
         }
     }
 
-    /// Leaves the group if the application has not polled for `max.poll.interval.ms`, and rejoins at the next poll.
-    /// Otherwise heartbeats would let a stuck application keep its partitions (KIP-62,
+    /// Leaves the group if `max.poll.interval.ms` has passed since the last poll, at `since_ms`. The member rejoins at
+    /// its next poll. Otherwise heartbeats would let a stuck application keep its partitions (KIP-62,
     /// `AbstractCoordinator.HeartbeatThread`).
     pub(super) fn leave_unless_polled(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer, since_ms: u64) {
         let is_member = matches!(self.stage, Stage::Syncing | Stage::Stable);

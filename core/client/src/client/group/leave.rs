@@ -10,7 +10,8 @@ use super::{Change, Leaving, Membership, Stage, Tag};
 use crate::client::{OffsetAndEpoch, links::Peer};
 
 impl Membership {
-    /// Resets the membership after removal from the group. The application is notified at its next poll.
+    /// Marks all partitions as lost and schedules a rejoin, because this member is no longer in the group. The
+    /// partitions are revoked at the application's next poll.
     pub(super) fn lose_all(&mut self) {
         self.stage = Stage::Unjoined;
         self.rejoin = true;
@@ -44,7 +45,8 @@ impl Membership {
         self.changes.push(Change::Revoked(partitions));
     }
 
-    /// Starts the final offset commit and leaves the group. Called once the application has finished.
+    /// Starts leaving the group. The final offset commit and the LeaveGroup request are sent by later calls to `drive`.
+    /// Call this once the application has finished processing.
     pub(in crate::client) fn leave(&mut self) {
         if self.leaving == Leaving::No {
             self.leaving = Leaving::Asked;
@@ -94,7 +96,7 @@ impl Membership {
         true
     }
 
-    /// Completes the leave, whether the LeaveGroup request succeeded, failed or was lost.
+    /// Marks a closing member as having left the group, whether its LeaveGroup request succeeded, failed or was lost.
     pub(super) fn complete_leave(&mut self) {
         if self.leaving == Leaving::Sent {
             self.leaving = Leaving::Done;

@@ -57,7 +57,8 @@ pub(super) enum Poll {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The number of the last accepted commit: the value of `sent` when that commit was sent.
+    /// The ordinal of the last offset commit that the coordinator accepted: the value that `sent` had once that commit
+    /// was sent.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
@@ -109,9 +110,9 @@ pub(super) struct Membership {
     assignor: Option<Assignor>,
     /// Whether the member must rejoin as soon as possible.
     rejoin: bool,
-    /// Whether offsets were already committed for the upcoming rebalance.
+    /// Whether the offset commit that precedes a rebalance, a revocation or leaving the group was already attempted.
     prepared: bool,
-    /// A JoinGroup response that arrived while the application was outside `poll()`.
+    /// The API version and bytes of a JoinGroup response, kept until the application is next inside `poll()`.
     join_answer: Option<(i16, Bytes)>,
     /// An assignment that was received but not yet applied.
     given: Option<BTreeSet<TopicPartition>>,
@@ -121,7 +122,8 @@ pub(super) struct Membership {
     /// The member ID and generation in which `owned` was assigned. The generation alone is ambiguous: a generation
     /// without an assignment is never persisted, so its number can be reused after a coordinator failover.
     owned_as: (String, i32),
-    /// The partitions and generation before the last eager revocation, which sticky assignors try to restore.
+    /// The partitions that the member owned before its last eager revocation, and their generation. Sticky assignors
+    /// try to restore them.
     had: (Vec<TopicPartition>, i32),
     /// Group leader only: the partition count of each topic at the last assignment.
     shared_out: Option<BTreeMap<String, i32>>,
@@ -201,8 +203,8 @@ impl Membership {
         self.generation
     }
 
-    /// Returns the member ID, the generation and the owned partitions. For a static member, the instance ID replaces
-    /// the member ID, because the member keeps its assignment when it rejoins under a new member ID (KIP-345).
+    /// Returns (member ID, generation, owned partitions) for the current assignment. A static member returns its
+    /// instance ID instead, because it keeps its assignment when it rejoins under a new member ID (KIP-345).
     pub(super) fn owned(&self) -> (&str, i32, impl Iterator<Item = &TopicPartition>) {
         let member = self.config.group_instance_id.as_ref().unwrap_or(&self.owned_as.0);
         (member, self.owned_as.1, self.owned.iter())
@@ -244,7 +246,8 @@ impl Membership {
         self.take_events(ctx);
     }
 
-    /// Advances the membership protocol. `positions` holds the application's position in each partition.
+    /// Sends whichever group requests are due: coordinator lookup, join, heartbeat, offset fetch, commit or leave.
+    /// `positions` holds the offsets to commit, and `poll` says whether the application is inside `poll()`.
     pub(super) fn drive(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -290,7 +293,8 @@ impl Membership {
         }
     }
 
-    /// Handles the group events that arrived since the last poll. Runs at the start of `poll()`.
+    /// Applies the group events that must wait until the application is inside `poll()`: a JoinGroup response, a new
+    /// assignment, or the loss of all partitions. `positions` holds the offsets to commit before a revocation.
     fn catch_up(
         &mut self,
         ctx: &mut Ctx<'_>,

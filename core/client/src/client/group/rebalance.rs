@@ -139,8 +139,9 @@ impl Membership {
         self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
-    /// Computes the assignment as the group leader. A static leader that rejoins skips the assignment, but still
-    /// monitors the partition counts (KIP-814, `ConsumerCoordinator.onLeaderElected`).
+    /// Runs `assignor` as the group leader, and returns each member's assignment for the SyncGroup request. Returns
+    /// none if the coordinator tells a rejoining static leader to skip the assignment, but still records the partition
+    /// counts (KIP-814, `ConsumerCoordinator.onLeaderElected`).
     fn perform_assignment(
         &mut self,
         assignor: Assignor,
@@ -203,8 +204,9 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// Applies the received assignment, inside `poll()`. Before revoking partitions, the application may commit offsets
-    /// in the new generation (`ConsumerCoordinator.onJoinComplete`).
+    /// Applies the assignment received from SyncGroup, if any, and revokes the partitions that it omits. If the
+    /// application commits on revocation, first commits `positions` in the new generation
+    /// (`ConsumerCoordinator.onJoinComplete`). Called only inside `poll()`.
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();

@@ -12,7 +12,8 @@ use crate::client::{
 };
 
 impl Producer {
-    /// Chooses the partition and puts the record into a batch.
+    /// Chooses the record's partition, out of the topic's `count` partitions, and appends the record to a batch.
+    /// `handle` identifies the record in its delivery report, and the delivery timeout runs from `created_ms`.
     pub(super) fn place(&mut self, ctx: &mut Ctx<'_>, record: Record, handle: u64, count: usize, created_ms: u64) {
         let batch_size = self.config.batch_size;
         let topic = self.topics.entry(record.topic.clone()).or_default();

@@ -32,9 +32,9 @@ impl Producer {
         }
     }
 
-    /// Fails `acks=0` batches whose connection closed before they were confirmed. A broker closes the connection when
-    /// such a request fails (`KafkaApis.handleProduceRequest`). The batches are not retried, because `acks=0` means at
-    /// most once.
+    /// Fails `acks=0` batches, given as (topic, partition, `Batch::serial`), whose connection closed before the broker
+    /// was known to have read them. A broker closes the connection when such a request fails
+    /// (`KafkaApis.handleProduceRequest`). They are not retried, because `acks=0` means at most once.
     pub(super) fn unconfirmed(&mut self, ctx: &mut Ctx<'_>, batches: Vec<(String, i32, u64)>) {
         for (topic, partition, serial) in batches {
             if let Some(batch) = self.queue(&topic, partition).and_then(|queue| queue.take_in_flight(serial)) {

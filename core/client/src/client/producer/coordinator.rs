@@ -44,8 +44,8 @@ impl Producer {
         }
     }
 
-    /// Returns the coordinator of `key` if it is ready for a request. Otherwise starts the lookup or the connection,
-    /// and returns `None`.
+    /// Returns the broker ID of the coordinator for `key`, a group ID or transactional ID according to `of`, if its
+    /// connection is ready. Otherwise starts the lookup or the connection, and returns `None`.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorType, key: &str) -> Option<Peer> {
         // Metadata omits a fenced broker, so no connection attempt would ever fail and trigger a new lookup.
         let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer));
@@ -87,7 +87,8 @@ impl Producer {
         }
     }
 
-    /// Clears any coordinator hosted on a broker that disconnected.
+    /// Handles a disconnect from the broker `peer`. If it was the group or transaction coordinator, that coordinator
+    /// will be looked up again.
     pub(super) fn coordinator_lost(&mut self, peer: Peer) {
         for of in [CoordinatorType::Group, CoordinatorType::Transaction] {
             let coordinator = self.coordinator(of);
@@ -95,7 +96,8 @@ impl Producer {
         }
     }
 
-    /// Backs off before a retry. Unless the error is CONCURRENT_TRANSACTIONS, the coordinator is also looked up again.
+    /// Schedules a retry with backoff after a request to the group or transaction coordinator, selected by `of`, failed
+    /// with `error`. Unless the error is CONCURRENT_TRANSACTIONS, the coordinator is also looked up again.
     pub(super) fn coordinator_failed(&mut self, ctx: &Ctx<'_>, of: CoordinatorType, error: ErrorCode) {
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         let coordinator = self.coordinator(of);

@@ -16,7 +16,8 @@ pub(super) struct Generator {
 }
 
 impl Producer {
-    /// Produces the records that are due. Those that do not fit in the buffer are skipped.
+    /// Sends the records that each load generator owes at its configured rate. Those that do not fit in the producer's
+    /// buffer are skipped.
     pub(super) fn generate(&mut self, ctx: &mut Ctx<'_>) {
         for i in 0..self.generators.len() {
             let g = &self.generators[i];
@@ -38,7 +39,8 @@ impl Producer {
     }
 }
 
-/// Overwrites the start of the value with the record's number, if it fits, to make each value unique.
+/// Returns a copy of `value` whose first bytes are replaced by `number` in decimal, so that each generated record is
+/// unique. Returns `value` unchanged if it is too short.
 fn numbered(value: &Bytes, number: u64) -> Bytes {
     let number = number.to_string();
     if number.len() > value.len() {

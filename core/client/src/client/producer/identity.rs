@@ -63,8 +63,9 @@ impl Producer {
         self.identity_not_before_ms = ctx.ms() + backoff_ms(base, max, self.identity_failures, &mut self.rng);
     }
 
-    /// Repairs sequence gaps by bumping the producer epoch, once the affected partition has no batches in flight. Other
-    /// partitions move to the current epoch when none of their batches has a sequence number.
+    /// Recovers from gaps in sequence numbers, which failed or expired batches leave. Once the affected partition has
+    /// no batch in flight, bumps the producer epoch and restarts its sequence at 0. Other partitions adopt the new
+    /// epoch when none of their batches has a sequence number.
     pub(super) fn resolve_sequences(&mut self) {
         let Some(mut identity) = self.identity else { return };
         if self.config.transactional_id.is_some() {

@@ -54,7 +54,7 @@ enum Tag {
     FindCoordinator(CoordinatorType),
     TxnOffsetCommit,
     EndTxn,
-    /// A Produce request, with the topic, partition and serial of each of its batches.
+    /// A Produce request, with the topic, partition and `Batch::serial` of each of its batches.
     Produce(Vec<(String, i32, u64)>),
     /// The ApiVersions request that confirms an `acks=0` Produce request, with the batches of that Produce request.
     Confirmation(Vec<(String, i32, u64)>),
@@ -62,7 +62,8 @@ enum Tag {
 
 #[derive(Clone, Debug, Default)]
 struct Topic {
-    /// Records waiting for the topic's partition count, each with its handle and creation time.
+    /// Records not yet in a batch, because the topic's partition count is unknown or a transaction is ending. Each is
+    /// (record, handle returned by `send`, creation time in milliseconds).
     waiting: Vec<(Record, u64, u64)>,
     partitions: Vec<Queue>,
     sticky: Sticky,
@@ -151,8 +152,9 @@ impl Producer {
         producer
     }
 
-    /// Buffers one record and returns its handle: 0, 1, 2, ... in call order. Ready batches are sent at the next input
-    /// or deadline, so a driver must check [`Machine::deadline`] again afterwards.
+    /// Buffers one record and returns a handle (0, 1, 2, ... in call order) that identifies it in its delivery report.
+    /// Nothing is sent until the next input or deadline, so the caller must check [`Machine::deadline`] again
+    /// afterwards.
     pub fn send(&mut self, ctx: &mut Ctx<'_>, record: Record) -> Result<u64, SendError> {
         if self.is_fenced() {
             return Err(SendError::Fenced);
@@ -187,12 +189,13 @@ impl Producer {
         std::mem::take(&mut self.deliveries)
     }
 
-    /// Whether an acknowledgement means that all in-sync replicas have the record.
+    /// Whether the producer uses `acks=all`, so that an acknowledgement means that all in-sync replicas have the
+    /// record.
     pub fn acks_all(&self) -> bool {
         self.config.acks == Acks::All
     }
 
-    /// The number of records accepted so far.
+    /// The number of records that `send` has accepted so far, whether or not they were delivered.
     pub fn records(&self) -> u64 {
         self.next_handle
     }
@@ -267,7 +270,8 @@ impl Producer {
         }
     }
 
-    /// Does all pending work and computes the next wake-up time.
+    /// Runs one pass of the sender: handles responses, expires old batches, advances the transaction and sends ready
+    /// batches. Then computes the next wake-up time.
     fn drive(&mut self, ctx: &mut Ctx<'_>) {
         self.links.expire(ctx);
         self.link_events(ctx);
