@@ -47,7 +47,8 @@ pub enum Source {
     Group = 8,
 }
 
-/// A candidate value for a key, with the name under which it was set.
+/// A value that one source, such as a topic override or the properties file, gives to a config key. `name` is the key
+/// or synonym under which it was set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Candidate {
     pub name: String,
@@ -55,7 +56,8 @@ pub struct Candidate {
     pub source: Source,
 }
 
-/// An effective value and all its candidates, in order of precedence.
+/// The effective value of a config key. `synonyms` lists the value from each source that sets one, highest precedence
+/// first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Value {
     pub value: Option<String>,
@@ -86,7 +88,9 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
     }
 }
 
-/// Returns the inherited value and its source. The value is converted to the key's unit but not otherwise normalized.
+/// Returns the value that a topic or group config `key` inherits from the broker's configuration or Kafka's default,
+/// and its source. The value is converted to the key's unit, such as hours to milliseconds, but not otherwise
+/// normalized.
 pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
     let (broker, cluster) = (ConfigResource::broker(node.node_id), ConfigResource::cluster());
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
@@ -105,8 +109,8 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// Converts a synonym's value to the unit of the main key, for example from hours to milliseconds. A negative time
-/// becomes -1, which means unlimited (Kafka: `logRetentionTimeMillis`).
+/// Converts `text`, a value set under the alternative config name `synonym`, to the unit of the main key, for example
+/// from hours to milliseconds. A negative time becomes -1, which means unlimited (Kafka: `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -126,7 +130,8 @@ fn converted(synonym: &Synonym, text: &str) -> String {
     }
 }
 
-/// Normalizes a value. An invalid value, which validation should have rejected, is returned unchanged.
+/// Returns `value` in the canonical text form for the type of the config `key`. An invalid value, which validation
+/// should have rejected, is returned unchanged.
 fn normalize(key: &ConfigKey, value: &str) -> String {
     key.parse(value).unwrap_or_else(|_| value.to_owned())
 }
@@ -143,7 +148,8 @@ pub fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey, node:
     Value { value: set.or_else(|| inherited(image, key, node)), synonyms }
 }
 
-/// Describes a group key (Kafka: `ConfigHelper.createGroupConfigEntry`).
+/// Returns the effective value of the config `key` for `group`, with the sources that set it, for DescribeConfigs
+/// (Kafka: `ConfigHelper.createGroupConfigEntry`).
 pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
     let mut synonyms = match key.synonyms.first() {
         Some(synonym) => Layers::of(image, node).candidates(synonym.name),
@@ -156,14 +162,16 @@ pub fn describe_group(image: &MetadataImage, group: &str, key: &ConfigKey, node:
     Value { value: set.or_else(|| inherited(image, key, node)), synonyms }
 }
 
-/// Describes a client metrics key (Kafka: `ConfigHelper.createClientMetricsConfigEntry`).
+/// Returns the effective value of the config `key` for the client metrics subscription `name`, for DescribeConfigs
+/// (Kafka: `ConfigHelper.createClientMetricsConfigEntry`).
 pub fn describe_client_metrics(image: &MetadataImage, name: &str, key: &ConfigKey) -> Value {
     let set = image.config(&ConfigResource::client_metrics(name), key.name).map(|value| normalize(key, value));
     let of = |value: &String| Candidate { name: key.name.into(), value: value.clone(), source: Source::ClientMetrics };
     Value { synonyms: set.iter().map(of).collect(), value: set.or_else(|| key.default.map(str::to_owned)) }
 }
 
-/// The layers of a broker's configuration, in order of precedence.
+/// The sources of a broker's configuration, highest precedence first: its own dynamic configs, the cluster-wide dynamic
+/// defaults, and its properties file.
 #[derive(Clone, Copy, Debug)]
 pub struct Layers<'a> {
     pub broker: &'a BTreeMap<String, String>,
@@ -178,7 +186,8 @@ impl<'a> Layers<'a> {
         Self { broker: of(ConfigResource::broker(node.node_id)), cluster: of(ConfigResource::cluster()), node }
     }
 
-    /// Describes a broker key, even one that Kafka does not define (Kafka: `ConfigHelper.createBrokerConfigEntry`).
+    /// Returns the effective value of the broker config `name`, with the sources that set it. Also works for a name
+    /// that Kafka does not define (Kafka: `ConfigHelper.createBrokerConfigEntry`).
     pub fn describe(&self, name: &str) -> Value {
         Value { value: self.value(name), synonyms: self.candidates(name) }
     }
@@ -207,7 +216,8 @@ impl<'a> Layers<'a> {
         self.value(name)?.parse().ok()
     }
 
-    /// Returns all candidate values of the key and its synonyms (Kafka: `ConfigHelper.configSynonyms`).
+    /// Returns every value that is set for the broker config `name` or its synonyms, including defaults, highest
+    /// precedence first (Kafka: `ConfigHelper.configSynonyms`).
     fn candidates(&self, name: &str) -> Vec<Candidate> {
         let names = table::broker_synonyms(name);
         let mut all = Vec::new();
@@ -223,8 +233,8 @@ impl<'a> Layers<'a> {
         all.into_iter().skip_while(|candidate| candidate.name != name).collect()
     }
 
-    /// Clamps an assignment interval to the bounds in the node's static configuration (Kafka:
-    /// `GroupCoordinatorConfig.clampDynamicConfigs`).
+    /// If `key` is `group.TYPE.assignment.interval.ms`, clamps `value` to the configured minimum and maximum for that
+    /// group type. Returns any other key's value unchanged (Kafka: `GroupCoordinatorConfig.clampDynamicConfigs`).
     fn clamped(&self, key: &ConfigKey, value: String) -> String {
         let kind = key.name.strip_prefix("group.").and_then(|name| name.strip_suffix(".assignment.interval.ms"));
         let Some(kind) = kind.filter(|kind| !kind.contains('.')) else { return value };
@@ -236,7 +246,8 @@ impl<'a> Layers<'a> {
     }
 }
 
-/// Returns the dynamic keys that override `name` when set.
+/// Returns the millisecond configs that take precedence over the broker config `name` when set dynamically, such as
+/// `log.retention.ms` for `log.retention.hours`.
 fn overriding(name: &str) -> impl Iterator<Item = &'static str> {
     const FINER: [&str; 4] = ["log.flush.interval.ms", "log.retention.ms", "log.roll.jitter.ms", "log.roll.ms"];
     FINER.into_iter().filter(move |finer| *finer != name && table::broker_synonyms(finer).contains(&name))

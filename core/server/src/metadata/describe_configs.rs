@@ -127,7 +127,8 @@ fn entries(
     }
 }
 
-/// Checks that `name` is this node's id, because a broker can describe only its own configuration.
+/// Checks that the resource name `name` is this node's id, because a broker can describe only its own configuration.
+/// `or` is appended to the expected id in the error message.
 fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),
@@ -139,7 +140,7 @@ fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     Err((ErrorCode::InvalidRequest, why))
 }
 
-/// Builds the config entries of one requested resource.
+/// One resource of a DescribeConfigs request, with the context needed to build its config entries.
 struct ResourceQuery<'a> {
     asked: &'a DescribeContext<'a>,
     request: &'a DescribeConfigsRequest,
@@ -177,7 +178,8 @@ impl ResourceQuery<'_> {
         names.iter().map(|name| self.broker_entry(name, layers.describe(name))).collect()
     }
 
-    /// Describes the cluster-wide default, which lists only explicitly set keys.
+    /// Returns the DescribeConfigs entries for the cluster-wide broker defaults. Only keys that were explicitly set are
+    /// listed.
     fn all_brokers(&self) -> Vec<DescribeConfigsResourceResult> {
         let set = self.asked.image.all_configs(&ConfigResource::cluster()).iter().filter(|(name, _)| self.wants(name));
         let entry = |(name, value): (&String, &String)| {
@@ -235,8 +237,8 @@ impl ResourceQuery<'_> {
     }
 }
 
-/// Lists the resources of the requested types: all topics and unfenced brokers, and other resources only if they have
-/// configs set.
+/// Handles ListConfigResources: lists the resources of the requested types. All topics and unfenced brokers are listed,
+/// but groups and client metrics subscriptions only if they have configs set.
 pub fn list(image: &MetadataImage, version: i16, request: &ListConfigResourcesRequest) -> ListConfigResourcesResponse {
     const KINDS: [i8; 5] = [32, 16, LOGGER, 4, 2];
     let served: &[i8] = if version == 0 { &[16] } else { &KINDS };

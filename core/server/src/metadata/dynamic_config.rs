@@ -17,7 +17,8 @@ use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
     ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Validates proposed dynamic configs for one broker, or for the cluster-wide default.
+/// Validates `proposed`, the complete new set of dynamic configs, against the current configuration `old`. It applies
+/// to one broker if `per_broker` is set, and otherwise to the cluster-wide default.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -66,8 +67,8 @@ pub(super) fn require(holds: bool, why: impl Into<String>) -> Result<(), String>
     if holds { Ok(()) } else { Err(format!("requirement failed: {}", why.into())) }
 }
 
-/// Returns the value of the first key in `names` that is set, in milliseconds. Each key is paired with the milliseconds
-/// in its unit (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
+/// Returns a duration in milliseconds from the first config in `names` that has a value. Each entry is (config name,
+/// milliseconds per unit of that config) (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
 fn time_ms(layers: &Layers<'_>, names: &[(&str, i64)]) -> Option<i64> {
     names.iter().find_map(|(name, unit_ms)| layers.number(name).map(|number| number.saturating_mul(*unit_ms)))
 }
@@ -80,7 +81,8 @@ fn retention_ms(layers: &Layers<'_>) -> i64 {
     if retention < 0 { -1 } else { retention }
 }
 
-/// Checks the constraints between the keys of one configuration.
+/// Checks that a broker's configs are consistent with each other, for example that `replica.fetch.wait.max.ms` does not
+/// exceed `replica.lag.time.max.ms`.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -133,8 +135,8 @@ pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
     require(idle < 0 || delay < idle, why)
 }
 
-/// Validates the per-address connection limits and returns the number of addresses (Kafka:
-/// `KafkaConfig.maxConnectionsPerIpOverrides`).
+/// Validates `text`, the value of `max.connections.per.ip.overrides`, and returns the number of distinct addresses in
+/// it (Kafka: `KafkaConfig.maxConnectionsPerIpOverrides`).
 fn connection_overrides(text: &str) -> Result<usize, String> {
     let mut addresses = BTreeSet::new();
     for (address, number) in dynamic_listeners::pairs("max.connections.per.ip.overrides", text)? {
@@ -242,8 +244,8 @@ fn check_connections(name: &str, number: Option<i64>) -> Result<(), String> {
     if number == Some(0) { Err(format!("Invalid {name} 0")) } else { Ok(()) }
 }
 
-/// Checks that a new thread count is between half and double the current one (Kafka:
-/// `DynamicThreadPool.validateReconfiguration`).
+/// Checks that the new value of the thread count config `name` is positive, and between half and double the old one.
+/// `what` is the start of the error message (Kafka: `DynamicThreadPool.validateReconfiguration`).
 fn check_threads(name: &str, old: Option<i64>, new: Option<String>, what: &str) -> Result<(), String> {
     let (Some(old), Some(new)) = (old, new.and_then(|new| value::integer(value::trim(&new)))) else { return Ok(()) };
     let refuse = |why: String| Err(format!("{what} update validation failed for {name}={new}, {why}"));
@@ -301,7 +303,8 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the list that APPEND or SUBTRACT starts from: the value that is set, or Kafka's default.
+/// Returns the current value of the list-valued broker config `name`, for an APPEND or SUBTRACT to modify: its value in
+/// `set`, or else Kafka's default. `what` names the operation in the error message.
 ///
 /// # Errors
 /// The key is unknown or is not a list. As in Kafka, an unset key with no default fails without a message.

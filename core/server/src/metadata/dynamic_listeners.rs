@@ -49,8 +49,9 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// Returns the keys and values that `new` sets for individual broker listeners, with the prefix `listener.name.NAME.`
-/// removed. The listener name in the prefix must be lowercase (Kafka: `ListenerName.configPrefix`).
+/// Returns (key, value) for each connection limit or network thread count that `new` sets for a single broker listener
+/// of `old`. The keys are returned without their prefix `listener.name.NAME.`, in which the name must be lowercase
+/// (Kafka: `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
@@ -70,9 +71,9 @@ pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static st
         .collect()
 }
 
-/// Rejects listener changes that a running node cannot apply. As in Kafka, an existing listener must keep its protocol.
-/// In addition, the listeners may only revert to those in the node's properties file, because accepting a secured or
-/// removed listener would silently leave the plaintext port open.
+/// Rejects listener changes that a running node cannot apply. As in Kafka, an existing listener must keep its security
+/// protocol. Unlike in Kafka, every listener must be PLAINTEXT, and `listeners` may only stay unchanged or revert to
+/// the properties file's value, because the node never opens or closes ports while running.
 ///
 /// # Errors
 /// The message for the first violation.
@@ -94,7 +95,8 @@ pub(super) fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), St
     Ok(())
 }
 
-/// Returns the security protocol of each listener.
+/// Returns a map from each listener's uppercase name to its security protocol, or Kafka's error message if the listener
+/// configs are invalid.
 fn protocols(layers: &Layers<'_>) -> Result<BTreeMap<String, String>, String> {
     let text = layers.value(LISTENERS).unwrap_or_default();
     let listeners = items(&text);
@@ -167,8 +169,8 @@ fn protocol_map(layers: &Layers<'_>, listeners: &[&str]) -> Result<BTreeMap<Stri
     Ok(map)
 }
 
-/// Parses `KEY:VALUE,KEY:VALUE` (Kafka: `AbstractKafkaConfig.getMap`). Errors match the message of Java's string index
-/// exception.
+/// Parses `text`, of the form `KEY:VALUE,KEY:VALUE`, into pairs (Kafka: `AbstractKafkaConfig.getMap`). An item without
+/// a colon fails with Kafka's error message, which names the config `property`.
 pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &'a str)>, String> {
     let mut pairs = Vec::new();
     let items = items(text);

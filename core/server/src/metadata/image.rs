@@ -45,7 +45,7 @@ impl ResourceType {
         }
     }
 
-    /// Returns the scope of this type's keys in the config table.
+    /// Returns the category of config keys (topic, broker, client metrics or group) that resources of this type accept.
     pub const fn scope(self) -> Scope {
         match self {
             Self::Topic => Scope::Topic,
@@ -278,9 +278,9 @@ impl MetadataImage {
         self.configs.get(resource)?.get(key).map(String::as_str)
     }
 
-    /// Returns the effective value of a topic's `key` on `node`, or `None` if the key is unknown. In order of
-    /// precedence: the topic override, this broker's dynamic config, the cluster-wide default (both under the key's
-    /// broker synonym), the broker's properties file, and Kafka's default.
+    /// Returns the effective value of a topic's config `key` on the broker `node`, or `None` if the key is unknown. The
+    /// first of these that is set wins: the topic override, the broker's dynamic config, the cluster-wide default, the
+    /// broker's properties file, and Kafka's default.
     pub fn topic_config(&self, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
         configs::topic_value(self, topic, key, node)
     }
@@ -318,7 +318,7 @@ impl MetadataImage {
         self.scram_credentials.get(user)?.get(&mechanism)
     }
 
-    /// Finalized levels of features.
+    /// Returns the name and finalized level of each cluster feature, such as `metadata.version`.
     pub fn features(&self) -> impl Iterator<Item = (&str, i16)> {
         self.features.iter().map(|(name, level)| (name.as_str(), *level))
     }

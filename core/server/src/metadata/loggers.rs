@@ -31,15 +31,16 @@ impl Loggers {
         self.levels.iter().map(|(name, level)| (*name, level.as_str()))
     }
 
-    /// Takes the events for the level changes since the last call.
+    /// Removes and returns the trace events for the log level changes made since the last call.
     pub fn take_events(&mut self) -> Vec<EventKind> {
         std::mem::take(&mut self.news)
     }
 
-    /// Applies all of the changes or none.
+    /// Applies the log level `changes` of an IncrementalAlterConfigs request, either all or none. The request's
+    /// resource name `resource` must be this `node`'s id. With `validate_only`, nothing is changed.
     ///
     /// # Errors
-    /// The error for the first invalid change.
+    /// The error for a wrong node id or for the first invalid change.
     pub fn change(
         &mut self,
         node: NodeId,

@@ -80,7 +80,7 @@ impl fmt::Display for QuotaEntity {
 /// Quota values by entity and key. Values are stored as `f64` bits, so that NaN equals itself.
 pub type Quotas = BTreeMap<QuotaEntity, BTreeMap<String, u64>>;
 
-/// The entity names that a filter component matches.
+/// The entity names that one component of a DescribeClientQuotas filter matches.
 enum NameFilter {
     /// Matches this name; `None` matches the default entity.
     Exactly(Option<String>),

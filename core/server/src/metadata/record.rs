@@ -34,7 +34,8 @@ pub enum RecordError {
 
 macro_rules! metadata_records {
     ($($name:ident($message:ident) = $key:literal, $text:literal;)*) => {
-        /// Every record the lab writes or reads.
+        /// A record of the `__cluster_metadata` log, with one variant for each record type that Kafka Lab reads or
+        /// writes.
         #[derive(Clone, Debug, PartialEq)]
         pub enum MetadataRecord {
             $($name($message),)*
@@ -47,7 +48,8 @@ macro_rules! metadata_records {
         })*
 
         impl MetadataRecord {
-            /// Kafka's key of this record type.
+            /// Returns the numeric id that identifies this record type in the metadata log (`apiKey` in Kafka's
+            /// schemas).
             pub const fn api_key(&self) -> u16 {
                 match self { $(Self::$name(_) => $key,)* }
             }
@@ -110,9 +112,8 @@ metadata_records! {
 }
 
 impl MetadataRecord {
-    /// Returns the record version that Kafka 4.3.1 writes at metadata version 4.3, as observed in its log. If the
-    /// metadata version determines it, this is the record's latest version. Otherwise it is the oldest version that has
-    /// the fields in use.
+    /// Returns the schema version in which to encode this record. It matches the version that Kafka 4.3.1 writes at
+    /// metadata version 4.3.
     pub fn version(&self) -> i16 {
         match self {
             Self::RegisterBroker(_) => 4,

@@ -136,8 +136,9 @@ impl BrokerRegistration {
         }
     }
 
-    /// Applies a change record. In `fenced`, 1 fences, -1 unfences and 0 means no change. A record can only start a
-    /// controlled shutdown; a new registration ends it (Kafka: `BrokerRegistrationFencingChange`,
+    /// Updates the broker's fenced flag, controlled shutdown flag and log directories from a change record. The
+    /// record's `fenced` is 1 to fence, -1 to unfence and 0 for no change. A change record can start a controlled
+    /// shutdown, but only a new registration ends it (Kafka: `BrokerRegistrationFencingChange`,
     /// `BrokerRegistrationInControlledShutdownChange`).
     pub(super) fn change(&mut self, change: &BrokerRegistrationChangeRecord) {
         match change.fenced {
