@@ -37,16 +37,18 @@ pub enum ServerMessage {
         cluster_id: String,
         /// `HOST:PORT,...` for Kafka clients.
         bootstrap: String,
-        /// Features that a real cluster does not support. The page shows the reason in place of the control.
+        /// The simulator's features that a real cluster does not support. For each, the web page shows the reason in
+        /// place of its button or control.
         cannot: Vec<UnsupportedFeature>,
     },
-    /// The changed sections of the view. `at` and all other times use the supervisor's clock.
+    /// The parts of the displayed cluster state that changed since the previous update. All times in it use the clock
+    /// of the supervisor, the process that runs the nodes.
     Update(Box<Update>),
     /// Events in the order received. `dropped` counts earlier events that were discarded because they arrived too fast.
     Events { events: Vec<Event>, dropped: u64 },
     /// The response to the action with this id. `error` is set if the action failed.
     Done { id: u64, error: Option<String> },
-    /// The contents of this page's terminal, sent on every change.
+    /// The current contents of the terminal in the web page that opened this connection. Sent whenever they change.
     Typed(TerminalCommand),
     /// The response to [`LiveRequest::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
     /// `len` is its full length.
@@ -64,7 +66,7 @@ pub struct UnsupportedFeature {
 /// A message from the page to the server.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ClientMessage {
-    /// Chosen by the page and echoed in the response.
+    /// A request id that the web page chooses. The server repeats it in the response.
     pub id: u64,
     #[serde(flatten)]
     pub ask: LiveRequest,
@@ -73,11 +75,12 @@ pub struct ClientMessage {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum LiveRequest {
-    /// Requests the bytes of a frame from a recent `Sent` event.
+    /// Requests the bytes of a Kafka request or response. `frame` is the id of the recent `Sent` event that recorded
+    /// it.
     Frame {
         frame: EventId,
     },
-    /// Requests the topics and clients of this lesson.
+    /// Asks the server to set up the named lesson's topics and clients on the running cluster.
     Lesson {
         lesson: String,
     },

@@ -35,8 +35,8 @@ impl Records {
         matches!(self, Self::Null)
     }
 
-    /// Returns the data as one buffer, concatenating parts if needed. Null yields an empty buffer. Must not be called
-    /// on data with file parts, which only senders hold.
+    /// Returns the record data as one buffer, concatenating its pieces if needed; null yields an empty buffer. Must not
+    /// be called if a piece refers to a file (`Part::File`), which happens only in messages that are being sent.
     pub fn bytes(&self) -> Bytes {
         match self {
             Self::Null => Bytes::new(),

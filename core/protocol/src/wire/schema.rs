@@ -50,7 +50,7 @@ pub struct Field {
     pub ignorable: bool,
 }
 
-/// Kafka's types.
+/// The type of a message field, as named in Kafka's protocol schemas.
 #[derive(Debug)]
 pub enum Kind {
     Bool,

@@ -5,7 +5,7 @@ use lab_derive::Message;
 
 use super::schema::Schema;
 
-/// The schemas of the record's key and value.
+/// The schemas of the key and the value of a `__transaction_state` record.
 pub const SCHEMAS: &[&Schema] = &[TransactionLogKey::SCHEMA, TransactionLogValue::SCHEMA];
 
 #[derive(Clone, Debug, PartialEq, Message)]

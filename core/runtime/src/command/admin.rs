@@ -34,7 +34,7 @@ pub enum AdminCommand {
         key: String,
         value: String,
     },
-    /// Deletes the records before this offset.
+    /// Deletes the partition's records whose offsets are below `before`.
     DeleteRecords {
         partition: TopicPartition,
         before: i64,
@@ -106,8 +106,9 @@ impl AdminCommand {
         self.send_with(FrameEncoder)
     }
 
-    /// Builds the request and passes it to a sender. The request can go to any broker, which forwards it to the
-    /// controller. The exception is [`Self::DeleteRecords`], which must go to the partition's leader.
+    /// Builds the Kafka request for this command, passes it to the sender `somebody`, and returns the sender's result.
+    /// The request can go to any broker, which forwards it to the controller, except that [`Self::DeleteRecords`] must
+    /// go to the partition's leader.
     pub fn send_with<A: AdminSender>(&self, somebody: A) -> A::Answer {
         match self.clone() {
             Self::DeleteTopic { topic } => somebody.ask(6, &delete_topic(topic), |response| {
@@ -171,7 +172,8 @@ pub fn delete_records(partition: TopicPartition, before: i64) -> DeleteRecordsRe
     DeleteRecordsRequest { topics, timeout_ms: TIMEOUT_MS }
 }
 
-/// Builds a request that reassigns each partition to its replicas. `None` cancels a reassignment.
+/// Builds an AlterPartitionReassignments request from (partition, new replica ids) pairs. `None` in place of the ids
+/// cancels that partition's ongoing reassignment.
 pub fn reassign(
     moves: impl IntoIterator<Item = (TopicPartition, Option<Vec<i32>>)>,
 ) -> AlterPartitionReassignmentsRequest {
@@ -188,7 +190,8 @@ pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeade
     ElectLeadersRequest { topic_partitions: Some(partitions.into_iter().map(asked).collect()), ..Default::default() }
 }
 
-/// A sender of [`AdminCommand`] requests.
+/// A transport for the Kafka request that an [`AdminCommand`] builds. The implementation decides how to send the
+/// request and what to return.
 pub trait AdminSender {
     type Answer;
 
@@ -202,7 +205,7 @@ pub trait AdminSender {
     ) -> Self::Answer;
 }
 
-/// An error code and an optional error message.
+/// The result of an admin request: (Kafka error code, 0 for success; optional error message).
 pub type AdminOutcome = (i16, Option<String>);
 
 struct FrameEncoder;

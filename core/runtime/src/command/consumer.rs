@@ -85,9 +85,10 @@ pub enum OffsetReset {
     None,
     /// The first record that is at most this many milliseconds old (KIP-1106).
     ByDuration(u64),
-    /// This offset, or the earliest if it is out of range.
+    /// Starts at this offset, or at the earliest offset if this one is out of range.
     Offset(i64),
-    /// The first record at or after this timestamp (Unix milliseconds), or the end.
+    /// Starts at the first record at or after this timestamp (Unix milliseconds), or at the end of the log if there is
+    /// none.
     Timestamp(i64),
 }
 

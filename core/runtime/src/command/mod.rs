@@ -23,8 +23,8 @@ pub enum Command {
     Flush,
     /// Admin: create a topic, retrying until it succeeds or fails permanently.
     CreateTopic { topic: String, partitions: i32, replication_factor: i16, configs: Vec<(String, String)> },
-    /// Consumer: a command for its simulated application.
+    /// Consumer: control the simulated application, for example by seeking or pausing a partition.
     Consumer(ConsumerCommand),
-    /// CLI tool: a line of input.
+    /// CLI tool: a line of text that the user typed.
     Type(String),
 }

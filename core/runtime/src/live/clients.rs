@@ -9,7 +9,8 @@ use crate::view::{
     ProducerView,
 };
 
-/// Adds external clients to `view`. The lab's own clients report their state themselves and are already present.
+/// Adds the external producers and consumers to `view`, inferring them from the connections and groups that the brokers
+/// report. Kafka Lab's own clients are skipped, because they report their state themselves.
 pub fn add_clients(view: &mut ClusterView) {
     let ours = |name: &str| view.clients.iter().any(|client| client.who().name == name);
     let (groups, clients) = (view.groups(), view.connected_clients());
@@ -43,8 +44,8 @@ fn name(client: &ConnectedClient) -> String {
     if client.client_id.is_empty() { "unnamed".into() } else { client.client_id.clone() }
 }
 
-/// Returns one consumer per group member with this client id, or a single manually assigned consumer if there are no
-/// members.
+/// Returns the consumers that `client` represents: one for each of `members`, the group members that use its client id.
+/// If `members` is empty, returns a single consumer without a group.
 fn consumers_of(
     view: &ClusterView,
     client: ConnectedClient,
@@ -80,8 +81,8 @@ fn consumers_of(
     }
 }
 
-/// Matches the connections of `client` to group members. Returns the member index and the connection for each
-/// unambiguous match.
+/// Works out which group member owns each fetch connection of `client`. Returns (index into `members`, connection) for
+/// each connection that only one member can own.
 ///
 /// A member is a candidate if it is assigned every partition that the connection fetches. A member has at most one
 /// fetch connection per broker, so a match rules the member out for that broker's other connections. The most recently
@@ -151,10 +152,11 @@ mod tests {
         GroupView { id: id.into(), generation: 3, members: members.iter().map(member).collect(), ..Default::default() }
     }
 
-    /// A partition and an offset.
+    /// A consumer's position, as (partition index, offset).
     type Position = (i32, i64);
 
-    /// Returns each consumer's member id and known positions.
+    /// Runs `add_clients` on a cluster with these groups and these connections per broker. Returns (member id, known
+    /// positions) for each consumer that it infers.
     fn inferred_consumers(
         groups: Vec<GroupView>,
         brokers: Vec<Vec<ConnectionView>>,

@@ -11,22 +11,24 @@ use crate::{
     },
 };
 
-/// The sections that changed between two versions of a view.
+/// An incremental update of a `ClusterView`: the parts that changed since the previous update.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Update {
-    /// Increases by one with each update, starting at 1 on each connection.
+    /// The update's sequence number. It starts at 1 on each connection and increases by one with each update.
     pub version: u64,
     pub at: Time,
-    /// Number of events so far.
+    /// The total number of trace events that the cluster has recorded so far.
     pub events: u64,
     pub sections: Vec<Section>,
 }
 
-/// An independently updated part of the view. It replaces the previous value.
+/// A part of a `ClusterView` that is sent on its own when it changes. The receiver replaces its previous value of that
+/// part.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "section", rename_all = "snake_case")]
 pub enum Section {
-    /// The state of the process. Its broker and controller state are separate sections.
+    /// A node's identity and process state. Its broker and controller state are sent in the `Broker` and `Controller`
+    /// variants.
     Node {
         id: NodeId,
         kind: NodeKind,
@@ -63,13 +65,14 @@ pub enum Section {
     Presets {
         views: Vec<Preset>,
     },
-    /// The lab's own clients, if any.
+    /// The state of Kafka Lab's own clients, as opposed to external applications.
     LabClients {
         views: Vec<ClientView>,
     },
 }
 
-/// The sending side: computes updates relative to the last view sent.
+/// The server's side of incremental view updates. It remembers the last `ClusterView` sent and computes what has
+/// changed since.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     version: u64,
@@ -77,7 +80,8 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// Returns the update for `view`, or `None` if no section has changed.
+    /// Returns the parts of `view` that differ from the last view sent, and remembers `view` as sent. Returns `None` if
+    /// nothing changed, except on the first call.
     pub fn of(&mut self, view: &ClusterView) -> Option<Update> {
         let mut sections = Vec::new();
         for node in &view.nodes {
@@ -135,7 +139,7 @@ fn changes_of_node(node: &NodeView, sent: Option<&NodeView>, sections: &mut Vec<
     }
 }
 
-/// Returns a copy of `broker` without the fields that have their own sections.
+/// Returns a copy of `broker` without its replicas and client connections, which are sent as separate updates.
 fn broker_summary(broker: &BrokerView) -> BrokerView {
     BrokerView {
         broker_epoch: broker.broker_epoch,
@@ -149,7 +153,8 @@ fn broker_summary(broker: &BrokerView) -> BrokerView {
     }
 }
 
-/// The receiving side: rebuilds the view from updates.
+/// The receiver's side of incremental view updates. It rebuilds the full `ClusterView` by applying each `Update` in
+/// order.
 #[derive(Clone, Debug, Default)]
 pub struct Assembly {
     version: u64,

@@ -11,7 +11,7 @@ pub fn assumed_version<R: Request>() -> i16 {
     *R::versions().end()
 }
 
-/// The minimum and maximum version by API key.
+/// The API versions that a node supports, as a map from API key to (minimum version, maximum version).
 #[derive(Clone, Debug)]
 pub(super) struct NodeApiVersions(BTreeMap<i16, (i16, i16)>);
 

@@ -39,8 +39,8 @@ pub(super) struct Connection<T> {
 pub(super) enum ConnectionState {
     Connecting,
     CheckingApiVersions,
-    /// Ready for requests, with the node's API versions. `None` means that versions were not negotiated, and the node
-    /// is assumed to support all of this build's versions.
+    /// Ready for requests, with the API versions that the node supports. `None` means that versions were not
+    /// negotiated, and the node is assumed to support every version that this program does.
     Ready(Option<NodeApiVersions>),
 }
 
@@ -50,7 +50,8 @@ pub(super) struct InFlight<T> {
     pub(super) version: i16,
     /// The time at which the request times out.
     pub(super) deadline: Time,
-    /// The caller's tag for the request, or `None` for the internal ApiVersions request.
+    /// The value that the caller attached to recognize the response, or `None` for the client's own ApiVersions
+    /// request.
     pub(super) tag: Option<T>,
 }
 

@@ -18,8 +18,8 @@ use crate::{
     trace::EventKind,
 };
 
-/// Maximum number of frames queued behind the current request. A driver stops reading when it is muted, so only frames
-/// that it had already read can arrive after that.
+/// The maximum number of requests queued on a connection behind the one in progress. The I/O driver stops reading a
+/// muted connection, so the queue holds only frames that it had already read.
 const WAITING_MAX: usize = 128;
 
 /// A server's inbound connections. `C` is the server's own per-connection state.
@@ -28,10 +28,12 @@ pub struct Connections<C> {
     conns: BTreeMap<ConnId, Connection<C>>,
     /// Idle connections that have a frame waiting.
     ready: VecDeque<ConnId>,
-    /// Connections whose request started during the current input.
+    /// The connections whose request started while the current input was being handled. `mute_busy` mutes those that
+    /// still await a response.
     begun: Vec<ConnId>,
     quotas: Quotas,
-    /// Connections that wait for admission, oldest first. They are busy and muted.
+    /// New connections that wait, oldest first, until the connection limits allow them. They are marked busy and are
+    /// not read meanwhile.
     backlog: VecDeque<ConnId>,
 }
 
@@ -106,7 +108,8 @@ impl<C: Default> Connections<C> {
         self.backlog.front().and_then(|_| self.quotas.next_admission())
     }
 
-    /// Applies new limits. Returns the least recently used connections above `max.connections`, for the caller to close.
+    /// Replaces the connection limits. If more connections are open than the new `max.connections` allows, returns the
+    /// least recently used of them for the caller to close.
     #[must_use]
     pub fn set_limits(&mut self, limits: Limits) -> Vec<ConnId> {
         self.quotas.limits = limits;
@@ -156,8 +159,9 @@ impl<C: Default> Connections<C> {
         self.conns.get(&conn)
     }
 
-    /// Queues a received frame. Returns `false` if the queue exceeds its limits, in which case the caller must close
-    /// the connection.
+    /// Queues a request frame received on `conn`; `cause` is the trace event that sent it. Returns `false` if the
+    /// connection's queue now exceeds `max_bytes` or `WAITING_MAX` frames, in which case the caller must close the
+    /// connection.
     #[must_use]
     pub fn received(
         &mut self,
@@ -177,12 +181,14 @@ impl<C: Default> Connections<C> {
         c.waiting.len() <= WAITING_MAX && c.waiting_bytes <= max_bytes
     }
 
-    /// Whether a frame may be ready to handle.
+    /// Whether `next_frame` may have a request to return. It can be true although the connection in question has since
+    /// closed.
     pub fn has_ready(&self) -> bool {
         !self.ready.is_empty()
     }
 
-    /// Returns the next frame to handle and its connection, which becomes busy.
+    /// Takes the next request to handle, as (connection, frame, trace event that sent it). The connection yields no
+    /// further request until this one completes.
     pub fn next_frame(&mut self) -> Option<(ConnId, Bytes, Option<EventId>)> {
         while let Some(conn) = self.ready.pop_front() {
             let Some(c) = self.conns.get_mut(&conn) else { continue };
@@ -199,7 +205,8 @@ impl<C: Default> Connections<C> {
         None
     }
 
-    /// Mutes the connections whose request did not complete immediately, until the response is sent.
+    /// Stops reading from each connection whose newly started request has no response yet. Reading resumes when the
+    /// request completes.
     pub fn mute_busy(&mut self, ctx: &mut Ctx) {
         while let Some(conn) = self.begun.pop() {
             if let Some(c) = self.conns.get_mut(&conn)
@@ -227,8 +234,8 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Sends an encoded response frame, and traces the current event as its cause. Use this instead of
-    /// `respond_with_frame` for a request that waited for that event.
+    /// Sends an encoded response frame. Unlike `respond_with_frame`, it records the current trace event as the
+    /// response's cause, not the request's arrival. Use it for a delayed request that this event completed.
     pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);
@@ -251,7 +258,8 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Reports the peer's node id to the driver, once, so that links can be cut by node.
+    /// Reports to the I/O driver that the peer of `conn` is `node`, unless it has already done so. The driver needs
+    /// this to inject network faults between two nodes.
     pub fn identify(&mut self, ctx: &mut Ctx, conn: ConnId, node: NodeId) {
         if let Some(c) = self.conns.get_mut(&conn)
             && c.node != Some(node)

@@ -23,7 +23,8 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Reads the limits of a broker or a controller. `value` returns the effective value of a broker key.
+    /// Reads the connection limits for the broker or controller listener `kind`. `value` looks up the effective value
+    /// of a broker config key.
     pub fn read(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Self {
         let number = |key: &str| value(key)?.trim().parse::<u64>().ok().filter(|&n| n < i32::MAX as u64);
         let listener = only_listener(kind, &value);
@@ -39,8 +40,8 @@ impl Limits {
     }
 }
 
-/// Returns the lower-case name of the server's only listener. Returns `None` if there are several, because a connection
-/// does not record which listener accepted it.
+/// Returns the lower-case name of the node's only listener of `kind` (broker or controller); `value` looks up a config
+/// key. Returns `None` unless there is exactly one, because a connection does not record which listener accepted it.
 fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let names = |key: &str| -> Vec<String> {
         let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();
@@ -92,7 +93,8 @@ pub(super) struct Quotas {
     pub(super) limits: Limits,
     total: u64,
     by_host: BTreeMap<String, u64>,
-    /// The time until which earlier connections have used up the creation rate.
+    /// The state of the rate limit on new connections. Each connection moves this time forward by its share of a
+    /// second, and new ones wait while it is more than `RATE_WINDOW_US` ahead of the clock.
     rate_spent_until: Time,
 }
 

@@ -10,7 +10,8 @@ use crate::wire::records::Records;
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     pub(super) buffer: Vec<u8>,
-    /// The record data, each part with the buffer position at which it belongs.
+    /// The record data, which is kept outside `buffer` to avoid copying it, as (position in `buffer` at which it
+    /// belongs, data).
     parts: Vec<(usize, Part)>,
     pub(super) lenient: bool,
 }
@@ -36,7 +37,8 @@ impl Writer {
         self.lenient
     }
 
-    /// Returns the parts of the frame, in order.
+    /// Returns the encoded frame as pieces to send in order: slices of the writer's buffer, with the uncopied record
+    /// data between them.
     pub fn into_parts(self) -> Vec<Part> {
         let buffer = Bytes::from(self.buffer);
         if self.parts.is_empty() && !buffer.is_empty() {
@@ -62,7 +64,7 @@ impl Writer {
         if self.parts.is_empty() { self.buffer.into() } else { Records::Parts(self.into_parts()).bytes() }
     }
 
-    /// Bytes written so far, parts included.
+    /// Returns the number of bytes written so far, including the record data that is kept outside the buffer.
     pub fn len(&self) -> usize {
         self.buffer.len() + self.parts.iter().map(|(_, part)| part.len()).sum::<usize>()
     }
@@ -76,7 +78,7 @@ impl Writer {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// Appends a part without copying it.
+    /// Appends a piece of record data, in memory or in a file, by reference instead of copying it into the buffer.
     pub fn part(&mut self, part: Part) {
         if !part.is_empty() {
             self.parts.push((self.buffer.len(), part));
@@ -155,7 +157,8 @@ impl Writer {
     }
 }
 
-/// The start position of a tagged field's content.
+/// Marks where the content of a tagged field starts. `Writer::begin_tag` returns it, and `Writer::end_tag` uses it to
+/// insert the content's length.
 #[derive(Debug)]
 pub struct TagMark {
     start: usize,
