@@ -29,9 +29,11 @@ pub struct Reply {
     pub principal: String,
     /// The listener that received the request. `None`: the default listener.
     pub listener: Option<Arc<str>>,
-    /// The event that causes the response: the request's arrival, or the event that it waited for.
+    /// The trace event recorded as the cause of the response: the request's arrival, or the event that a delayed
+    /// request waited for.
     pub cause: Option<EventId>,
-    /// Correlation id of the envelope that the request came in (KIP-590).
+    /// The correlation id of the Envelope request in which a broker forwarded this request (KIP-590). `None` if the
+    /// client sent it directly.
     pub envelope: Option<i32>,
 }
 
@@ -41,7 +43,8 @@ impl Reply {
         Self { conn, api_key, version, correlation_id, client_id, principal, listener: None, cause, envelope: None }
     }
 
-    /// The name of the listener whose addresses the response may contain (KIP-103).
+    /// Returns the name of the listener that received the request. Broker addresses in the response must be those of
+    /// this listener (KIP-103).
     pub fn listener_name(&self) -> &str {
         self.listener.as_deref().unwrap_or(DEFAULT_LISTENER)
     }
@@ -72,7 +75,8 @@ impl Reply {
         }
     }
 
-    /// Encodes a response that rejects the envelope itself.
+    /// Encodes an Envelope response that carries `error` and no inner response, to reject a forwarded request as a
+    /// whole.
     pub fn frame_envelope_error(&self, error: ErrorCode) -> Vec<Part> {
         envelope_response(self.envelope.unwrap_or(self.correlation_id), None, error)
     }

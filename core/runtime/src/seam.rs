@@ -20,14 +20,16 @@ use crate::{
     trace::EventKind,
 };
 
-/// An event delivered to a node. Inputs own their data, and a list of them fully describes a node's run.
+/// An event that the I/O driver delivers to a node's state machine. Inputs own their data, so a recorded list of them
+/// can replay the node's run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Input {
-    /// `deadline()` was reached. A spurious wake is a no-op.
+    /// The time returned by `Machine::deadline` has been reached. A wake-up that arrives early has no effect.
     Wake,
     /// A connection is usable: accepted (`listener` is set) or opened by [`Output::Open`] (`listener` is `None`).
     Opened { conn: ConnId, listener: Option<Listener>, peer: String, principal: String },
-    /// One whole Kafka frame, without its length prefix. `cause` is the simulator's link to the event that sent it.
+    /// One whole Kafka frame arrived, without its length prefix. In the simulator, `cause` is the trace event that sent
+    /// it.
     Frame { conn: ConnId, bytes: Bytes, cause: Option<EventId> },
     /// The connection's send buffer, which had filled up, has drained.
     Writable { conn: ConnId },
@@ -59,7 +61,8 @@ pub enum Output {
     Close {
         conn: ConnId,
     },
-    /// Send one frame. The driver writes the length prefix and then the parts. `cause` names the event that led here.
+    /// Send one frame: the driver writes the length prefix and then `parts` in order. `cause` is the trace event that
+    /// led to sending it.
     Send {
         conn: ConnId,
         parts: Vec<Part>,
@@ -72,17 +75,20 @@ pub enum Output {
     Unmute {
         conn: ConnId,
     },
-    /// Make the target durable. Completed by exactly one `Synced`.
+    /// Flush `target` to disk (fsync). The driver responds with exactly one `Input::Synced` that carries the same
+    /// `token`.
     Sync {
         token: Token,
         target: SyncTarget,
     },
-    /// Run a long, pure computation. Completed by exactly one `JobDone`.
+    /// Run a long, pure computation in the background. The driver responds with exactly one `Input::JobDone` that
+    /// carries the same `token`.
     Job {
         token: Token,
         job: Job,
     },
-    /// Identifies the connection's peer (from its fetches or registration), because links are cut by node id.
+    /// Reports which node is at the other end of `conn`, as learned from its fetches or registration. The driver needs
+    /// this to inject network faults between two nodes.
     Identified {
         conn: ConnId,
         peer: NodeId,
@@ -121,7 +127,8 @@ impl Ctx<'_> {
     }
 }
 
-/// The id counters of an [`Outbox`].
+/// The counters from which an [`Outbox`] allocates event ids, connection ids and tokens. `Outbox::resume` continues
+/// from a saved copy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Numbering {
     event: u64,
@@ -143,8 +150,8 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Creates an outbox. `salt` separates the ids of a node's two state machines (0 for the broker, 1 for the
-    /// controller).
+    /// Creates an empty outbox for `node` that emits trace events if `tracing` is set. `salt` keeps the event and
+    /// connection ids of a node's two state machines distinct: 0 for the broker, 1 for the controller.
     pub fn new(node: NodeId, salt: u8, tracing: bool) -> Self {
         let base = u64::from(salt) << 36;
         Self {
@@ -168,7 +175,8 @@ impl Outbox {
         Numbering { event: self.next_event, conn: self.next_conn, token: self.next_token }
     }
 
-    /// Sets the cause of the events and frames that follow. The driver calls this before each input.
+    /// Starts the handling of one input: `cause` becomes the trace event that caused the events and frames that follow.
+    /// The driver calls this before each input.
     pub fn begin(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }
@@ -260,7 +268,7 @@ impl Outbox {
         id
     }
 
-    /// The cause that the next event or frame will have.
+    /// Returns the trace event that will be recorded as the cause of the next event or frame.
     pub fn cause(&self) -> Option<EventId> {
         self.cause
     }
@@ -274,7 +282,8 @@ impl Outbox {
         self.tracing = tracing;
     }
 
-    /// Sets whether notes are emitted while tracing is off.
+    /// Sets whether the rare events recorded with `note`, such as elections and disk errors, are emitted even while
+    /// tracing is off.
     pub fn set_noting(&mut self, noting: bool) {
         self.noting = noting;
     }

@@ -76,7 +76,7 @@ pub enum EventKind {
         key: String,
         /// `None` if the key was reset to its default.
         value: Option<String>,
-        /// The reason why the value has no effect, or `None` if it takes effect.
+        /// The reason why the configured value has no effect in Kafka Lab, or `None` if it takes effect.
         without_effect: Option<String>,
     },
     /// A node sent a frame. Heartbeats, empty fetches and metadata polls are marked `background` and hidden by default.
@@ -118,7 +118,7 @@ pub enum EventKind {
     MetadataReplayed {
         offset: i64,
     },
-    /// The quorum or the active controller rejected this node with a non-retriable error.
+    /// The controller `by` rejected this node's request with the non-retriable Kafka error code `error`.
     TurnedAway {
         by: NodeId,
         error: i16,
@@ -250,7 +250,7 @@ pub enum EventKind {
         end_offset: i64,
         cut_bytes: u64,
     },
-    /// The log cleaner compacted the dirty range between these offsets.
+    /// The log cleaner compacted the partition's records between the offsets `from` and `to`.
     LogCleaned {
         partition: TopicPartition,
         from: i64,
@@ -339,7 +339,8 @@ pub enum EventKind {
         member: String,
         partitions: Vec<TopicPartition>,
     },
-    /// A consumer stopped reading these partitions. `lost` means that it is no longer a member of the group.
+    /// A consumer stopped reading these partitions. `lost` is true if it had been removed from the group, and false if
+    /// it revoked them for a rebalance.
     PartitionsRevoked {
         group: String,
         generation: i32,
@@ -509,7 +510,8 @@ pub enum ElectionTrigger {
     DiskFull,
 }
 
-/// A summary of a frame, available without decoding it in the wire panel.
+/// A summary of one Kafka request or response that was sent. The UI uses it to display the message without decoding its
+/// bytes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FrameFacts {
     pub from: NodeId,
@@ -519,7 +521,7 @@ pub struct FrameFacts {
     pub correlation_id: i32,
     pub response: bool,
     pub bytes: u32,
-    /// The expected arrival time, barring link faults.
+    /// The time at which the frame will arrive, unless a network fault drops or delays it.
     pub arrives_at: Time,
     /// Whether the frame is hidden by default, because it carries no data or new information.
     pub background: bool,

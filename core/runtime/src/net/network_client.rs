@@ -39,7 +39,8 @@ pub struct NetworkSettings {
     pub discover_broker_versions: bool,
 }
 
-/// An event for the caller. `T` is the tag that was attached to the request.
+/// A response, lost request or disconnection that `NetworkClient` reports to its caller. `T` is the value that the
+/// caller attached to the request to recognize it.
 #[derive(Clone, Debug, PartialEq)]
 pub enum NetworkEvent<T> {
     Answer {
@@ -53,7 +54,7 @@ pub enum NetworkEvent<T> {
         node: NodeId,
         tag: T,
     },
-    /// A connection closed or, if `refused`, could not be established.
+    /// The connection to `node` closed. `refused` is true if it was never established.
     Disconnected {
         node: NodeId,
         refused: bool,
@@ -86,7 +87,7 @@ impl<T> NetworkClient<T> {
     }
 }
 
-/// Sending requests.
+/// Methods that encode and send requests.
 impl<T> NetworkClient<T> {
     /// Returns the highest version of `R` that both sides support, at most `limit`. `None` if there is none or the node
     /// is not ready.
@@ -98,12 +99,13 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// Returns the tags of the requests in flight to `node`, oldest first.
+    /// Returns the values that the caller attached to the requests still awaiting a response from `node`, oldest first.
     pub fn in_flight(&self, node: NodeId) -> impl Iterator<Item = &T> {
         self.connection(node).into_iter().flat_map(|c| &c.in_flight).filter_map(|request| request.tag.as_ref())
     }
 
-    /// Sends a request to a node that is ready. The response, or its loss, is reported with `tag`.
+    /// Sends a request to `node`, whose connection must be ready. `tag` is any value of the caller's choice; it comes
+    /// back in the `NetworkEvent` that reports the response or its loss.
     pub fn send<R: Request>(&mut self, ctx: &mut Ctx<'_>, node: NodeId, version: i16, request: &R, tag: T) {
         self.send_with_timeout(ctx, node, version, request, tag, self.settings.request_timeout_ms);
     }
@@ -175,7 +177,7 @@ impl<T> NetworkClient<T> {
     }
 }
 
-/// Handling inputs and timeouts.
+/// Methods that handle connection events, responses and timeouts.
 impl<T> NetworkClient<T> {
     /// Handles the inputs for this client's connections and ignores all others.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {

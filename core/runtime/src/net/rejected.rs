@@ -15,7 +15,8 @@ use crate::{
 const CLIENT_ID_MAX_CHARS: usize = 100;
 
 impl<C: Default> Connections<C> {
-    /// Reports that `conn` is about to be closed because of the request in `frame`.
+    /// Logs that `conn` is about to be closed because the request in `frame` is malformed or is not supported on
+    /// `listener`. The caller closes the connection.
     pub fn note_rejected(&self, ctx: &mut Ctx, conn: ConnId, listener: Listener, frame: &Bytes) {
         if let Some(connection) = self.get(conn) {
             ctx.out.note(|| EventKind::ConnectionRejected {

@@ -5,7 +5,8 @@ use lab_common::id::TopicPartition;
 use crate::trace::EventKind;
 
 impl EventKind {
-    /// Whether the event is a user action.
+    /// Whether the event records something that a user did, such as killing a node, cutting a link or running a CLI
+    /// tool.
     pub fn is_action(&self) -> bool {
         matches!(
             self,
@@ -25,8 +26,8 @@ impl EventKind {
         )
     }
 
-    /// Whether the event is worth pausing at: a fault, an election, an ISR change, a rebalance, or lost or rejected
-    /// records.
+    /// Whether the event is notable enough to pause playback at: a user action, an election, an ISR change, a
+    /// rebalance, or lost or rejected records.
     pub fn is_interesting(&self) -> bool {
         self.is_action()
             || matches!(
@@ -60,8 +61,8 @@ impl EventKind {
             )
     }
 
-    /// Whether the event is hidden by default, like background frames and the metadata log's periodic activity. Such
-    /// events remain part of the causal chain.
+    /// Whether the event is routine and hidden by default, such as a heartbeat, an empty fetch or the metadata log's
+    /// periodic activity. A hidden event can still be the cause of other events.
     pub fn is_background(&self) -> bool {
         match self {
             Self::Sent(frame) => frame.background,

@@ -7,8 +7,8 @@ use lab_common::{
 
 use super::{Event, EventKind};
 
-/// A leadership change: its time, and the new leader with its epoch if known. The leader is `None` while the partition
-/// is unavailable.
+/// A change of a partition's leader, as (time, new leader). The new leader is (broker id, leader epoch if known), or
+/// `None` if the partition became unavailable.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
 /// Returns the leadership changes of a partition in order. The partition counts as unavailable from the leader's

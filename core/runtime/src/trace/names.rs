@@ -25,7 +25,7 @@ pub trait Names {
     }
 }
 
-/// Resolves only a single node's own ID.
+/// Name lookup for a single node, given as (id, kind). Every other id is unknown.
 impl Names for (NodeId, NodeKind) {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {
         (self.0 == id).then_some((self.1, ""))

@@ -14,9 +14,9 @@ pub struct RecordPreview {
 }
 
 impl RecordPreview {
-    /// Records previewed per batch.
+    /// The maximum number of records per batch for which a preview is made.
     pub const PER_BATCH: usize = 6;
-    /// Bytes kept of a key or a value.
+    /// The maximum number of bytes of a key or a value that a preview keeps.
     const MAX_BYTES: usize = 32;
 
     pub fn new(key: Option<&Bytes>, value: Option<&Bytes>) -> Self {
@@ -45,6 +45,7 @@ pub struct Payload {
     pub count: u32,
     /// Kafka's error code, in a Produce response.
     pub error: i16,
-    /// The first records of a Produce request. Fetched records can be looked up in the leader's log.
+    /// Previews of the first records, set only for a Produce request. The records of a Fetch response can be looked up
+    /// in the leader's log.
     pub records: Vec<RecordPreview>,
 }

@@ -17,7 +17,8 @@ impl Event {
 }
 
 impl EventKind {
-    /// Describes the event in one sentence, with `node` as the actor.
+    /// Describes the event in one sentence. `node` is the node on which it happened, and `names` turns node ids into
+    /// display names.
     #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub fn text(&self, node: NodeId, names: &dyn Names) -> String {
         let who = names.name(node);
@@ -409,8 +410,8 @@ mod tests {
     use super::*;
     use crate::trace::{Elected, ElectionBasis, ElectionTrigger};
 
-    /// A cluster whose IDs do not reveal node kinds: two brokers have IDs that the lab would give to controllers or
-    /// clients.
+    /// A test cluster for name lookups, in which a node's kind cannot be guessed from its id. Its two brokers have ids
+    /// that Kafka Lab would normally give to controllers or clients.
     struct Cluster;
 
     impl Names for Cluster {
