@@ -40,7 +40,8 @@ impl Membership {
         }
     }
 
-    /// Updates the membership after an error from any group request.
+    /// Reacts to an error in any group response. Depending on the error, the member looks up the coordinator again,
+    /// rejoins, loses its partitions, stops permanently or backs off.
     pub(super) fn handle_error(&mut self, ctx: &mut Ctx<'_>, error: ErrorCode) {
         self.last_error = Some(error.name().into());
         match error {
