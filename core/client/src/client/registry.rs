@@ -138,7 +138,8 @@ impl ClientConfig {
         }
     }
 
-    /// The view of a client that has not started yet.
+    /// Returns the state to display for a client that has not started yet: its ID and settings, with the process shown
+    /// as down.
     pub fn waiting_view(&self) -> ClientView {
         match self {
             Self::Producer(config) => ClientView::Producer(waiting_producer(config)),
@@ -180,7 +181,8 @@ fn waiting_consumer(config: &ConsumerConfig) -> ConsumerView {
     }
 }
 
-/// The settings of all client types.
+/// Returns the names of all settings that a producer, a consumer or an application accepts. A name that producers and
+/// consumers share appears twice.
 pub fn client_settings() -> impl Iterator<Item = &'static str> {
     let own = |name: &&str| !PRODUCER_SETTINGS.contains(name) && !CONSUMER_SETTINGS.contains(name);
     PRODUCER_SETTINGS.into_iter().chain(CONSUMER_SETTINGS).chain(APPLICATION_SETTINGS.into_iter().filter(own))

@@ -107,7 +107,7 @@ struct Spec {
     about: &'static str,
     /// The arguments, as `--help` summarizes them.
     usage: &'static str,
-    /// The specification of the tool's flags, in the format described at [`flags::Kind`].
+    /// The flags that the tool accepts, as text in the format described at [`flags::Kind`].
     flags: &'static str,
     run: Run,
     /// Formats an error as this tool prints it, given the tool's arguments.
@@ -137,7 +137,8 @@ pub struct ToolConfig {
     pub line: String,
 }
 
-/// A running or finished tool.
+/// One invocation of a Kafka command-line tool, such as `kafka-topics`, as a client state machine. It keeps its output
+/// and exit status after it finishes.
 #[derive(Clone)]
 pub struct Tool {
     spec: &'static Spec,
@@ -146,7 +147,8 @@ pub struct Tool {
     flags: Flags,
     work: Work,
     out: Out,
-    /// The console's screen, which shows both standard output and standard error. `None` if a driver takes the output.
+    /// The text shown in the web page's console: standard output and standard error combined. `None` if the tool runs
+    /// as a program, whose caller takes the output.
     screen: Option<String>,
 }
 
@@ -170,7 +172,8 @@ fn find(word: &str) -> Option<&'static Spec> {
     TOOLS.into_iter().find(|tool| tool.name == name)
 }
 
-/// Whether a command line is read-only.
+/// Whether a command line leaves the cluster unchanged, judging by its tool, flags and subcommand. Also `true` if the
+/// line does not name a tool.
 pub fn is_read_only(line: &str) -> bool {
     const WORK: [&str; 3] = ["kafka-console-producer", "kafka-leader-election", "kafka-delete-records"];
     const FLAGS: [&str; 6] = ["alter", "create", "delete", "delete-offsets", "execute", "cancel"];
@@ -188,14 +191,15 @@ pub fn is_tool_name(name: &str) -> bool {
     find(name).is_some()
 }
 
-/// Whether `name` is `kafka-storage`. A driver with file access implements that tool itself; starting it as a [`Tool`]
-/// always fails.
+/// Whether `name` is `kafka-storage`, with or without a directory and `.sh`. That tool needs file access, so the native
+/// binary implements it; starting it as a [`Tool`] always fails.
 pub fn is_storage_tool(name: &str) -> bool {
     find(name).is_some_and(|spec| matches!(spec.run, Run::OnFiles))
 }
 
 impl Tool {
-    /// Starts a command line in the page's console.
+    /// Starts the tool that `config.line` names, for the web page's console. Read its output with
+    /// [`Self::console_output`].
     ///
     /// # Panics
     /// Panics if the line does not start with a tool's name. See [`is_tool`].
@@ -241,8 +245,8 @@ impl Tool {
         if matches!(self.work, Work::Asks(_)) { None } else { self.out.take() }
     }
 
-    /// Tells the tool whether writing a chunk to standard output succeeded. A failure may also be reported between
-    /// chunks.
+    /// Reports whether the caller's write of a chunk from [`Self::take_output`] to standard output succeeded. A failure
+    /// closes standard output, and may also be reported between chunks.
     pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
         if !succeeded {
             self.out.close_stdout();
@@ -324,7 +328,8 @@ impl Tool {
         tool
     }
 
-    /// Parses the arguments and sets up the tool's work. With `--help` or `--version`, only prints the text.
+    /// Parses the command-line arguments in `words`, and starts the tool's admin client, producer or consumer. `host`
+    /// supplies files and bootstrap addresses. With `--help` or `--version`, only prints that text.
     fn begin(
         &mut self,
         words: &[String],
@@ -368,7 +373,8 @@ impl Tool {
         Ok(())
     }
 
-    /// Reruns an admin tool from the start, with the responses received so far.
+    /// Runs an admin tool's function again from the start, answering its requests from the responses cached so far. The
+    /// function either finishes, or stops at a request that has no response yet and is run again later.
     fn rerun(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
         self.out = answers.warnings.clone();
@@ -390,7 +396,8 @@ impl Tool {
         }
     }
 
-    /// Moves the output to the console's screen, if there is one.
+    /// Moves pending output to the text shown in the web page's console. Does nothing if the tool runs as a program.
+    /// The console producer's and consumer's oldest lines are dropped beyond `KEPT_BYTES`.
     fn show(&mut self) {
         let Some(screen) = &mut self.screen else { return };
         while let Some((_, chunk)) = self.out.take() {

@@ -50,7 +50,8 @@ impl Producer {
         self.offsets = Some(offsets);
     }
 
-    /// Sends the pending offsets. The transaction does not commit until they are accepted.
+    /// Sends the consumer offsets queued by `send_offsets` to the group coordinator, in a TxnOffsetCommit request. The
+    /// transaction does not commit until they are accepted.
     pub(super) fn commit_offsets(&mut self, ctx: &mut Ctx<'_>) {
         let (Some(GroupOffsets { group_id, .. }), Some((producer_id, producer_epoch))) = (&self.offsets, self.identity)
         else {

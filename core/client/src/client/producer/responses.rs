@@ -120,8 +120,9 @@ impl Producer {
         self.report(partition, batch, Ok(base_offset));
     }
 
-    /// Retries or fails a batch after a failed attempt. If `moved`, a new leader is known and the retry needs no
-    /// backoff.
+    /// Handles a failed attempt to send the in-flight batch identified by `serial`: queues it for a retry, or fails it
+    /// if `error` is not retriable or no retries are left. `why` explains the error in the trace. `moved` means that
+    /// the response named a new leader, so the retry needs no backoff.
     #[expect(clippy::too_many_arguments)]
     pub(super) fn retry_or_fail(
         &mut self,
@@ -185,7 +186,9 @@ impl Producer {
         self.report(partition, batch, Err(error as i16));
     }
 
-    /// Fails records that were never added to a batch.
+    /// Reports records that were never added to a batch as failed with `error`, and aborts the open transaction, if
+    /// any. `handles` are the values that `send` returned for them, and `cause` is the trace event that led to the
+    /// failure.
     pub(super) fn fail_records(
         &mut self,
         ctx: &mut Ctx<'_>,

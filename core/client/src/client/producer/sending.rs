@@ -36,8 +36,8 @@ impl Producer {
         }
     }
 
-    /// Returns the partitions that have a ready batch, grouped by leader. Requests a metadata refresh if such a
-    /// partition has no leader.
+    /// Returns the (topic, partition) pairs that have a batch ready to send, grouped by leader. Requests a metadata
+    /// refresh if such a partition has no leader.
     fn due(&mut self, now_ms: u64) -> BTreeMap<Peer, Vec<(String, usize)>> {
         let mut leaders: BTreeMap<Peer, Vec<(String, usize)>> = BTreeMap::new();
         let full = self.buffered_bytes * 2 > self.config.buffer_memory;

@@ -15,7 +15,8 @@ pub(super) struct Transactions {
     phase: Phase,
     /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
-    /// Set if the application ends the transaction explicitly.
+    /// The application's latest call, if it begins and ends the transaction explicitly. `None` if a timer ends the
+    /// transaction.
     by_hand: Option<ManualTransaction>,
     ended: u64,
     /// Whether the last transaction committed. Cleared when the application takes the result.
@@ -46,7 +47,8 @@ enum Phase {
 }
 
 impl Producer {
-    /// Whether records have to wait for the next transaction.
+    /// Whether the transaction is committing or aborting, or the producer is fenced. New records are then held back
+    /// instead of being added to batches.
     pub(super) fn is_ending(&self) -> bool {
         matches!(self.transactions.phase, Phase::Ending { .. } | Phase::Fenced)
     }
@@ -61,7 +63,8 @@ impl Producer {
         matches!(self.transactions.phase, Phase::Begun | Phase::Fenced)
     }
 
-    /// Marks the transaction as started, because part of it is being sent.
+    /// Records that a batch or offsets were sent in the current transaction, so that ending it requires EndTxn. Opens
+    /// the transaction at `now_ms` if it is not open yet. Does nothing without a transactional ID.
     pub(super) fn begin_transaction(&mut self, now_ms: u64) {
         self.transactions.is_known = self.config.transactional_id.is_some();
         if self.transactions.is_known && self.transactions.phase == Phase::Begun {
@@ -87,8 +90,8 @@ impl Producer {
         self.transactions.outcome.take()
     }
 
-    /// The producer ID and epoch of the last transaction ended through the coordinator, and whether the producer
-    /// considers it committed.
+    /// Returns ((producer ID, epoch), committed) for the last transaction that ended with an EndTxn response, or `None`
+    /// if there was none. `committed` is the outcome as this producer understood it.
     pub fn last_verdict(&self) -> Option<((i64, i16), bool)> {
         self.last_verdict
     }
@@ -135,7 +138,8 @@ impl Producer {
         }
     }
 
-    /// Commits or aborts the transaction when it is due.
+    /// Advances the transaction. Decides to commit or abort once its timer expires or the application asks, and sends
+    /// EndTxn after all its records and offsets have completed.
     pub(super) fn drive_transaction(&mut self, ctx: &mut Ctx<'_>) {
         let (now_ms, aborts) = (ctx.ms(), self.config.aborts);
         if let Phase::Open { since_ms } = self.transactions.phase {
@@ -269,8 +273,9 @@ impl Producer {
         self.find_coordinator(ctx, CoordinatorType::Transaction, &transactional_id)
     }
 
-    /// Resolves sequence state for a transactional producer. Its epoch changes only when a transaction ends, so a
-    /// sequence gap forces an abort.
+    /// Checks a transactional producer's sequence numbers against `identity`, its current (producer ID, epoch).
+    /// Restarts the sequence of partitions still on an older epoch. A sequence gap aborts the transaction, because the
+    /// epoch changes only when a transaction ends.
     pub(super) fn resolve_in_transaction(&mut self, identity: (i64, i16)) {
         let mut has_gap = false;
         for queue in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {

@@ -41,7 +41,8 @@ impl Producer {
         }
     }
 
-    /// The oldest unacknowledged batches. Records that wait for metadata follow, as one entry per topic.
+    /// Returns the oldest unacknowledged batches, for display, up to `PendingBatch::LISTED` entries. Records not yet in
+    /// a batch follow, as one entry per topic with partition -1.
     fn pending_batches(&self) -> Vec<PendingBatch> {
         let mut batches = Vec::new();
         for (name, topic) in &self.topics {

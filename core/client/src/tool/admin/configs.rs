@@ -20,7 +20,8 @@ pub const DEFAULT_CONFIG: i8 = 5;
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 
-/// Returns every setting of a resource, in the broker's order.
+/// Returns every setting of the topic or broker `name`, in the broker's order. `resource_type` is `TOPIC` or `BROKER`.
+/// With `include_synonyms`, each setting also lists the other sources that define it.
 pub fn describe_configs<C: Transport>(
     cluster: &mut C,
     resource_type: i8,
@@ -37,7 +38,8 @@ pub fn describe_configs<C: Transport>(
     Ok(result.configs)
 }
 
-/// Sets each key to its value, or resets it to its default if the value is `None`.
+/// Changes the settings of the topic or broker `name`, with IncrementalAlterConfigs. Each of `changes` is (key, value),
+/// and a value of `None` resets the key to its default.
 pub fn alter_configs<'a, C: Transport>(
     cluster: &mut C,
     resource_type: i8,

@@ -68,8 +68,9 @@ impl GroupDescription {
         matches!(self.state.as_str(), "Empty" | "Dead")
     }
 
-    /// Returns one entry per assigned or committed partition, with `end` left for the caller to fill in. Assigned
-    /// partitions come first, starting with the member that has the most.
+    /// Returns the group's owner and committed offset for each partition that is assigned or appears in `committed`.
+    /// The caller fills in each `end` offset. Assigned partitions come first, starting with the member that has the
+    /// most.
     pub fn offsets<'a>(&'a self, committed: &'a CommittedOffsets) -> Vec<PartitionOffsets<'a>> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_key(|member| Reverse(member.partitions.len()));
@@ -96,8 +97,8 @@ impl PartitionOffsets<'_> {
     }
 }
 
-/// Returns all groups sorted by ID, each with its coordinator. Queries every broker, because each knows only the groups
-/// that it coordinates.
+/// Returns all groups sorted by ID, each with the broker ID of its coordinator. Queries every broker, because each
+/// knows only the groups that it coordinates.
 pub fn list_groups<C: Transport>(cluster: &mut C) -> AdminResult<Vec<(ListedGroup, i32)>, C> {
     let mut groups = Vec::new();
     for id in cluster.metadata("listGroups", Some(&[]))?.brokers.iter().map(|broker| broker.node_id) {
@@ -116,7 +117,8 @@ pub fn list_groups<C: Transport>(cluster: &mut C) -> AdminResult<Vec<(ListedGrou
     Ok(groups)
 }
 
-/// Finds the coordinator of a group or a transactional ID, and registers its address with the transport.
+/// Finds the coordinator of `key`, and registers its address with the transport. `key_type` is 0 for a group ID and 1
+/// for a transactional ID.
 pub fn find_coordinator<C: Transport>(cluster: &mut C, key_type: i8, key: &str) -> AdminResult<Coordinator, C> {
     let request = |version| FindCoordinatorRequest::for_key(version, key_type, key);
     let response = cluster.request_with(i16::MAX, "findCoordinator", Destination::Any, request, |response| {

@@ -41,7 +41,8 @@ pub trait Transport {
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Self::Error>;
 
-    /// Sends a request that is the same in every version. See [`Self::request_with`].
+    /// Sends a request that is the same in every API version, and returns its response. `call` is the operation's name
+    /// in Kafka's admin client, and `error` extracts the response's error code, which may cause a retry.
     fn request<R: Request + Clone>(
         &mut self,
         call: &str,
@@ -52,7 +53,8 @@ pub trait Transport {
         self.request_with(i16::MAX, call, to, |_| request.clone(), error)
     }
 
-    /// Fetches the metadata of `topics`, or of all topics, and updates the broker addresses.
+    /// Fetches the metadata of `topics`, or of all topics if `None`, and updates the known broker addresses. `call` is
+    /// the operation's name in Kafka's admin client.
     fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Self::Error>;
 
     /// Registers the address of a broker that the last metadata may not have listed.
@@ -103,7 +105,9 @@ fn check<E>(code: i16, message: Option<String>, context: impl FnOnce() -> String
     if code == 0 { Ok(()) } else { Err(AdminError::Rejected { context: context(), code, message }) }
 }
 
-/// Returns the only result of a request for a single topic, group or other resource.
+/// Returns the first of `results`, from a request about a single resource. If there is none,
+/// `Transport::missing_result` decides between an error and a default value. `subject` is the kind of resource, such as
+/// `topic`.
 fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> Result<T, C::Error> {
     match results.into_iter().next() {
         Some(result) => Ok(result),

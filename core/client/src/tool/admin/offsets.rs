@@ -41,7 +41,8 @@ pub fn leaders<'a>(metadata: &MetadataResponse, partitions: impl IntoIterator<It
     partitions.into_iter().filter_map(leader).collect()
 }
 
-/// Returns each partition's offset at `timestamp`, or -1 if all its records are older. Sends one request per leader.
+/// Returns the first offset at or after `timestamp` for each partition in `leaders`, or -1 if all its records are
+/// older. `timestamp` may also be `EARLIEST` or `LATEST`. Sends one ListOffsets request per leader.
 pub fn list_offsets<C: Transport>(
     cluster: &mut C,
     leaders: &Leaders,

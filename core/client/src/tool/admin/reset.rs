@@ -31,8 +31,9 @@ struct Position {
     committed: Option<i64>,
 }
 
-/// Computes the new offsets of `partitions`. A partition is omitted if the target needs an unknown offset, which
-/// happens if the partition has no leader or no committed offset.
+/// Computes the offsets to which `target` would reset a group's `partitions`, without committing them. `committed`
+/// holds the group's current offsets. A partition is omitted if the target needs an offset that is unknown, because it
+/// has no leader or no committed offset.
 pub fn plan_reset<'a, C: Transport>(
     cluster: &mut C,
     partitions: impl IntoIterator<Item = &'a TopicPartition>,
@@ -59,7 +60,8 @@ pub fn plan_reset<'a, C: Transport>(
     Ok(partitions.into_iter().filter_map(new_offset).collect())
 }
 
-/// Commits offsets from outside the group, which must have no members.
+/// Commits `offsets` for `group` as an admin client, not as a member. The group must have no members. `coordinator` is
+/// the broker ID of its coordinator.
 pub fn commit_offsets<C: Transport>(
     cluster: &mut C,
     group: &str,
