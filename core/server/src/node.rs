@@ -124,8 +124,8 @@ pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties
     Ok(meta)
 }
 
-/// Checks that the directory belongs to this node and cluster. Copies its directory id into `config`, and its cluster
-/// id if none is configured.
+/// Checks that the data directory is formatted for this node and cluster. Copies the directory id from
+/// `meta.properties` into `config`, and also the cluster id if `config` has none.
 pub fn check_formatted(disk: &dyn Disk, config: &mut NodeConfig) -> Result<(), StartError> {
     let meta = MetaProperties::read(disk)?.ok_or(StartError::NotFormatted)?;
     if config.cluster_id.is_empty() {

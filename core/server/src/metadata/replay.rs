@@ -148,8 +148,8 @@ impl MetadataImage {
         }
     }
 
-    /// Clears the ELR of the topic `name`, or of every topic if `name` is empty (Kafka:
-    /// `ReplicationControlManager.replay(ClearElrRecord)`).
+    /// Clears the eligible leader replicas (ELR) of every partition of the topic `name`, or of every topic if `name` is
+    /// empty (Kafka: `ReplicationControlManager.replay(ClearElrRecord)`).
     fn clear_elr(&mut self, name: &str) -> Change {
         let is_eligible = |p: &PartitionRegistration| !p.elr.is_empty() || !p.last_known_elr.is_empty();
         let mut cleared = Vec::new();

@@ -18,7 +18,7 @@ pub fn invalid(name: &str) -> Option<String> {
     }
 }
 
-/// Whether two names collide in metric names, where `.` is written as `_`.
+/// Whether two different topic names would produce the same metric name, in which `.` is written as `_`.
 pub fn collide(a: &str, b: &str) -> bool {
     let unified = |name: &str| name.replace('.', "_");
     a != b && a.contains(['.', '_']) && unified(a) == unified(b)

@@ -207,8 +207,9 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Handles a BeginQuorumEpoch or EndQuorumEpoch response, given in `heard` as its leader epoch, leader id and error
-    /// code. Returns whether the voter acknowledged the request.
+    /// Handles a BeginQuorumEpoch or EndQuorumEpoch response from the voter `from`, and returns whether it acknowledged
+    /// the request. `heard` is the response's (leader epoch, leader id, error code), or `None` if the response has no
+    /// partition.
     fn handle_announcement_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -232,8 +233,8 @@ impl Raft {
         true
     }
 
-    /// Sets the election backoff from this voter's rank among the preferred successors: none for the first, then
-    /// doubling with each position.
+    /// Sets when this follower starts an election after its leader has resigned. The first of the request's preferred
+    /// successors starts immediately, and the delay doubles with each later position.
     fn prepare_succession(&mut self, request: &end::PartitionData) {
         let local = self.local_key();
         let leader = self.election.leader;
@@ -258,8 +259,9 @@ impl Raft {
     }
 }
 
-/// Returns the election backoff of the successor at `position` among `count`: zero for the first, then doubling up to
-/// `max_ms` (`KafkaRaftClient.strictExponentialElectionBackoffMs`).
+/// Returns how long a voter waits before starting an election after the leader resigns. `position` is its index among
+/// the `count` preferred successors: the first does not wait, and the delay then doubles up to `max_ms`
+/// (`KafkaRaftClient.strictExponentialElectionBackoffMs`).
 fn succession_backoff_ms(position: usize, count: usize, max_ms: u64) -> u64 {
     if position == 0 {
         return 0;

@@ -94,8 +94,8 @@ impl Raft {
     }
 }
 
-/// Builds one replica's state. Static voters have no directory id (`kraft.version` 0), so Apache Kafka 4.3.1 reports
-/// zeros for them.
+/// Builds one replica's entry in a DescribeQuorum response from the leader's record of its `progress`. `directory_id`
+/// is zero for a static voter (`kraft.version` 0), as in Apache Kafka 4.3.1.
 fn state(id: NodeId, directory_id: Uuid, progress: &Progress) -> ReplicaState {
     ReplicaState {
         replica_id: id.0,

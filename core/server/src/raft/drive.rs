@@ -8,7 +8,8 @@ use lab_runtime::{
 use super::{ElectionState, Raft, Role};
 
 impl Raft {
-    /// Runs all pending work. Called at the end of every input.
+    /// Does all the work that is now due: fires timers, counts votes, advances the high watermark, sends requests and
+    /// responses, and delivers committed records. Called after every input.
     pub(super) fn drive(&mut self, ctx: &mut Ctx<'_>) {
         self.now = ctx.now.mono;
         if self.failure.is_some() {
@@ -66,7 +67,8 @@ impl Raft {
         }
     }
 
-    /// Handles the current role's timeout.
+    /// Changes role if the current role's timer has expired. For example, a leader that has lost contact with the
+    /// majority resigns, and a voter that has lost its leader starts a pre-vote.
     fn expire_role(&mut self, ctx: &mut Ctx<'_>) {
         let due = self.role.deadline(self.now) <= self.now;
         match &mut self.role {
@@ -95,7 +97,8 @@ impl Raft {
         }
     }
 
-    /// Returns to the role before the pre-vote: follower of the known leader, or else unattached until `deadline`.
+    /// Handles a failed pre-vote. This node follows the known leader again, or, if there is none, becomes unattached
+    /// and tries another pre-vote at `deadline`.
     pub(super) fn pre_vote_lost(&mut self, ctx: &mut Ctx<'_>, deadline: Time) {
         let role = match self.election.leader {
             Some(leader) if self.peers.contains_key(&leader) => self.follower(),

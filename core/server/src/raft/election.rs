@@ -77,8 +77,8 @@ impl Raft {
         self.respond_vote(ctx, to, error, granted);
     }
 
-    /// Returns whether the vote is granted, and traces the decision. A granted vote is durable before the response is
-    /// sent ([`Self::respond`]).
+    /// Decides whether to grant the vote or pre-vote in `request`, and returns true if it is granted. A granted vote is
+    /// recorded, and is durable before the response is sent ([`Self::respond`]).
     fn decide_vote(&mut self, ctx: &mut Ctx<'_>, request: &PartitionData) -> bool {
         let epoch = request.replica_epoch;
         if epoch > self.election.epoch {
@@ -102,8 +102,9 @@ impl Raft {
         }
     }
 
-    /// Checks whether the vote can be granted, and returns the reason if not. `its_log` is the candidate's last epoch
-    /// and log end offset (`EpochState.canGrantVote` of each state, and `unattachedOrProspectiveCanGrantVote`).
+    /// Checks whether this node may grant its vote, or a pre-vote, to `candidate`, and returns the reason if not.
+    /// `its_log` is the candidate's (last log epoch, log end offset). Mirrors Kafka's `EpochState.canGrantVote` and
+    /// `unattachedOrProspectiveCanGrantVote`.
     fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {
@@ -226,7 +227,8 @@ impl Raft {
     }
 }
 
-/// Validates a Vote request. A candidate's last log epoch must precede the epoch that it started.
+/// Validates a Vote request against this node's current `epoch`. Returns `FENCED_LEADER_EPOCH` if the candidate's epoch
+/// is older, and `INVALID_REQUEST` if its id or last log position is impossible.
 fn check(request: &PartitionData, epoch: i32) -> Result<(), ErrorCode> {
     let newest_epoch = request.replica_epoch - i32::from(!request.pre_vote);
     if request.last_offset < 0 || request.last_offset_epoch < 0 || request.last_offset_epoch > newest_epoch {

@@ -41,8 +41,8 @@ struct FetchParams {
     last_fetched_epoch: i32,
     current_leader_epoch: i32,
     max_bytes: i32,
-    /// The high watermark known to the replica (KIP-1166). Replicas that use older request versions omit it, and so get
-    /// no early response when the high watermark advances.
+    /// The high watermark known to the fetching replica (KIP-1166). Older request versions omit it, so such a fetch is
+    /// not completed early when the high watermark advances.
     high_watermark: i64,
 }
 
@@ -98,7 +98,8 @@ impl Raft {
         }
     }
 
-    /// Whether the response carries an error or anything new, and so must be sent immediately.
+    /// Whether the fetch response `answer` must be sent now instead of waiting for data. True if it has an error,
+    /// records, a diverging epoch, a snapshot id, or a higher high watermark than the request `asked` reported.
     fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()
@@ -107,7 +108,8 @@ impl Raft {
             || answer.high_watermark > asked.high_watermark
     }
 
-    /// Builds the response from the current state, and records the replica's progress if the fetch is valid.
+    /// Builds the response to the metadata fetch `asked`: records, a diverging epoch, a snapshot id or an error. If the
+    /// fetch offset is valid, also records the replica's progress, which may advance the high watermark.
     fn try_fetch(&mut self, ctx: &mut Ctx<'_>, asked: FetchParams) -> PartitionData {
         if let Err(error) = self.check_leader(asked.current_leader_epoch) {
             return self.fetch_partition(error);
@@ -146,8 +148,8 @@ impl Raft {
         }
     }
 
-    /// Checks that the fetch offset and the epoch of the record before it match this log
-    /// (`ReplicatedLog.validateOffsetAndEpoch`).
+    /// Compares a replica's fetch `offset` and the epoch of its last record with this log. Returns whether the position
+    /// is valid, has diverged, or requires a snapshot (`ReplicatedLog.validateOffsetAndEpoch`).
     fn validate_offset_and_epoch(&self, offset: i64, last_fetched_epoch: i32) -> Position {
         if let (Some(latest), Some(oldest)) = (self.log.latest_snapshot(), self.log.oldest_snapshot()) {
             let start = self.log.start_offset();
@@ -217,7 +219,8 @@ impl Raft {
         }
     }
 
-    /// Builds the fields common to every response: the current leader and the high watermark.
+    /// Builds a Fetch response entry for the metadata partition with `error` and no records. It reports the current
+    /// leader, the high watermark and the log start offset.
     fn fetch_partition(&self, error: ErrorCode) -> PartitionData {
         PartitionData {
             partition_index: 0,

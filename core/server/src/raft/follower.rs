@@ -35,8 +35,9 @@ pub(super) struct SnapshotDownload {
 }
 
 impl Raft {
-    /// Sends a fetch to `to`, or to any voter if `to` is `None`. A voter first waits until its log is durable, because
-    /// its fetch offset acknowledges all earlier records.
+    /// Sends a Fetch to the node `to`, or to any voter if `to` is `None`; during a snapshot download, sends
+    /// FetchSnapshot instead. A voter sends nothing until its log is durable, because its fetch offset acknowledges all
+    /// earlier records.
     pub(super) fn fetch_from(&mut self, ctx: &mut Ctx<'_>, to: Option<NodeId>) {
         let is_durable = self.log.durable_end() >= self.log.end_offset();
         bug!(VoterAcksUnsynced => is_durable = true);
@@ -183,7 +184,9 @@ impl Raft {
         Ok(())
     }
 
-    /// Truncates to the smaller of the two logs' end offsets for the diverging epoch (KIP-595).
+    /// Truncates the local metadata log to where it diverges from the leader's (KIP-595). `epoch` and `end_offset` are
+    /// the diverging epoch in the fetch response and its end offset on the leader. Fails if that would remove committed
+    /// records.
     fn truncate(&mut self, ctx: &mut Ctx<'_>, epoch: i32, end_offset: i64) -> Result<(), ApplyError> {
         let (own_epoch, own_end_offset) = self.log.end_offset_for(epoch);
         let to = if own_epoch == epoch { own_end_offset.min(end_offset) } else { own_end_offset };

@@ -80,8 +80,8 @@ pub struct Raft {
     log: MetadataLog,
 
     role: Role,
-    /// The number of role transitions so far. A response to a request from an earlier round is used only to learn of a
-    /// newer epoch or leader.
+    /// The number of role transitions so far. Each request records this value when it is sent. If it has changed when
+    /// the response arrives, the response is used only to learn of a newer epoch or leader.
     round: u64,
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
@@ -93,13 +93,14 @@ pub struct Raft {
     held: Vec<HeldResponse>,
     download: Option<SnapshotDownload>,
 
-    /// First offset that has not been delivered to the owner.
+    /// The next offset to deliver, as a `RaftEvent`, to the controller or broker that embeds this replica.
     delivered: i64,
     /// Append time of the last delivered record.
     delivered_timestamp: i64,
-    /// Whether the last delivery hit its limit, so that an immediate wakeup is needed for the rest.
+    /// Whether committed records remain because the last delivery of events hit its size limit. If so, an immediate
+    /// wakeup is requested.
     has_more_to_deliver: bool,
-    /// Whether the owner has been notified that this node is the leader.
+    /// Whether `RaftEvent::BecameLeader` has been emitted for this node's current leadership.
     announced: bool,
     events: Vec<RaftEvent>,
     /// During a graceful shutdown, the time at which to stop waiting for a successor.
@@ -113,7 +114,7 @@ pub struct Raft {
     now: Time,
 }
 
-/// The interface for the state machine that owns this replica.
+/// The interface for the controller or broker that embeds this replica.
 impl Raft {
     /// Starts a voter, which must be in `controller.quorum.voters`. `dir` holds its log and `quorum-state`
     /// (`__cluster_metadata-0`).
@@ -139,9 +140,9 @@ impl Raft {
         Self::start(&config, dir, false, ctx)
     }
 
-    /// Handles Fetch and FetchSnapshot for the metadata log, Vote, BeginQuorumEpoch, EndQuorumEpoch and DescribeQuorum.
-    /// Responds exactly once, now or later; the connection stays muted until a delayed response is sent. Returns `None`
-    /// if the body cannot be decoded, and the caller must then close the connection, as Kafka does.
+    /// Handles a Fetch, FetchSnapshot, Vote, BeginQuorumEpoch, EndQuorumEpoch or DescribeQuorum request for the
+    /// metadata log, and sends exactly one response to `to`, now or later. Returns `None` if `body` cannot be decoded,
+    /// the API is another one, or this replica has failed. The caller must then close the connection.
     pub fn handle_request(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         self.now = ctx.now.mono;
         let understood = match to.api_key {
@@ -168,8 +169,9 @@ impl Raft {
         self.store.owns(token) || self.log.owns(token)
     }
 
-    /// Handles `Wake`, `Closed` for any connection, `Opened` and `Frame` for this replica's connections, and `Synced`
-    /// for this replica's tokens. Ignores other inputs.
+    /// Handles a timer wakeup, a network event or a completed disk sync, then does any work that has become due.
+    /// Ignores inputs for connections and syncs that this replica did not start, except that it takes note of any
+    /// closed connection.
     pub fn handle_input(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
             Input::Opened { .. } | Input::Closed { .. } | Input::Frame { .. } => self.handle_connection(ctx, input),
@@ -207,8 +209,9 @@ impl Raft {
         std::mem::take(&mut self.events)
     }
 
-    /// Writes a snapshot of the state before `end_offset`, and deletes the log before that offset once the snapshot is
-    /// durable. All earlier records must have been delivered as [`RaftEvent::Committed`].
+    /// Writes `records` as a snapshot of the metadata before `end_offset`; `epoch` is the leader epoch of the last
+    /// record that it covers. The log before that offset is deleted once the snapshot is durable. All earlier records
+    /// must have been delivered as [`RaftEvent::Committed`].
     pub fn create_snapshot(&mut self, ctx: &mut Ctx<'_>, end_offset: i64, epoch: i32, records: &[Bytes]) {
         self.write_snapshot(ctx, end_offset, epoch, records);
         self.drive(ctx);
@@ -260,8 +263,8 @@ impl Raft {
         self.log.start_offset()
     }
 
-    /// Returns the epoch and this node's vote in it, or `None` while they are not yet durable and so have not been sent
-    /// to any node.
+    /// Returns the current epoch and the candidate that this node voted for in it, if any. Returns `None` while that
+    /// state has not yet been synced to disk, and so has not been sent to any node.
     pub fn durable_vote(&self) -> Option<(i32, Option<ReplicaKey>)> {
         self.store.is_durable().then_some((self.election.epoch, self.election.voted))
     }
