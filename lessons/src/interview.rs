@@ -19,9 +19,10 @@ pub use crate::deprecated::interview::*;
 pub const MINUTES: [usize; 3] = [5, 12, 30];
 #[deprecated(since = "0.2.0", note = "the number of questions follows from `InterviewOptions::minutes`")]
 pub const QUESTIONS: usize = 8;
-/// The letter and name of each level.
+/// The interview difficulty levels, each as (letter used in question files, display name).
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
-/// The time that the cluster keeps running after a lesson's script.
+/// The simulated time that passes after a lesson's script has run, before a question about the lesson's end state is
+/// asked.
 const SETTLE_MS: u64 = 1000;
 
 /// The learner's choices for an interview.
@@ -29,17 +30,18 @@ const SETTLE_MS: u64 = 1000;
 pub struct InterviewOptions {
     /// The difficulty level, as a letter from [`LEVELS`].
     pub level: String,
-    /// Names of course modules.
+    /// The names of the course modules from which questions are selected.
     pub modules: BTreeSet<String>,
     /// The interview's duration, one of [`MINUTES`].
     pub minutes: usize,
     pub seed: u64,
-    /// The items that are due for review, each with its urgency. A key is a lesson question's concept or an open
-    /// question's ID.
+    /// The subjects that the learner should review, each mapped to its urgency; the highest is asked first. A key is a
+    /// lesson question's concept or an open question's ID.
     pub due: BTreeMap<String, u32>,
 }
 
-/// A lesson's question, and the cluster that it is asked about.
+/// An interview question taken from a lesson, with the scenario and seed of the simulated cluster that it is asked
+/// about.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Item {
     pub lesson: String,
@@ -48,18 +50,20 @@ pub struct Item {
     pub level: String,
     pub scenario: String,
     pub seed: u64,
-    /// A description of the setting that a follow-up changes.
+    /// For a follow-up question, the text that tells the learner which setting changed. `None` for a first question.
     pub says: Option<String>,
 }
 
-/// A lesson's question with its follow-up.
+/// A lesson's question (`first`) and its optional follow-up (`second`), which repeats it with one cluster setting
+/// changed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Round {
     pub first: Item,
     pub second: Option<Item>,
 }
 
-/// One question of an interview.
+/// One question of an interview: either an open question with a model answer, or a lesson's question whose answer the
+/// simulator computes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Turn {
@@ -80,12 +84,12 @@ impl Turn {
     }
 }
 
-/// Modules in the order in which they are taught.
+/// Returns the names of the course's modules, in teaching order.
 pub fn modules() -> Vec<&'static str> {
     library::MODULES.iter().map(|(name, ..)| *name).collect()
 }
 
-/// Selects an interview's questions like [`select`], but only computed ones.
+/// Selects an interview's questions like [`select`], but only from the lessons' quizzes, without any open questions.
 pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round> {
     let round = |turn| match turn {
         Turn::Open { .. } => None,
@@ -94,9 +98,9 @@ pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round
     select(lessons, &[], wish).into_iter().filter_map(round).collect()
 }
 
-/// Whether the learner should see the cluster while answering. False for a question that quotes a source or a tool's
-/// output, or creates its own topic. Also false if the question's text is the same on every cluster, unless it has a
-/// premise.
+/// Whether the page should show the cluster while the learner answers this question. It is hidden if the question
+/// relies on a cited source or a tool's output, creates its own topic, or does not depend on the cluster's current
+/// state.
 pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
     if matches!(template.answered_by, AnsweredBy::Source(_))
         || template.output.is_some()
@@ -111,12 +115,13 @@ pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
     has_values || has_premise || template.lines.is_empty() || template.kind == Kind::Stage
 }
 
-/// The topic that a question creates for itself in its first line.
+/// Returns the topic's name if the question's script starts with `create-topic`, and otherwise `None`.
 pub fn own_topic(template: &Template) -> Option<&str> {
     template.lines.first()?.strip_prefix("create-topic ")?.split(' ').next()
 }
 
-/// The scene for a question: that of the step that asks it, or else of the lesson's first or last step.
+/// Returns the kind of visualization to show with a question. It is that of the lesson step that asks the question, or
+/// else of the first step (the last, for a question about the lesson's end).
 pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
     let asking = lesson.steps.iter().find(|step| step.kind == StepKind::Predict(template.name.clone()));
     let step = asking.or(if template.at_end { lesson.steps.last() } else { lesson.steps.first() });
@@ -124,12 +129,14 @@ pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
 }
 
 impl Round {
-    /// The lessons that its questions belong to.
+    /// Returns the name of the lesson that the first question comes from, and then that of the follow-up, if there is
+    /// one.
     pub fn into_lessons(self) -> impl Iterator<Item = String> {
         [Some(self.first), self.second].into_iter().flatten().map(|item| item.lesson)
     }
 
-    /// A question and, if it defines one, the follow-up that repeats it with one setting changed.
+    /// Builds the interview question for `template`, on the lesson's scenario with `seed`. If the template defines a
+    /// follow-up, adds the same question with one setting changed.
     pub fn of(lesson: &Lesson, template: &Template, seed: u64) -> Self {
         let second = template.follow.as_ref().map(|option| {
             let says = lesson.words.heading(&follow_key(&template.name)).to_owned();
@@ -161,12 +168,13 @@ pub(crate) fn item(lesson: &Lesson, template: &Template, scenario: String, seed:
     }
 }
 
-/// The section of `en.md` that holds a follow-up's text.
+/// Returns the key of the `en.md` section that describes the follow-up to the question named `quiz`.
 pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }
 
-/// Builds the cluster that an item is asked about, and returns its session and the events observed in it.
+/// Simulates the cluster that the interview question `asked` is about, up to the moment at which it is asked. Returns a
+/// session that replays this run, and the lesson's progress with the events observed in it.
 pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), String> {
     let mut world = World::new(Scenario::parse(&asked.scenario)?, asked.seed);
     world.set_checking(false);

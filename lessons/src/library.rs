@@ -18,7 +18,7 @@ pub struct LessonFiles {
     pub quiz: &'static str,
 }
 
-/// The lesson metadata that is available without its files.
+/// A lesson's entry in the course list: the metadata that is available without loading the lesson's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Entry {
     pub name: &'static str,
@@ -28,9 +28,10 @@ pub struct Entry {
     pub minutes: u32,
     pub steps: usize,
     pub boss: bool,
-    /// The standard terms that it teaches.
+    /// The standard Kafka terms that the lesson teaches.
     pub terms: &'static [&'static str],
-    /// The terms that its steps introduce, in bold or tied to the scene.
+    /// The terms that the lesson's steps introduce, by writing them in bold or linking them to an element of the
+    /// diagram.
     pub introduces: &'static [&'static str],
 }
 
@@ -38,7 +39,7 @@ include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
 impl Entry {
     /// Returns the lesson's keywords: the concepts of its questions, and the settings and errors that it names. An
-    /// incident has none.
+    /// incident (the troubleshooting challenge that ends a module) has none.
     pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {
         let index = LIST.iter().position(|entry| entry.name == self.name);
         index.into_iter().flat_map(|index| KEYWORDS[index].split('|')).filter(|keyword| !keyword.is_empty())
@@ -68,7 +69,8 @@ impl LessonFiles {
     }
 }
 
-/// Registers a lesson that is not compiled in.
+/// Adds a lesson to the library at run time, unless one of that name is already loaded. `texts` are the contents of
+/// `lesson.toml`, `en.md` and `quiz.toml`, in that order.
 pub fn register(name: &str, texts: [String; 3]) {
     if !is_loaded(name) {
         REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).push(LessonFiles::of(name.into(), texts));
@@ -118,7 +120,8 @@ pub fn lesson(name: &str) -> Result<Lesson, String> {
 mod tests {
     use super::*;
 
-    /// The build script, which generates the list, parses the files less strictly.
+    /// Checks that the generated lesson list agrees with the fully parsed lessons, because the build script parses the
+    /// files less strictly.
     #[test]
     fn the_list_says_what_the_lessons_say() {
         let lessons = lessons();

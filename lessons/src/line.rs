@@ -2,7 +2,8 @@
 
 use lab_core::{goal::Expr, id::NodeId, sim::read_action, view::Action};
 
-/// A parsed line, after its placeholders have been filled.
+/// One parsed command of a lesson script, such as `kill 1` or `wait 5s`. Any `{placeholders}` are filled in before
+/// parsing.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Line {
     Act(Action),
@@ -13,19 +14,21 @@ pub enum Line {
     Wait(u64),
     /// Advances time until the condition holds, for at most a minute.
     Until(Expr),
-    /// Counts this many events as single-stepped, as if by a learner at the keyboard.
+    /// Adds this number to the count of events that the learner has stepped through one at a time, which a goal can
+    /// test.
     Step(i64),
-    /// Saves the current cluster view under a name.
+    /// Saves a snapshot of the cluster's state under this name, so that later expressions can refer to it.
     Mark(String),
-    /// Answers a question correctly or incorrectly.
+    /// Records the learner as having answered the question named `quiz`, correctly if `right` is true.
     Answer {
         quiz: String,
         right: bool,
     },
 }
 
-/// Parses a line such as `kill 1`, `try add-consumer 1102`, `produce orders key=ana value=1`, `wait 5s`, `until
-/// EXPRESSION`, `step 8`, `mark NAME` or `answer QUIZ right`. An error shows the expected syntax.
+/// Parses one command of a lesson script, such as `kill 1`, `try add-consumer 1102`, `produce orders key=ana value=1`,
+/// `wait 5s`, `until EXPRESSION`, `step 8`, `mark NAME` or `answer QUIZ right`. `variables` are the names that an
+/// `until` expression may use. An error shows the expected syntax.
 pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
     let (verb, rest) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
     let words: Vec<&str> = rest.split_whitespace().collect();

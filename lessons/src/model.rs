@@ -22,7 +22,7 @@ use crate::{
     what_if::WhatIf,
 };
 
-/// The regions of the page that a lesson can reveal.
+/// The names of the page's panels that a lesson can list under `show` in `lesson.toml`.
 pub const REGIONS: [&str; 8] =
     ["controllers", "metadata", "faults", "producers", "consumers", "inspector", "timeline", "console"];
 
@@ -33,7 +33,8 @@ pub struct Lesson {
     pub module: String,
     pub minutes: u32,
     pub native: bool,
-    /// Whether this is an incident that ends a module. Solving it in few actions shows mastery of the module.
+    /// Whether this lesson is an incident: the troubleshooting challenge that ends a module. Solving it in few actions
+    /// shows mastery of the module.
     pub boss: bool,
     pub sources: Vec<String>,
     /// The standard terms that the lesson teaches.
@@ -46,15 +47,16 @@ pub struct Lesson {
     pub live: Vec<(String, Expr)>,
     pub steps: Vec<Step>,
     pub goals: Vec<Goal>,
-    /// A setting with which the learner can replay the same seed.
+    /// A scenario setting, such as `min.insync.replicas=1`, with which the lesson can be replayed on the same seed.
     pub turn: Option<String>,
-    /// The comparison on the last card of a scene lesson.
+    /// The comparison of two simulated runs that the lesson's summary shows, if it has one.
     pub what_if: Option<WhatIf>,
     pub scripts: Vec<Script>,
     pub quizzes: Vec<Template>,
     pub words: Words,
     former: Former,
-    /// The file and line of each goal, script and question, by key, for diagnostics.
+    /// The file and line at which each goal, script and question is defined, for diagnostics. Keys have the form
+    /// `goal.NAME`.
     pub(crate) places: BTreeMap<String, (String, usize)>,
 }
 
@@ -63,18 +65,20 @@ pub struct Step {
     pub name: String,
     pub kind: StepKind,
     pub done: Option<Expr>,
-    /// Lines offered as buttons. Their labels are the list items of the section `step.NAME`.
+    /// The script commands that the step shows as buttons. Their labels are list items of the section `step.NAME` in
+    /// `en.md`.
     pub offer: Vec<String>,
     /// The partition that the step's text refers to, such as `orders-{home}`.
     pub about: Option<String>,
     pub show: Vec<String>,
-    /// The step's scene. Set for every step of a scene lesson, and `None` in other lessons.
+    /// The step's visualization settings: which diagram it shows, what it highlights and what it runs. Set for every
+    /// step of a lesson that uses scenes, and `None` in other lessons.
     pub scene: Option<SceneStep>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StepKind {
-    /// Asks this question before anything happens.
+    /// Asks the learner to predict an outcome before it happens. The value is the name of a question in `quiz.toml`.
     Predict(String),
     Act,
     Observe,
@@ -94,32 +98,35 @@ pub struct Goal {
 #[derive(Clone, Debug)]
 pub struct Script {
     pub name: String,
-    /// The first goal that the script must leave unmet, or `None` if it must meet every goal.
+    /// For a deliberately wrong solution, the name of the first goal that it must leave unmet. `None` for a correct
+    /// solution, which must meet every goal.
     pub fails: Option<String>,
     pub lines: Vec<String>,
 }
 
-/// A question that is computed from a cluster (see [`crate::quiz`]).
+/// The definition of a quiz question in `quiz.toml`. [`crate::quiz`] combines it with a simulated cluster to compute
+/// the question's text, options and answer.
 #[derive(Clone, Debug)]
 pub struct Template {
     pub name: String,
     pub concept: String,
     pub level: String,
     pub at_end: bool,
-    /// The IDs of the interview questions that this question answers fully. `touches` lists those that it answers in
-    /// part.
+    /// The IDs of the open interview questions in `asked.md` that this question covers fully. `touches` lists those
+    /// that it covers in part.
     pub covers: Vec<String>,
     pub touches: Vec<String>,
-    /// The question's precondition, which the section `quiz.NAME.when` describes.
+    /// The condition that the cluster must meet for the question to be asked. The section `quiz.NAME.when` of `en.md`
+    /// describes it to the learner.
     pub when: Option<Expr>,
     pub draw: Vec<(String, Expr)>,
     pub lets: Vec<(String, Expr)>,
     pub lines: Vec<String>,
-    /// The scenario setting that an interview changes for the follow-up.
+    /// A scenario setting, such as `rf=2`, with which an interview asks this question again as a follow-up.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
-    /// The answer implied by the question's explanation. If the fork computes a different one, the question is not
-    /// asked.
+    /// The answer that the question's explanation assumes. If the simulation computes a different one, the question is
+    /// not asked.
     pub expects: Option<Expr>,
     pub kind: Kind,
     pub among: Option<Expr>,
@@ -140,10 +147,10 @@ pub struct Choice {
     pub because: String,
 }
 
-/// The authority for a question's correct answer.
+/// The origin of a question's correct answer: the simulator, or a cited source.
 #[derive(Clone, Debug)]
 pub enum AnsweredBy {
-    /// The simulator computes the answer, and one case is pinned to Apache Kafka's result.
+    /// The simulator computes the answer. The value is one case whose result was verified on Apache Kafka.
     Kafka(Pinned),
     /// No cluster can compute the answer, so it comes from the cited source.
     Source(String),
@@ -173,7 +180,8 @@ impl Lesson {
         if reader.troubles.is_empty() { Ok(read) } else { Err(reader.troubles) }
     }
 
-    /// Whether the lesson is shown on scenes, as opposed to next to the Sandbox's cluster diagram.
+    /// Whether the lesson's steps are illustrated by scenes (diagrams of one aspect, such as replication). Otherwise
+    /// the lesson uses the older format, which names no scenes.
     pub fn has_scenes(&self) -> bool {
         self.steps.iter().any(|step| step.scene.is_some())
     }
@@ -182,13 +190,14 @@ impl Lesson {
         self.quizzes.iter().find(|quiz| quiz.name == name)
     }
 
-    /// Returns the number of actions in the shortest right script.
+    /// Returns the number of actions, excluding waits, in the lesson's shortest correct solution script.
     pub fn par(&self) -> usize {
         let acts = |script: &Script| script.lines.iter().filter(|line| line::is_action(line)).count();
         self.scripts.iter().filter(|script| script.fails.is_none()).map(acts).min().unwrap_or_default()
     }
 
-    /// Returns the maximum number of actions allowed to pass an incident.
+    /// Returns the most actions that a learner may use to pass an incident (a module's final challenge): twice as many
+    /// as the shortest solution.
     pub fn max_actions(&self) -> usize {
         2 * self.par()
     }

@@ -9,10 +9,11 @@ use crate::{
 };
 
 impl Lesson {
-    /// Returns the session of a learner who has followed the steps before the named one.
+    /// Returns a replayable session that stands at the start of the step named `step`, as if a learner had performed
+    /// all earlier steps.
     ///
     /// # Errors
-    /// Fails if there is no such step, or if a line of an earlier step cannot be performed.
+    /// Fails if there is no such step, or if a command of an earlier step cannot be performed.
     pub fn session_before(&self, step: &str) -> Result<Session, String> {
         let index = self.steps.iter().position(|it| it.name == step);
         let index = index.ok_or_else(|| format!("the lesson has no step {step:?}"))?;

@@ -14,7 +14,7 @@ use lab_core::{
     wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition,
 };
 
-/// A parsed command line.
+/// A parsed `kafka-topics.sh` or `kafka-consumer-groups.sh` command, whose output a question shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     pub line: String,
@@ -138,7 +138,8 @@ mod tests {
 
     use super::*;
 
-    /// The expected line is Apache Kafka 4.3.1's output for a three-node cluster, 13 seconds after `kill -9` of node 1.
+    /// Checks the output of `kafka-topics.sh` against a line that Apache Kafka 4.3.1 printed for a three-node cluster,
+    /// 13 seconds after `kill -9` of node 1.
     #[test]
     fn a_topic_is_described_as_by_kafka() {
         let command = Command::read("kafka-topics.sh --describe --topic orders --under-replicated-partitions")
@@ -154,7 +155,8 @@ mod tests {
         assert!(printed.lines().any(same), "{printed}");
     }
 
-    /// The headers are Apache Kafka 4.3.1's, which pads every column but the last.
+    /// Checks the table headers of `kafka-consumer-groups.sh` against those of Apache Kafka 4.3.1, which pads every
+    /// column but the last.
     #[test]
     fn a_group_is_described_as_by_kafka() {
         let mut world = World::new(Scenario::parse("groups,quiet").expect("a scenario"), 1);

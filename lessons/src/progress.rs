@@ -48,13 +48,14 @@ impl Progress {
         Self { evidence, facts, step: 0, hints: 0, passed: false }
     }
 
-    /// Records a new view and new events. `events` must start at the index returned by [`Evidence::seen`].
+    /// Records the cluster's latest state and new events, and marks the lesson as passed if all goals are now met.
+    /// `events` must start at the index returned by [`Evidence::seen`].
     pub fn observe<'a>(&mut self, lesson: &Lesson, view: &ClusterView, events: impl IntoIterator<Item = &'a Event>) {
         self.evidence.observe(view, events);
         self.passed |= self.goals(lesson).iter().all(|goal| goal.met);
     }
 
-    /// Evaluates the goals against the current evidence.
+    /// Returns the state of each of the lesson's goals, judged by the cluster states and events observed so far.
     pub fn goals(&self, lesson: &Lesson) -> Vec<GoalState> {
         let scope = self.facts.scope(&self.evidence);
         let holds = |condition: &Expr| condition.eval(&scope).is_ok_and(|value| value.is_true());
@@ -79,12 +80,13 @@ impl Progress {
         }
     }
 
-    /// Returns the first unmet goal, which the hints refer to.
+    /// Returns the name of the first unmet goal, which is the one that hints are given for. Returns `None` if all goals
+    /// are met.
     pub fn failing(&self, lesson: &Lesson) -> Option<String> {
         self.goals(lesson).into_iter().find(|goal| !goal.met).map(|goal| goal.name)
     }
 
-    /// Returns the hints requested so far, least revealing first.
+    /// Returns the hints that the learner has requested so far for the first unmet goal, least revealing first.
     pub fn hints(&self, lesson: &Lesson) -> Vec<String> {
         let Some(goal) = self.failing(lesson) else { return Vec::new() };
         let all = lesson.words.items(&format!("goal.{goal}"));
@@ -96,8 +98,8 @@ impl Progress {
             .collect()
     }
 
-    /// Returns the script lines that meet the first unmet goal for the learner. Returns `None` until the third hint has
-    /// been requested.
+    /// Returns the script commands that meet the first unmet goal on the learner's behalf, or their parse error.
+    /// Returns `None` before the third hint has been requested, or if the goal has no usable commands.
     pub fn help(&self, lesson: &Lesson) -> Option<Result<Vec<line::Line>, String>> {
         let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
         let text = lesson.goals.iter().find(|goal| goal.name == failing)?.offer.as_ref()?;
@@ -112,7 +114,8 @@ impl Progress {
         variables
     }
 
-    /// Returns the page regions revealed so far.
+    /// Returns the names of the page's panels that the lesson has revealed up to the current step. A lesson with scenes
+    /// reveals them all.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
         if lesson.has_scenes() {
             return crate::REGIONS.to_vec();
@@ -147,14 +150,16 @@ impl Progress {
         Some(TopicPartition::new(topic, partition.parse().ok()?))
     }
 
-    /// Returns the scene parts that the current step highlights, omitting those with unknown values.
+    /// Returns the diagram elements, such as `broker:2`, that the current step highlights. An element is omitted if its
+    /// name uses a variable that has no value yet.
     pub fn highlights(&self, lesson: &Lesson, variables: &Variables) -> Vec<Part> {
         let parts = lesson.steps.get(self.step).and_then(|step| step.scene.as_ref()).map(|scene| &scene.highlight);
         let known = parts.into_iter().flatten().filter(|part| variables.knows(part));
         known.map(|part| Part::parse(&variables.fill(part))).collect()
     }
 
-    /// Parses a line of a step's action with the current values. Returns `None` while one of them is unknown.
+    /// Parses the script command `text`, filling its placeholders with the lesson's current variables. Returns `None`
+    /// if one of them has no value yet.
     pub fn read_line(&self, lesson: &Lesson, text: &str) -> Option<Result<line::Line, String>> {
         let variables = self.variables(lesson);
         if text.starts_with("until ") {
@@ -167,12 +172,14 @@ impl Progress {
         self.evidence.learner.answers.insert(quiz.into(), (text.into(), right));
     }
 
-    /// Whether every fact has a value. On a real cluster, facts become known gradually during startup.
+    /// Whether all of the lesson's facts (variables evaluated once, at its start) have a value. On a real cluster, they
+    /// become known gradually during startup.
     pub fn knows(&self, lesson: &Lesson) -> bool {
         lesson.facts.iter().all(|(name, _)| self.fact(name).is_some_and(|fact| !fact.is_none()))
     }
 
-    /// Returns the value of a fact.
+    /// Returns the value of the variable `name` from the lesson's `[facts]` table, which is evaluated once, at the
+    /// start.
     pub fn fact(&self, name: &str) -> Option<&Value> {
         self.facts.0.get(name)
     }

@@ -8,7 +8,8 @@ use lab_core::random;
 use super::{InterviewOptions, Round, Turn};
 use crate::{Lesson, Template, answers::Answer};
 
-/// A question that could be selected.
+/// A question that could be selected for an interview: an open question with a model answer, or a lesson's computed
+/// question.
 #[derive(Clone, Copy)]
 enum Candidate<'a> {
     Open(&'a Answer),
@@ -30,7 +31,8 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// Returns this question's key in `InterviewOptions::due`.
+    /// Returns the key under which this question is scheduled for review in `InterviewOptions::due`: an open question's
+    /// ID, or a computed question's concept.
     fn concept(self) -> &'a str {
         match self {
             Self::Open(answer) => &answer.id,
@@ -42,7 +44,8 @@ impl<'a> Candidate<'a> {
         matches!(self, Self::Open(_))
     }
 
-    /// Returns the highest weight among the interview questions that this one relates to, or 1 if there are none.
+    /// Returns how commonly interviewers ask about this question's subject. It is the highest weight among the open
+    /// questions in `answers` that overlap with this one, or 1 if none does.
     fn weight(self, answers: &[Answer]) -> u32 {
         let related = answers.iter().filter(|answer| self.overlaps(Candidate::Open(answer)));
         related.map(|answer| answer.weight).max().unwrap_or(1)
@@ -114,11 +117,13 @@ fn pool<'a>(
     pool
 }
 
-/// The quota of one question. Quotas are counted in thousandths of a question.
+/// The amount that one selected question subtracts from its module's quota. Quotas are counted in thousandths of a
+/// question.
 const ONE_QUESTION: i64 = 1000;
 
-/// Computes each module's quota of questions. A random fraction is added, so that small modules are sometimes selected
-/// too.
+/// Divides an interview's `count` questions among the modules in `pool`, in proportion to the weights of their open
+/// questions. Each share is in thousandths of a question, plus a random fraction so that small modules are sometimes
+/// selected too.
 fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
     let weight = |module: &str| {
         let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);

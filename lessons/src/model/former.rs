@@ -8,7 +8,7 @@ use crate::raw::RawFormer;
 /// The steps, scenario and seed that a lesson had in release 0.2.0. Each field is set only if it has changed since.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Former {
-    /// For each former step, the index of the step that continues it.
+    /// Maps each step index of release 0.2.0 to the index of the current step at which the learner resumes.
     steps: Option<Vec<usize>>,
     scenario: Option<String>,
     seed: Option<u64>,
@@ -38,14 +38,15 @@ impl Reader<'_> {
 }
 
 impl Lesson {
-    /// Whether a stored session with this scenario and seed belongs to this lesson. The seed is ignored for an
-    /// incident, which gets a new one each time.
+    /// Whether a saved session with this scenario and seed belongs to this lesson, in its current form or that of
+    /// release 0.2.0. The seed is ignored for an incident (a module's final challenge), which gets a new one each time.
     pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
         let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
         [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
     }
 
-    /// Returns the step at which a saved position resumes. A position without a step name was saved by 0.2.0.
+    /// Returns the index of the step at which to resume, given the step `index` and `name` that were saved. Release
+    /// 0.2.0 saved no name, so its index is translated to the current steps.
     pub fn resumed_step(&self, index: usize, name: Option<&str>) -> usize {
         let found = match name {
             Some(name) => self.steps.iter().position(|step| step.name == name),

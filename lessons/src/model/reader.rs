@@ -228,7 +228,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Parses definitions and orders them so that each refers only to earlier ones.
+    /// Parses a table of variable definitions into (name, expression) pairs, ordered so that each uses only earlier
+    /// ones or the names in `known`. A definition that cannot be parsed is reported and omitted.
     pub(super) fn definitions(
         &mut self,
         source: Source<'_>,

@@ -6,12 +6,14 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
 
-/// The sections shown as notes below the summary. `simplified` is required in every lesson except incidents.
+/// The keys of the `en.md` sections that are shown as notes below a lesson's summary. `simplified` is required, except
+/// in an incident (a module's final challenge).
 const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
 impl Reader<'_> {
-    /// Checks that the section `key` exists, is short enough and uses only defined placeholders.
+    /// Checks that `en.md` has the section `key`, that it is short enough, and that its placeholders are all in
+    /// `names`. A missing section is reported at `of`, the value in `source` that requires it.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
@@ -42,8 +44,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports unreferenced sections, which are usually misspelled, and missing required ones. `sections` lists the
-    /// lesson's other sections, starting with the required closing one.
+    /// Reports sections of `en.md` that nothing refers to, which are usually misspelled, and required ones that are
+    /// missing. `sections` lists the keys allowed besides those of steps, goals and questions; the first is required.
+    /// `boss` marks an incident, which needs no `simplified` section.
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],

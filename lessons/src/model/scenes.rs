@@ -13,16 +13,17 @@ use crate::{
     what_if::{Better, Figure, Run, WhatIf},
 };
 
-/// The labels that a scene step can have, written as `- label: text` in its section.
+/// The labels allowed on the list items of a step's section in `en.md`, written as `- label: text`.
 const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
-/// The pause after each step of the generated script. The page makes the same pause, to let records arrive.
+/// The script command that follows each step's completion when a lesson is run from a script. The page makes the same
+/// pause, to let records arrive.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
-    /// Returns each step's scene settings, or `None` for every step if the lesson uses no scenes. A step that names no
-    /// scene keeps the previous step's scene.
+    /// Reads the visualization settings of each step, in order; all are `None` if the lesson uses no scenes. A step
+    /// that names no scene keeps the previous step's. `names` are the variables that placeholders may use.
     pub(super) fn scene_steps(&mut self, lesson: &RawLesson, names: &[String]) -> Vec<Option<SceneStep>> {
         let steps = &lesson.steps;
         for (name, text) in &lesson.code {
@@ -146,7 +147,8 @@ impl Reader<'_> {
         SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
-    /// Checks a step's labels, and that its text links only to parts of its scene.
+    /// Checks a step's text in `en.md`: its list items must have valid labels, such as `instruction:`, and its links
+    /// must point to elements that `scene` draws.
     fn step_words(&mut self, step: &RawStep, scene: Scene) {
         let key = format!("step.{}", step.name.get_ref());
         let required: &[&str] = match step.kind.get_ref().as_str() {
@@ -203,7 +205,8 @@ impl Reader<'_> {
         Some(WhatIf { runs, figures })
     }
 
-    /// Reads one run of a what-if comparison. The run executes its own lines first, then the `shared` lines.
+    /// Reads one of the two simulated runs that a lesson's summary compares. The run executes its own script commands
+    /// first, then the `shared` ones. `names` are the variables that the commands may use.
     fn run(&mut self, run: &RawRun, shared: &[Text], scenario: &str, names: &[String]) -> Run {
         if let Some(setting) = &run.setting
             && let Err(error) = Scenario::parse(&format!("{scenario},{}", setting.get_ref()))

@@ -142,7 +142,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Reads a question's pinned case: one case whose answer was verified against Apache Kafka.
+    /// Reads a question's `[quiz.pinned]` table: one case whose answer was verified against Apache Kafka. `names` are
+    /// the variables that its condition may use. Returns `None` if the condition cannot be parsed.
     fn pinned(&mut self, raw: RawPinned, names: &[String], options: &[Choice]) -> Option<Pinned> {
         for right in &raw.right {
             let known = options.iter().any(|o| o.name == *right.get_ref()) || right.get_ref() == "answer";
@@ -160,7 +161,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Reads the question's kind and checks that it has the keys that this kind needs.
+    /// Reads the question's answer format, such as single choice or number, and reports any TOML keys that do not suit
+    /// that format.
     fn kind(&mut self, raw: &RawQuiz) -> Kind {
         let Some(name) = &raw.kind else { return Kind::default() };
         let Some(kind) = Kind::named(name.get_ref()) else {
@@ -182,7 +184,9 @@ impl Reader<'_> {
         kind
     }
 
-    /// Checks that an option has exactly one of `value`, `holds` and `at`, as the question's kind requires.
+    /// Checks that an answer option sets exactly one of the TOML keys `value`, `holds` and `at`, and that it suits the
+    /// question's format. `has_answer` is whether the question has an `answer` expression, without which `value` is not
+    /// allowed.
     fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {
