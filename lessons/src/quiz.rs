@@ -15,7 +15,8 @@ use crate::{Kind, Lesson, Reply, Template, Variables, Words, fork::fork, model::
 
 pub use crate::deprecated::quiz::*;
 
-/// A question about one particular cluster.
+/// A quiz question that is ready to show, with its text, options and answer computed for one particular simulated
+/// cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Question {
     pub name: String,
@@ -23,11 +24,11 @@ pub struct Question {
     pub level: String,
     pub stem: String,
     pub kind: Kind,
-    /// A command and its output, if the question is about them.
+    /// A Kafka tool's command line and its output, if the question asks the learner to read that output.
     pub output: Option<(String, String)>,
     /// A code snippet that the question is about.
     pub code: Option<String>,
-    /// The source of the answer, if no cluster computes it.
+    /// The reference that the answer is taken from, or `None` if the simulator computed the answer.
     pub source: Option<String>,
     pub options: Vec<AnswerOption>,
     pub reveal: Reveal,
@@ -42,7 +43,8 @@ pub struct AnswerOption {
     pub why: String,
     /// The misconception behind this option: a catalogue ID or a short description.
     pub because: String,
-    /// The option's numeric value: the number to type, a node ID in the diagram, or an event's time.
+    /// The number that this option stands for, depending on the answer format: the number to type, the ID of a node to
+    /// select, or the time of an event to put in order.
     pub number: Option<i64>,
 }
 
@@ -53,8 +55,8 @@ pub enum QuestionError {
     /// question can be asked.
     #[error("{0}")]
     NotNow(String),
-    /// The question has no unambiguous answer in the forked simulation. `lesson check` reports this if it happens on
-    /// one of the lesson's paths.
+    /// Running the question on a copy of the simulation gave no unambiguous answer. `lesson check` reports this if it
+    /// happens during one of the lesson's scripts.
     #[error("{0}")]
     Unclear(String),
 }
@@ -70,14 +72,16 @@ pub(crate) fn when_key(quiz: &str) -> String {
     format!("quiz.{quiz}.when")
 }
 
-/// Returns the description of the question's precondition, if it does not hold.
+/// Returns a message that says when the question can be asked, or `None` if it can be asked now. The precondition is
+/// evaluated with the lesson's variables (`facts`) on the cluster as observed so far (`before`).
 pub fn not_now(lesson: &Lesson, template: &Template, facts: &Variables, before: &Evidence) -> Option<String> {
     let missing = template.when.as_ref().is_some_and(|when| !facts.holds(when, before));
     missing.then(|| facts.fill(lesson.words.heading(&when_key(&template.name))))
 }
 
-/// Generates a question from a template and a world. `seed` determines the random variables and the order of the
-/// options.
+/// Generates a question from `template`, computing its answer by running its script on a copy of `world`. `facts` are
+/// the lesson's variables, and `before` is the cluster history observed so far. `seed` determines the random variables
+/// and the order of the options.
 pub fn ask(
     lesson: &Lesson,
     template: &Template,
@@ -89,7 +93,8 @@ pub fn ask(
     Ok(ask_with_variables(lesson, template, facts, before, world, seed)?.0)
 }
 
-/// Like [`ask`], but also returns the question's variables.
+/// Generates a question like [`ask`], and also returns the values of the variables that its text and answer were
+/// computed from.
 pub(crate) fn ask_with_variables(
     lesson: &Lesson,
     template: &Template,
@@ -138,7 +143,8 @@ pub(crate) fn ask_with_variables(
     Ok((question, variables))
 }
 
-/// Picks the question's random variables, then evaluates its `let` definitions.
+/// Returns the lesson's variables (`facts`) extended with the question's own. Each `draw` variable is picked at random
+/// from its list, and then the `let` definitions are evaluated on the observed cluster (`before`).
 pub(crate) fn generate_variables(
     template: &Template,
     facts: &Variables,
@@ -159,7 +165,8 @@ pub(crate) fn generate_variables(
     Ok(variables)
 }
 
-/// Builds the options, and marks each as right or wrong from the fork's outcome.
+/// Builds a question's answer options and marks each as right or wrong. `before` and `after` are the cluster as
+/// observed before and after the question's script ran.
 fn offers(
     lesson: &Lesson,
     template: &Template,
@@ -219,7 +226,8 @@ pub(crate) fn stem(words: &Words, key: &str) -> String {
     [vec![heading], words.paragraphs(key).to_vec()].concat().join(" ").trim().to_string()
 }
 
-/// Returns an option's text and explanation, from the item `- name: text | why`.
+/// Returns (text, explanation) for the answer option `name`, from the item `- name: text | why` in section `key` of the
+/// lesson's text.
 pub(crate) fn label<'a>(words: &'a Words, key: &str, name: &str) -> Option<(&'a str, &'a str)> {
     let item = words.items(key).iter().find_map(|item| {
         let (label, rest) = item.split_once(':')?;

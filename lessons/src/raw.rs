@@ -15,10 +15,11 @@ pub(crate) struct RawLesson {
     /// Whether the lesson also runs on a real cluster.
     #[serde(default)]
     pub native: bool,
-    /// Whether this is an incident that ends a module. It has no guiding steps or hints, and uses a new seed each time.
+    /// Whether this lesson is an incident: the troubleshooting challenge that ends a module. It has no guiding steps or
+    /// hints, and uses a new seed each time.
     #[serde(default)]
     pub boss: bool,
-    /// The lesson's sources, one per claim.
+    /// The references that support the lesson's claims, such as a Kafka class, a KIP or a command.
     pub sources: Vec<String>,
     /// The standard terms that the lesson teaches, for the course page and for search.
     #[serde(default)]
@@ -76,10 +77,11 @@ pub(crate) struct RawStep {
     pub quiz: Option<Text>,
     /// For an `act` or `observe` step: the completion condition.
     pub done: Option<Text>,
-    /// For an `act` step: actions offered in the lesson pane because the diagram has no button for them.
+    /// For an `act` step: script commands to show as buttons beside the lesson's text, because the diagram has no
+    /// button for them.
     #[serde(default)]
     pub offer: Vec<Text>,
-    /// The partition that the text refers to, which is shown enlarged.
+    /// The partition that the step's text refers to, such as `orders-0`, which the page shows enlarged.
     pub about: Option<Text>,
     /// The page regions that this step reveals.
     #[serde(default)]
@@ -87,7 +89,8 @@ pub(crate) struct RawStep {
     pub scene: Option<Text>,
     #[serde(default)]
     pub highlight: Vec<Text>,
-    /// The script lines that make up the action of a scene step.
+    /// The script commands that perform the step, such as `kill {leader}`. A button runs them in an `observe` step; the
+    /// learner performs them in an `act` step.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     pub speed: Option<u32>,
@@ -99,7 +102,7 @@ pub(crate) struct RawStep {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawWhatIf {
-    /// Script lines that both runs execute after their own lines.
+    /// Script commands that both of the compared runs execute, after their own commands.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     #[serde(default, rename = "run")]
@@ -164,7 +167,7 @@ pub(crate) struct RawQuiz {
     pub concept: String,
     /// The interview level: B, I or A.
     pub level: Text,
-    /// Whether the question is about the state at the `start` of the lesson or at its `end`.
+    /// The point in the lesson at which the question is asked: `start` (the default) or `end`.
     #[serde(default)]
     pub at: Option<Text>,
     /// The interview questions in `asked.md` that this question covers fully. `touches` lists those that it covers in
@@ -173,7 +176,8 @@ pub(crate) struct RawQuiz {
     pub covers: Vec<Text>,
     #[serde(default)]
     pub touches: Vec<Text>,
-    /// The question's precondition, which the section `quiz.NAME.when` describes.
+    /// The condition that the cluster must meet for the question to be asked. The section `quiz.NAME.when` of `en.md`
+    /// describes it to the learner.
     #[serde(default)]
     pub when: Option<Text>,
     /// Variables that are picked randomly from lists each time the question is asked.
@@ -182,22 +186,25 @@ pub(crate) struct RawQuiz {
     /// Variables derived from the cluster state and the random variables.
     #[serde(default, rename = "let")]
     pub lets: BTreeMap<String, Text>,
-    /// The lines to run in the fork.
+    /// The script commands that are run on a copy of the simulation to find the answer.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     /// The scenario setting that changes for the follow-up question in an interview. The section `quiz.NAME.follow`
     /// describes the change.
     pub follow: Option<Text>,
-    /// The correct answer, evaluated in the fork. Without it, each option has a `holds` condition.
+    /// An expression for the correct answer, evaluated after the question's script has run. Without it, each option has
+    /// a `holds` condition.
     pub answer: Option<Text>,
     pub expects: Option<Text>,
     /// The answer format, as a name from `Kind`. Defaults to single choice.
     #[serde(default)]
     pub kind: Option<Text>,
-    /// The list of nodes that can be selected in the diagram.
+    /// For a question that is answered by selecting a node in the diagram: an expression that lists the selectable
+    /// nodes.
     #[serde(default)]
     pub among: Option<Text>,
-    /// A command whose output is shown with the question. It runs after the fork's lines.
+    /// A Kafka tool's command line, whose output is shown with the question. The output reflects the cluster after the
+    /// question's script has run.
     #[serde(default)]
     pub output: Option<Text>,
     /// A code snippet that the question is about.
@@ -214,11 +221,12 @@ pub(crate) struct RawQuiz {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawOption {
     pub name: Text,
-    /// The wrong answer that a misconception gives, evaluated on the state before the fork.
+    /// An expression for the wrong answer that a misconception would give, evaluated before the question's script runs.
     pub value: Option<Text>,
-    /// Whether the option's statement is true, evaluated in the fork.
+    /// A condition that makes this option correct, evaluated after the question's script has run.
     pub holds: Option<Text>,
-    /// For an ordering question: the time of the event in the fork.
+    /// For a question that asks to put events in order: an expression for the time at which this option's event
+    /// happens.
     pub at: Option<Text>,
     /// A claim that the option's text makes about the cluster, such as "the emptiest". The option is shown only if it
     /// is true.
@@ -228,11 +236,12 @@ pub(crate) struct RawOption {
     pub because: String,
 }
 
-/// One case verified against Apache Kafka.
+/// One case of a quiz question that was also run on Apache Kafka, so that the simulator's answer can be checked against
+/// the real one.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawPinned {
-    /// The condition that identifies this case.
+    /// The condition that a simulated cluster must meet to match the case that was run on Apache Kafka.
     #[serde(rename = "where")]
     pub is_where: Text,
     /// The names of the options that Kafka showed to be right.

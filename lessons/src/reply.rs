@@ -60,14 +60,15 @@ impl Question {
         }
     }
 
-    /// Returns the option indices in chronological order.
+    /// For a question that asks to put events in order, returns the correct order: the option indices sorted by event
+    /// time.
     pub fn in_order(&self) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.options.len()).collect();
         order.sort_by_key(|i| self.options[*i].number);
         order
     }
 
-    /// The right answer.
+    /// Returns the reply that answers this question correctly.
     pub fn right(&self) -> Reply {
         let right = |offer: &&AnswerOption| offer.right;
         match self.kind {

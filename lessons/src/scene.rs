@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A way of visualizing a cluster.
+/// The kind of diagram that illustrates a lesson step. Each shows one aspect of the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
     /// Shows records moving from a producer, through the partitioner and the logs, to a consumer.
@@ -38,7 +38,8 @@ impl Scene {
         Self::ALL.into_iter().find(|scene| scene.name() == name)
     }
 
-    /// The kinds of parts that this scene draws, which steps can highlight and link text to.
+    /// Returns the kinds of element that this diagram draws, such as `isr` or `broker`. A lesson step can highlight
+    /// them or link its text to them.
     pub(crate) fn parts(self) -> &'static [&'static str] {
         match self {
             Self::Flow => &["producer", "buffer", "partitioner", "topic", "partition", "key", "consumer"],
@@ -88,7 +89,8 @@ impl Scene {
     }
 }
 
-/// A part of a scene, written `KIND` or `KIND:NAME`, such as `isr` or `broker:2`. Without a name it means all of that kind.
+/// A reference to an element of a lesson's diagram, written `KIND` or `KIND:NAME`, such as `isr` or `broker:2`. Without
+/// a name it means all elements of that kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Part {
     pub kind: String,
@@ -101,7 +103,8 @@ impl Part {
         Self { kind: kind.to_owned(), name }
     }
 
-    /// Whether `self` and `other` can refer to the same part. A part without a name matches every part of its kind.
+    /// Whether `self` and `other` can refer to the same diagram element. A reference without a name matches every
+    /// element of its kind.
     pub fn matches(&self, other: &Self) -> bool {
         self.kind == other.kind && (self.name.is_none() || other.name.is_none() || self.name == other.name)
     }
@@ -116,21 +119,23 @@ impl fmt::Display for Part {
     }
 }
 
-/// The script verbs for which scenes have a button.
+/// The script commands for which a lesson's diagram has buttons, so that the learner can perform them there.
 pub const SCENE_VERBS: [&str; 7] = ["kill", "stop", "start", "pause", "resume", "add-consumer", "remove-consumer"];
 
-/// The part of a step that only the scene view uses.
+/// The visualization settings of a lesson step: which diagram it shows, what it highlights, and the commands that it
+/// plays.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SceneStep {
     pub scene: Scene,
-    /// The parts of the scene to highlight. Their names may contain `{placeholders}`.
+    /// The diagram elements to highlight, such as `isr` or `broker:{leader}`. Their names may contain `{placeholders}`.
     pub highlight: Vec<String>,
-    /// Script lines. The primary button of an `observe` step runs them; in an `act` step the learner performs them.
+    /// The script commands that perform the step. The primary button of an `observe` step runs them; in an `act` step
+    /// the learner performs them.
     pub lines: Vec<String>,
     /// The playback speed during waits, as a multiple of real time.
     pub speed: u32,
     pub code: Option<Snippet>,
-    /// The text of the step's `done` condition.
+    /// The source text of the step's `done` expression, which becomes true when the step is complete.
     pub(crate) until: Option<String>,
 }
 
@@ -144,7 +149,8 @@ pub struct Snippet {
 }
 
 impl SceneStep {
-    /// The defaults for a step of a lesson without scenes.
+    /// The settings used for a step that names no scene: the replication diagram at normal speed, with no highlights or
+    /// commands.
     pub const PLAIN: &Self = &Self {
         scene: Scene::Replication,
         highlight: Vec::new(),
@@ -154,7 +160,7 @@ impl SceneStep {
         until: None,
     };
 
-    /// Returns the verbs in this step's script lines for which the scene has buttons.
+    /// Returns the names of the diagram's buttons, such as `kill` or `start`, that this step's script commands use.
     pub fn verbs(&self) -> Vec<&'static str> {
         let is_used = |verb: &&str| self.lines.iter().any(|line| line.split_whitespace().next() == Some(verb));
         SCENE_VERBS.into_iter().filter(is_used).collect()

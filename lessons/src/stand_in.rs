@@ -13,10 +13,12 @@ use crate::{
     quiz::{Question, Reveal},
 };
 
-/// The number of seeds to try. For each, the page has to simulate up to the lesson's start.
+/// The number of seeds to try when looking for a simulated cluster that matches the real one. Each costs a simulation
+/// up to the lesson's start.
 const SEEDS: u64 = 12;
 
-/// A simulated cluster that replaces the real one when a question is asked.
+/// A simulated cluster on which a quiz question is computed when the lesson runs on a real cluster, which cannot be
+/// copied.
 #[derive(Clone, Debug)]
 pub struct StandIn {
     /// The scenario, seed and actions, from which a link or a world can be built.
@@ -25,7 +27,8 @@ pub struct StandIn {
     pub differs: Vec<Difference>,
 }
 
-/// A fact of the lesson that differs between the simulated and the real cluster.
+/// A lesson variable, such as the initial leader, whose value differs between the real cluster and the simulated one
+/// that stands in for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     pub name: String,
@@ -33,7 +36,8 @@ pub struct Difference {
     pub real: String,
 }
 
-/// Finds the simulated cluster that best matches `facts`, the lesson's facts on the real cluster.
+/// Finds a simulated cluster on which to ask the question `template` in place of the real cluster. It tries several
+/// seeds, and picks the one whose lesson variables best match `facts`, their values on the real cluster.
 pub fn stand_in(lesson: &Lesson, template: &Template, facts: &Variables) -> Result<StandIn, String> {
     let mut best: Option<(u64, Vec<Difference>)> = None;
     for seed in [lesson.seed].into_iter().chain(1..SEEDS) {
@@ -65,7 +69,8 @@ fn differences(lesson: &Lesson, seed: u64, facts: &Variables) -> Result<Vec<Diff
 }
 
 impl StandIn {
-    /// Returns the note that explains the substitution to the learner.
+    /// Returns a note that tells the learner that the question uses a simulated cluster, and how that differs from
+    /// their real one.
     pub fn explanation(&self, template: &Template) -> String {
         let Session { scenario, seed, .. } = &self.session;
         let when = if template.at_end { "at the end of the lesson" } else { "at the start of the lesson" };
@@ -82,8 +87,8 @@ impl StandIn {
         )
     }
 
-    /// Returns the session that demonstrates the answer: the stand-in's session followed by the actions of the
-    /// question's fork.
+    /// Returns a replayable session that demonstrates the answer to `question`: this simulated cluster's history,
+    /// followed by the question's actions.
     pub fn answer(&self, question: &Question) -> Session {
         let Reveal { actions, .. } = &question.reveal;
         let mut session = self.session.clone();

@@ -17,7 +17,7 @@ pub struct WhatIf {
     pub figures: Vec<Figure>,
 }
 
-/// One column of the comparison.
+/// One of the two simulated runs that a lesson's summary compares. It is a column of the comparison table.
 #[derive(Clone, Debug)]
 pub struct Run {
     pub name: String,
@@ -26,12 +26,12 @@ pub struct Run {
     pub(crate) lines: Vec<String>,
 }
 
-/// One row of the comparison.
+/// A metric that is measured in both of the runs that a lesson's summary compares. It is a row of the comparison table.
 #[derive(Clone, Debug)]
 pub struct Figure {
     pub name: String,
     pub(crate) value: Expr,
-    /// Whether the figure is the highest value during the run, instead of the value at its end.
+    /// Whether to report the metric's highest value during the run, instead of its value at the end.
     pub(crate) is_peak: bool,
     pub(crate) is_duration: bool,
     pub(crate) better: Option<Better>,
@@ -45,12 +45,12 @@ pub(crate) enum Better {
     Higher,
 }
 
-/// The result of one run.
+/// The result of simulating one of the two runs that a lesson's summary compares.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measured {
-    /// One cell for each figure.
+    /// The value of each compared metric, in the order of the table's rows.
     pub cells: Vec<Cell>,
-    /// The session that replays this run, with the cursor at its end.
+    /// The session that replays this run, with the playback position at its end.
     pub session: Session,
     /// The events since the lesson's start, without background traffic.
     pub events: Vec<Event>,
@@ -58,13 +58,14 @@ pub struct Measured {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cell {
-    /// The formatted value, or `None` if the figure has no value in this run.
+    /// The formatted value, or `None` if the metric has no value in this run.
     pub text: Option<String>,
     number: Option<i64>,
 }
 
 impl Figure {
-    /// Returns the index of the column with the better value, or `None` if the values are equal or cannot be compared.
+    /// Compares this metric's values in the two runs, and returns 0 if the left is better or 1 if the right is. Returns
+    /// `None` if they are equal or cannot be compared.
     pub fn winner(&self, [left, right]: [&Cell; 2]) -> Option<usize> {
         let (left, right) = (left.number?, right.number?);
         let is_lower_better = self.better? == Better::Lower;
@@ -81,10 +82,10 @@ impl Figure {
 }
 
 impl WhatIf {
-    /// Simulates one of the two runs from the lesson's start.
+    /// Simulates the run with index `run` (0 or 1) from the lesson's start, and measures each compared metric.
     ///
     /// # Errors
-    /// Fails if a line of the run cannot be performed, or a figure cannot be evaluated.
+    /// Fails if a script command of the run cannot be performed, or a metric cannot be evaluated.
     pub fn measure(&self, lesson: &Lesson, run: usize, seed: u64) -> Result<Measured, String> {
         let run = &self.runs[run];
         let scenario = match &run.setting {

@@ -85,7 +85,7 @@ impl Words {
         self.labels(key, label).next()
     }
 
-    /// Returns the texts of all items with this label in section `key`.
+    /// Returns the text of every list item `- label: text` in section `key` that has the given `label`.
     pub fn labels<'a>(&'a self, key: &str, label: &str) -> impl Iterator<Item = &'a str> {
         self.items(key).iter().filter_map(move |item| item.strip_prefix(label)?.strip_prefix(": "))
     }
@@ -114,14 +114,14 @@ pub enum Inline {
     Plain(String),
     Code(String),
     Strong(String),
-    /// Text that links to a part of the scene, written `[text](part)`.
+    /// Text that links to an element of the lesson's diagram, written `[text](part)`, as in `[broker 2](broker:2)`.
     Tie {
         text: String,
         part: String,
     },
 }
 
-/// Splits a text into plain, code and strong spans, and links to scene parts.
+/// Parses the inline markup of lesson text into spans: plain text, code, bold text, and links to diagram elements.
 pub fn inline(text: &str) -> Vec<Inline> {
     let with_ties = |piece| match piece {
         Inline::Plain(text) => ties(&text),
@@ -161,8 +161,8 @@ fn emphasis(text: &str) -> Vec<Inline> {
     pieces
 }
 
-/// Reports hard-coded numbers, which may contradict the cluster's state. Code, placeholders and names (KIP-848, Kafka
-/// 4.3.1) are exempt.
+/// Returns a diagnostic for each literal number in a lesson's text, because it may contradict the cluster's state.
+/// Code, placeholders and names (KIP-848, Kafka 4.3.1) are exempt.
 pub(crate) fn hard_coded_numbers(source: &Source<'_>) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (number, line) in source.text.lines().enumerate() {

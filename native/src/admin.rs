@@ -63,7 +63,8 @@ pub fn endpoints(bootstrap: &str) -> Outcome<Vec<Endpoint>> {
     all.collect()
 }
 
-/// Converts a Kafka error code into a failure. `text` is the broker's error message, if any.
+/// Converts a Kafka error code into a CLI failure whose message starts with `what`, the operation that failed. `text`
+/// is the broker's error message, if any.
 pub fn kafka_error(what: &str, code: i16, text: Option<&str>) -> Failure {
     let code = ErrorCode::from_code(code);
     let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| code.message());
@@ -313,7 +314,8 @@ pub fn create_topic(
     Ok(admin::create_topic(&mut Connections::new(bootstrap), wanted)?)
 }
 
-/// Performs a client action that was requested on the page.
+/// Performs an action that was requested on the web page, as an ordinary Kafka client: creates a topic, produces a
+/// record or runs an admin command. Fails for any other action.
 pub fn perform(bootstrap: &str, action: Action) -> Outcome {
     match action {
         Action::CreateTopic { topic, partitions, replication_factor, configs } => {

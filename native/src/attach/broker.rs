@@ -31,7 +31,8 @@ const TAIL_BYTES: i32 = 64 << 10;
 /// The maximum number of replicas per broker whose records are fetched. A viewer could not follow more.
 const TAILS: usize = 60;
 
-/// Returns the state of the broker's replicas. Records already in `before`, the previous result, are not fetched again.
+/// Queries `broker` for the offsets and newest records of its replicas of the partitions in `hosted`. Records already
+/// in `before`, the previous poll's result, are not fetched again.
 pub(super) fn replicas(
     client: &mut Client,
     broker: NodeId,
@@ -83,7 +84,7 @@ fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<
     Ok(ends)
 }
 
-/// Fetches high watermarks, log start offsets and new records.
+/// Updates `views` with each replica's high watermark, log start offset and new records, using one Fetch request.
 fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     let mut topics: BTreeMap<String, Vec<FetchPartition>> = BTreeMap::new();
     for (number, view) in views.iter_mut().enumerate().filter(|(_, view)| view.log_end_offset >= 0) {
@@ -136,7 +137,8 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     Ok(())
 }
 
-/// Appends the fetched records to the cached tail, and recomputes its leader epochs.
+/// Appends the fetched records to the replica's cached newest records (`view.tail`), dropping the oldest beyond the
+/// limit. Then recomputes the leader epochs that those records span.
 fn append_records(view: &mut ReplicaView, data: &PartitionData) {
     let next = view.tail.last().map_or(0, |record| record.offset + 1);
     for batch in batch::batches(&data.records.bytes()).flatten() {

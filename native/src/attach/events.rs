@@ -10,7 +10,7 @@ use lab_core::{
 
 const WHY: &str = "detected by polling, so the cause is unknown";
 
-/// Infers events and numbers them.
+/// Infers events, such as a leader change, by comparing successive polls of a cluster, and gives them sequential IDs.
 #[derive(Debug, Default)]
 pub(super) struct EventInferrer {
     told: u64,

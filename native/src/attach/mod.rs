@@ -30,7 +30,8 @@ use observer::Observer;
 /// The interval between polls of the cluster.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// An externally managed cluster and the channels to its viewers.
+/// A Kafka cluster that this program did not start, polled so that its state and events can be sent to the browsers
+/// that view it.
 pub struct Attached {
     bootstrap: String,
     observer: Observer,
@@ -40,8 +41,8 @@ pub struct Attached {
 }
 
 impl Attached {
-    /// Attaches to a cluster, and returns it with a handle for its viewers. Polls once, so that an unreachable cluster
-    /// fails immediately.
+    /// Connects to the cluster at `bootstrap`. Returns the poller, and a handle through which browser connections read
+    /// its state and send actions. Polls once, so that an unreachable cluster fails immediately.
     pub fn new(bootstrap: &str) -> Outcome<(Self, Handle)> {
         let mut observer = Observer::new(bootstrap, Clock::start());
         let first = observer.poll()?;
@@ -84,7 +85,8 @@ impl Attached {
     }
 }
 
-/// Polls the cluster while at least one viewer is connected.
+/// Polls the cluster, and publishes its state to `view` and the inferred changes to `events`. Polling pauses while
+/// `watched`, the number of connected browsers, is zero.
 async fn poll_cluster(
     mut observer: Observer,
     mut watched: watch::Receiver<i32>,
@@ -124,7 +126,8 @@ async fn poll_cluster(
     }
 }
 
-/// Performs a viewer's action. Only ordinary client operations are allowed on an external cluster.
+/// Performs an action that was requested on the web page. Only ordinary client operations are allowed, because this
+/// program does not manage the cluster's processes.
 fn perform(bootstrap: &str, action: Action) -> Outcome {
     match action {
         Action::CreateTopic { .. } | Action::Admin { .. } | Action::Produce { .. } => admin::perform(bootstrap, action),
