@@ -12,18 +12,21 @@ use lab_runtime::{
 
 use super::{Outcome, timeline::Timeline};
 
-/// The maximum number of events listed per side; the rest are only counted.
+/// The maximum number of events that a comparison lists for each of its two timeline branches. Further events are only
+/// counted.
 const MOST_EVENTS: usize = 40;
-/// The time tolerance for matching events, since any change shifts later events slightly.
+/// The largest time difference at which equal events in two timeline branches count as the same event. A tolerance is
+/// needed because any change shifts later events slightly.
 const SAME_MS: u64 = 100;
 
-/// The result of [`compare`].
+/// The differences between two branches (alternative histories) of a simulation at the same simulated time, as returned
+/// by [`compare`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
     /// The time at which the branches diverged.
     pub parted: Time,
-    /// The time at which the branches are compared, which is the later of their two heads. The shorter branch is run
-    /// forward to this time with no further actions.
+    /// The simulated time at which the branches are compared: the furthest that either has run. The shorter branch is
+    /// run forward to this time with no further actions.
     pub at: Time,
     pub outcomes: [Outcome; 2],
     pub differences: Vec<Difference>,
@@ -31,14 +34,14 @@ pub struct Comparison {
     pub right: Side,
 }
 
-/// The events unique to one branch since the two diverged.
+/// One half of a comparison of two timeline branches: the events that occurred only in this branch since they diverged.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Side {
     /// The simulated milliseconds by which this branch was run forward for the comparison.
     pub played_on_ms: u64,
     /// The notable events, oldest first.
     pub events: Vec<Event>,
-    /// A description of each event, using this branch's node names.
+    /// A readable description of each entry of `events`, in the same order, using this branch's node names.
     pub words: Vec<String>,
     /// The number of further notable events that are not listed.
     pub more: usize,
@@ -55,7 +58,8 @@ pub struct Difference {
     pub right: String,
 }
 
-/// Compares two branches at the same instant, without moving the timeline.
+/// Compares two branches (alternative histories) of a simulation at the same simulated time. `left` and `right` are
+/// branch indexes, and the timeline's playback position is unchanged.
 ///
 /// # Errors
 /// Fails if either branch does not exist.
@@ -89,7 +93,8 @@ pub fn compare(timeline: &Timeline, left: usize, right: usize) -> Result<Compari
     })
 }
 
-/// Returns the events that have no match in `others` within [`SAME_MS`].
+/// Returns the `events` that have no counterpart in `others`, meaning an equal event on the same node within
+/// [`SAME_MS`] milliseconds.
 fn only_here(events: &[Event], others: &[Event]) -> Vec<Event> {
     let mut met = vec![false; others.len()];
     let mut first = 0;
@@ -106,7 +111,8 @@ fn only_here(events: &[Event], others: &[Event]) -> Vec<Event> {
     alone.cloned().collect()
 }
 
-/// Lists the differences between two views: partitions first, then processes, then clients.
+/// Lists the values that differ between two snapshots of a cluster: partitions first, then node states and the active
+/// controller, then client counters.
 pub fn differences(left: &ClusterView, right: &ClusterView) -> Vec<Difference> {
     let mut found = Differences(Vec::new());
     found.partitions(left, right);

@@ -11,7 +11,8 @@ use super::{World, network::NodeIndex, node::Node, process::Role};
 use crate::program::{Process, Program};
 
 impl World {
-    /// Returns the most recent tool command and its output.
+    /// Returns the last Kafka tool command typed into the simulated terminal, with its output so far. Returns `None` if
+    /// none has been typed.
     pub fn typed(&self) -> Option<TerminalCommand> {
         let (number, line) = self.lines.iter().enumerate().next_back()?;
         let node = self.nodes.iter().find(|node| node.role == Role::Tool(number))?;
@@ -22,7 +23,8 @@ impl World {
         Some(TerminalCommand { number, line: line.clone(), said: said.into(), runs: node.process.is_some() })
     }
 
-    /// Sends a line to the running tool, or starts it as a new command.
+    /// Handles a line typed into the simulated terminal. If a Kafka tool is running, the line is its input; otherwise
+    /// the line starts a tool on a new node, and fails if it does not name one.
     pub(super) fn type_line(&mut self, line: &str) -> Result<(), String> {
         let running = self.nodes.iter().rposition(|n| matches!(n.role, Role::Tool(_)) && n.process.is_some());
         if let Some(tool) = running {
@@ -47,7 +49,8 @@ impl World {
         self.start_process(ix)
     }
 
-    /// Returns the program that runs a command line.
+    /// Builds the Kafka tool program that node `ix` runs. `line` is the index of its command in the list of typed
+    /// command lines.
     pub(super) fn tool(&self, ix: NodeIndex, line: usize) -> Program {
         let id = self.nodes[ix].id;
         let (seed, bootstrap) = (child_seed(self.seed, id.0 as u64), self.scenario.bootstrap());

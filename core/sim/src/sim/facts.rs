@@ -22,15 +22,16 @@ use lab_server::metadata::record::MetadataRecord;
 
 use self::{requests::request, responses::response};
 
-/// The per-connection state needed to describe frames.
+/// The per-connection state used to match responses to requests, and to summarize each protocol frame for display.
 #[derive(Clone, Debug, Default)]
 pub struct ConnFacts {
     /// In-flight requests, oldest first.
     pub pending: VecDeque<Pending>,
-    /// Whether the last fetch returned nothing new, which makes the next fetch request background traffic.
+    /// Whether the last Fetch response had nothing new. If so, the next Fetch request is displayed as background
+    /// traffic.
     idle: bool,
-    /// The progress of fetch responses per partition: the last high watermark sent, and the end offset of the last
-    /// displayable records.
+    /// For each (topic id, partition), what the Fetch responses on this connection have carried so far: the last high
+    /// watermark, and the end offset of the last records worth displaying.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 
@@ -57,10 +58,11 @@ impl ConnFacts {
     }
 }
 
-/// Names of topics by id, learned from the frames themselves.
+/// Maps topic ids to names for display. It is filled from the Metadata responses and metadata log records seen on the
+/// simulated network.
 pub type TopicNames = BTreeMap<Uuid, String>;
 
-/// The route and arrival time of a frame.
+/// The sender, receiver, direction and arrival time of one request or response on the simulated network.
 pub struct Sent {
     pub from: NodeId,
     pub to: NodeId,
@@ -68,8 +70,9 @@ pub struct Sent {
     pub arrives_at: Time,
 }
 
-/// Tracks a frame on its connection. Returns the frame's description if `watched`, and `None` otherwise. Fails on an
-/// unsolicited or out-of-order response, which is an invariant violation.
+/// Tracks a request or response `frame` on its connection, and returns its summary for display. If `watched` is false,
+/// skips building the summary and returns `None`. Fails on an unsolicited or out-of-order response, which is an
+/// invariant violation.
 pub fn describe(
     conn: &mut ConnFacts,
     names: &mut TopicNames,
@@ -127,7 +130,8 @@ pub fn describe(
     Ok(Some(facts))
 }
 
-/// Returns the facts for a frame that cannot be decoded.
+/// Returns a placeholder summary for a request or response that cannot be decoded. It has only the route and arrival
+/// time from `sent`, and the size `bytes`.
 pub fn unknown(sent: &Sent, bytes: usize) -> FrameFacts {
     FrameFacts {
         from: sent.from,
@@ -193,8 +197,8 @@ fn count(records: &Records) -> Counted {
     counted
 }
 
-/// Counts the records of the metadata log, and adds the topics that they create to `names`. The quorum's `NoOp` records
-/// (KIP-835) do not count as displayable.
+/// Counts the metadata log records in a Fetch response, and adds the topics that they create to `names`. The result is
+/// marked as worth displaying unless it has only the quorum's idle `NoOp` records (KIP-835).
 fn count_metadata(names: &mut TopicNames, records: &Records) -> Counted {
     let mut counted = Counted { worth_showing: false, ..count(records) };
     for batch in batches(records) {

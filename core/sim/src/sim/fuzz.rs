@@ -28,25 +28,29 @@ use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 /// The time at which fault injection starts, once the cluster is up. Injection ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
 const FAULTS_TO: Time = Time::from_ms(90_000);
-/// The maximum time for which one problem may persist after healing. This is long enough for producers to expire their
-/// records for deleted partitions (`delivery.timeout.ms`); sessions, elections and backoffs end much earlier.
+/// The longest simulated time for which the same problem may persist after the fuzzer has undone its faults. This is
+/// long enough for producers to expire their records for deleted partitions (`delivery.timeout.ms`); sessions,
+/// elections and backoffs end much earlier.
 const CONVERGENCE_MS: u64 = 130_000;
-/// The overall deadline for convergence, however slow the world's progress.
+/// The longest simulated time that the fuzzer waits for the cluster to recover after undoing its faults, even if the
+/// cluster is still making progress.
 const SLOWEST_MS: u64 = 3_600_000;
 
-/// The time for which a quiescent cluster is observed.
+/// The simulated time for which the fuzzer keeps a recovered cluster running, to detect requests that never get a
+/// response.
 const QUIET_MS: u64 = 25_000;
 
-/// The time after which a partition that is still leaderless after healing needs an operator.
+/// The time for which a partition may stay leaderless after all faults are undone. After that, the fuzzer requests an
+/// unclean election, as an operator would.
 const OPERATOR_MS: u64 = 60_000;
 
-/// The result of running one seed.
+/// The result of one fuzzer run with a given seed: the actions applied, statistics and any invariant violations.
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub seed: u64,
-    /// The scenario, generated or named.
+    /// The name of the scenario that ran, or its full description if it was generated.
     pub scenario: String,
-    /// The actions applied before healing.
+    /// The faults and other actions applied during the fault injection phase, each with its simulated time.
     pub actions: Vec<(Time, Action)>,
     pub faults: usize,
     pub sim_ms: u64,
@@ -55,7 +59,8 @@ pub struct Outcome {
     pub acknowledged: usize,
     /// Committed records that unclean elections lost, as Kafka would.
     pub records_lost: u64,
-    /// The exemptions that waived a check in this run.
+    /// The names of the known cases in which a check was skipped during this run, because Kafka makes no guarantee
+    /// there.
     pub exemptions: Vec<&'static str>,
     pub hash: u64,
     /// Invariant violations; empty if the run passed.
@@ -64,14 +69,15 @@ pub struct Outcome {
     pub link: String,
 }
 
-/// The scenario name that generates a random world for each seed.
+/// The scenario name that makes the fuzzer generate a random cluster and workload for each seed.
 pub const ANY: &str = "any";
 
-/// The scenario name that generates clusters from random choices in the page's cluster builder. A rejected cluster
-/// counts as a fault.
+/// The scenario name that makes the fuzzer configure each cluster with random choices in the web page's cluster
+/// builder. A configuration that the builder rejects is counted as one injected fault.
 pub const BUILT: &str = "built";
 
-/// The scenario name that rotates by seed between a random world, the sandbox and one of [`GROUPS`].
+/// The scenario name that makes the fuzzer choose by seed between a randomly generated scenario, the `sandbox` scenario
+/// and one of the consumer group scenarios in [`GROUPS`].
 pub const ALL: &str = "all";
 
 /// Consumer group scenarios, modelled on Kafka's console consumer and on typical applications.
@@ -83,7 +89,8 @@ pub const GROUPS: [&str; 5] = [
     "exactly-once",
 ];
 
-/// Resolves [`ALL`] to the scenario for this seed. Other names are returned unchanged.
+/// Returns the name of the scenario to fuzz. If `name` is [`ALL`], the seed selects `any`, `sandbox` or a consumer
+/// group scenario; other names are returned unchanged.
 fn resolve_name(seed: u64, name: &str) -> &str {
     match seed % 3 {
         _ if name != ALL => name,
@@ -93,8 +100,8 @@ fn resolve_name(seed: u64, name: &str) -> &str {
     }
 }
 
-/// Returns the scenario for a seed: `name` itself, or the one that `any` or `all` selects. Fails if the name is
-/// invalid.
+/// Builds the scenario (cluster and clients) that the fuzzer runs for `seed`. `name` is a scenario name, `any` for a
+/// randomly generated one, or `all` to choose by seed. Fails if the name is invalid.
 pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
     let name = resolve_name(seed, name);
     if name == BUILT {
@@ -105,7 +112,9 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
     Scenario::parse(&format!("{},quiet", drawn.as_deref().unwrap_or(name)))
 }
 
-/// Runs one seed in a named scenario. Fails if the name is invalid.
+/// Runs the fuzzer once on the named scenario: injects the random faults that `seed` determines, undoes them and waits
+/// for the cluster to recover. Invariant violations are reported in the `Outcome`; `Err` means that the name is
+/// invalid.
 pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     if scenario == BUILT {
         return Ok(built::run(seed));
@@ -139,7 +148,8 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     })
 }
 
-/// Runs one seed and returns its coverage.
+/// Runs the fuzzer once with `seed` on the named scenario, and returns its coverage: the situations that the run
+/// reached. Fails if the name is invalid.
 pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     let mut fuzz = Fuzz::new(seed, scenario, Time::MAX)?;
     fuzz.world.reach = Some(Box::default());
@@ -148,7 +158,8 @@ pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     Ok(fuzz.world.reach.take().map_or_else(Default::default, |reach| *reach))
 }
 
-/// Returns a seed's world at `until`, with its events, for investigating a violation or a panic.
+/// Replays the fuzzer run for `seed` up to the simulated time `until`, and returns the simulation with its recorded
+/// events. Use it to investigate a violation or a panic.
 pub fn world_at(seed: u64, scenario: &str, until: Time) -> Result<World, String> {
     let mut fuzz = Fuzz::new(seed, scenario, until)?;
     if fuzz.inject_faults().is_some() {
@@ -166,7 +177,7 @@ struct Fuzz {
     faults: usize,
     /// Nodes whose disk was filled. Their failed partitions stay offline until a restart.
     filled: Vec<NodeId>,
-    /// Whether the world was randomly generated, which enables every kind of fault.
+    /// Whether the scenario was randomly generated (scenario name `any`), which enables every kind of fault.
     any: bool,
 }
 
@@ -181,8 +192,8 @@ impl Fuzz {
         Self { until: Time::MAX, rng, world, faults: 0, filled: Vec::new(), any: false }
     }
 
-    /// Heals all faults and waits for convergence, or until `enough` returns true. The error describes what did not
-    /// converge.
+    /// Undoes all injected faults, waits for the cluster to recover, and runs the final checks. Stops early once
+    /// `enough` returns true. The error describes what did not recover.
     fn heal_and_converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         self.heal();
         self.converge(&enough)?;
@@ -203,7 +214,8 @@ impl Fuzz {
         Ok(())
     }
 
-    /// Advances to `to`. Returns `None` if the run's time limit was reached.
+    /// Runs the simulation until time `to`, or until the run's time limit if that is earlier. Returns `None` if the
+    /// limit was reached.
     fn advance_to(&mut self, to: Time) -> Option<()> {
         self.world.run_until(to.min(self.until));
         (self.world.now() < self.until).then_some(())
@@ -276,7 +288,8 @@ impl Fuzz {
         }
     }
 
-    /// Waits for the cluster to converge. The error describes what did not.
+    /// Runs the simulation until the cluster has recovered from its faults or `enough` returns true, restarting
+    /// processes that exit. The error describes the problem that outlasted its deadline.
     fn converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         let (mut since, mut before) = (self.world.now(), String::new());
         let limit = since.plus_ms(SLOWEST_MS);
@@ -327,7 +340,7 @@ impl Fuzz {
     }
 }
 
-/// Returns the text of a seed's random scenario.
+/// Returns the random scenario that the fuzzer generates for `seed`, as text that `Scenario::parse` accepts.
 #[cfg(test)]
 pub(super) fn generated_scenario(seed: u64) -> String {
     any::generate(seed)

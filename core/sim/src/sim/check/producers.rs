@@ -8,14 +8,16 @@ use lab_common::id::{NodeId, TopicPartition};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Producers {
-    /// The time of the last failed batch (Unix milliseconds), by producer id and partition.
+    /// The time (Unix milliseconds) at which a batch last failed without the producer knowing whether it was stored, by
+    /// producer id and partition.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
     /// The number of records that the producer had accepted when its last batch failed, by producer and partition.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
 }
 
 impl Producers {
-    /// Records that a batch failed after being sent. `records` is the number of records that the producer has accepted
+    /// Records that the batch `delivery` failed after being sent, so the idempotence guarantees no longer cover this
+    /// producer's earlier records for that partition. `records` is the number of records that the producer has accepted
     /// so far.
     pub(super) fn batch_failed(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
@@ -24,17 +26,21 @@ impl Producers {
         }
     }
 
-    /// Resets a producer that exited, since it numbers its records from the start again.
+    /// Discards the record counts of a producer whose process has exited, since it numbers its records from the start
+    /// again after a restart.
     pub(super) fn ended(&mut self, producer: NodeId) {
         self.records.retain(|(node, _), _| *node != producer);
     }
 
-    /// Whether the guarantees cover this producer's records created at `made_ms`.
+    /// Whether the idempotence guarantees (ordered, stored once) apply to a record that this producer created at
+    /// `made_ms` (Unix milliseconds). They apply only to records created after its last failed batch for `partition`.
     pub(super) fn covers_timestamp(&self, producer_id: i64, partition: &TopicPartition, made_ms: i64) -> bool {
         self.unsure.get(&(producer_id, partition.clone())).is_none_or(|&since| made_ms > since)
     }
 
-    /// Whether the guarantees cover the record with this handle.
+    /// Whether the idempotence guarantees (ordered, stored once) apply to a record. `handle` numbers the producer's
+    /// records in the order it accepted them, and only those accepted after its last failed batch for `partition`
+    /// qualify.
     pub(super) fn covers_record(&self, producer: NodeId, partition: &TopicPartition, handle: u64) -> bool {
         self.records.get(&(producer, partition.clone())).is_none_or(|&records| handle >= records)
     }

@@ -16,7 +16,8 @@ use super::Findings;
 pub(super) struct Quorum {
     leaders: BTreeMap<i32, NodeId>,
     votes: BTreeMap<(NodeId, i32), i32>,
-    /// The epoch and vote last seen on each voter's disk. They must survive a restart or power loss.
+    /// The (quorum epoch, candidate voted for, if any) last seen on each voter's disk. Both must survive a restart or
+    /// power loss.
     held: BTreeMap<NodeId, (i32, Option<NodeId>)>,
 }
 
@@ -53,7 +54,9 @@ impl Quorum {
         }
     }
 
-    /// Checks a vote granted by `voter`. Logs are compared by last epoch, then by end offset (Raft 5.4.1).
+    /// Checks that `voter` was allowed to grant the Vote request `asked`: it votes once per epoch, and only for a
+    /// candidate whose log is at least as up to date as its own. Logs are compared by last epoch, then by end offset
+    /// (Raft 5.4.1).
     pub(super) fn vote_granted(
         &mut self,
         voter: NodeId,

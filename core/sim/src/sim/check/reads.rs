@@ -13,19 +13,20 @@ use super::{Findings, shared_map::SharedMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reads {
-    /// Hash of the record that was read at each offset; the newest 100,000 of each partition.
+    /// For each partition, the hash of the record that consumers read at each offset. Only about the newest 100,000
+    /// offsets are kept.
     records: BTreeMap<TopicPartition, SharedMap<i64, u64>>,
-    /// The generation and offset of each consumer's last read, by partition.
+    /// Each consumer's last read in each partition, as (group generation, offset).
     came_to: BTreeMap<(NodeId, TopicPartition), (i32, i64)>,
     /// The time (Unix milliseconds) at which each partition was recreated after its topic was deleted.
     made: BTreeMap<TopicPartition, i64>,
-    /// The offset before which records may have been deleted.
+    /// For each partition, the offset before which records may have been deleted.
     deleted: BTreeMap<TopicPartition, i64>,
 }
 
 impl Reads {
-    /// Whether the record may belong to a deleted topic of the same name. If so, the consumer's tracked position is
-    /// cleared.
+    /// Whether `record` is older than the recreation of its topic, and so may come from the deleted topic of the same
+    /// name. If so, also clears consumer `id`'s last read position in that partition.
     pub(super) fn is_from_deleted_topic(&mut self, id: NodeId, record: &FetchedRecord) -> bool {
         let is_older = self.made.get(&record.partition).is_some_and(|&made| record.timestamp < made);
         if is_older {
@@ -51,9 +52,9 @@ impl Reads {
         records.keep_last(100_000);
     }
 
-    /// Checks that a consumer skipped no record since its previous read in the same `generation`. A new generation
-    /// restarts from the group's committed offset. `next_to_read` maps an offset to the next one that must be
-    /// delivered, skipping markers and possibly aborted transactions.
+    /// Checks that consumer `id` skipped no record between its previous read and `record`. Only reads in the same group
+    /// `generation` are compared, since a new one restarts from the committed offset. `next_to_read` maps an offset to
+    /// the first one at or after it that must be delivered, skipping markers and possibly aborted transactions.
     pub(super) fn check_no_gap(
         &mut self,
         id: NodeId,
@@ -83,19 +84,22 @@ impl Reads {
         }
     }
 
-    /// The offset before which records may have been deleted.
+    /// Returns the offset before which this partition's records may have been deleted, so that consumers may skip them.
+    /// Returns 0 if none were.
     pub(super) fn first_kept(&self, partition: &TopicPartition) -> i64 {
         self.deleted.get(partition).copied().unwrap_or(0)
     }
 
-    /// Records that a topic was recreated. Records already fetched from the old topic may still be delivered.
+    /// Discards the reads of a partition whose topic was deleted and then recreated at `now_ms`. The time is kept to
+    /// recognize records of the old topic, which consumers may still deliver.
     pub(super) fn topic_recreated(&mut self, partition: &TopicPartition, now_ms: i64) {
         self.lose(partition, 0);
         self.deleted.remove(partition);
         self.made.insert(partition.clone(), now_ms);
     }
 
-    /// Clears the positions of partitions that the consumer no longer owns, since it may restart them elsewhere.
+    /// Clears consumer `id`'s last read position in every partition that is not in `owned`, its current assignment. It
+    /// may resume those from another offset later.
     pub(super) fn owns(&mut self, id: NodeId, owned: &[&TopicPartition]) {
         self.came_to.retain(|(node, partition), _| *node != id || owned.contains(&partition));
     }
@@ -104,12 +108,14 @@ impl Reads {
         self.came_to.retain(|(node, _), _| *node != id);
     }
 
-    /// Clears the tracked positions in a partition after a seek.
+    /// Clears every consumer's last read position in `partition` after a seek, so that the jump is not reported as
+    /// skipped records.
     pub(super) fn sought(&mut self, partition: &TopicPartition) {
         self.came_to.retain(|(_, p), _| p != partition);
     }
 
-    /// Drops the reads from this offset onwards.
+    /// Discards what consumers read from `partition` at or after offset `from`, because those records no longer exist.
+    /// Also clears the consumers' last read positions there.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         self.sought(partition);
         if let Some(records) = self.records.get_mut(partition) {

@@ -55,7 +55,7 @@ enum WatchedRequest {
     Vote(VoteRequest),
 }
 
-/// The server that sends a response.
+/// The broker or controller whose response is being checked, with its process state and disk.
 pub(super) struct Server<'a> {
     pub(super) id: NodeId,
     pub(super) process: &'a Process,
@@ -69,7 +69,8 @@ impl Server<'_> {
 }
 
 impl Responses {
-    /// Records a request that arrived at a server.
+    /// Stores the request `frame` that server `id` received on `conn`, so that its response can be checked later. Only
+    /// OffsetCommit, Heartbeat, AlterPartition and Vote are stored; a LeaveGroup is recorded in `sessions`.
     pub(super) fn on_request(
         &mut self,
         (id, process): (NodeId, &Process),
@@ -109,7 +110,8 @@ impl Responses {
         }
     }
 
-    /// Checks a server's response against its request.
+    /// Checks the response `frame` that `server` sends on `conn` against the stored request, and adds any violation to
+    /// `found`. Passes granted votes to the `quorum` checker, and accepted heartbeats to the `sessions` checker.
     pub(super) fn on_response(
         &mut self,
         server: &Server,

@@ -19,25 +19,28 @@ use lab_storage::disk::MemDisk;
 
 use super::{Findings, committed::Committed};
 
-/// Allowance for a retention check that waits for a running cleaning.
+/// The extra time allowed before a retention check counts as overdue, since it may have to wait for a running log
+/// cleaner pass.
 const GRACE_MS: u64 = 5000;
-/// Allowance for one cleaning pass, which syncs each segment that it writes.
+/// The time allowed for one log cleaner pass, which syncs each segment that it writes, before the cleaner counts as
+/// stalled.
 const CLEANING_MS: u64 = 15_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retention {
-    /// The highest log start offset of any replica. Followers may adopt it without a reason of their own.
+    /// The highest log start offset that any replica of each partition has had. Other replicas may advance to it
+    /// without meeting a retention limit themselves.
     starts: BTreeMap<PartitionKey, i64>,
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
     /// The highest offset that a DeleteRecords request named for each partition.
     trimmed: BTreeMap<TopicPartition, i64>,
-    /// When each broker last handled an input.
+    /// The time (Unix milliseconds) at which each broker last handled an input.
     clocks: BTreeMap<NodeId, i64>,
-    /// When each broker's cleaner last finished a pass.
+    /// The time (Unix milliseconds) at which each broker's log cleaner last finished a pass.
     cleaned_at: BTreeMap<NodeId, i64>,
 }
 
-/// A replica as of its last change.
+/// The retention settings and log state of a replica, as recorded when it last changed.
 #[derive(Clone, Copy, Debug)]
 struct ReplicaState {
     at_ms: i64,
@@ -69,7 +72,8 @@ impl Retention {
         self.starts.get(&key).copied().unwrap_or(0)
     }
 
-    /// The log start offset that a replica may adopt from its leader or from a DeleteRecords request.
+    /// Returns the highest log start offset that this replica may move to without meeting a retention limit: one that
+    /// another replica has reached, or that a DeleteRecords request named.
     pub(super) fn allowed_start(&self, partition: &Partition) -> i64 {
         self.highest_start(partition.key).max(self.trimmed.get(&partition.name).copied().unwrap_or(0))
     }
@@ -119,7 +123,8 @@ impl Retention {
         }
     }
 
-    /// Checks a broker of a quiescent cluster.
+    /// Checks that retention and compaction are not stuck on broker `id`: its idle logs have no overdue expired records
+    /// or cleaning work. Call only once the cluster is quiescent.
     pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
             let (Some(seen), Some(now_ms)) = (self.replicas.get(&(id, partition.key)), self.clocks.get(&id)) else {

@@ -17,10 +17,10 @@ type Name = (String, String);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sessions {
-    /// The arrival time of each member's last accepted heartbeat. Kept per coordinator, because a deposed coordinator
-    /// stops receiving heartbeats.
+    /// The arrival time of each member's last accepted heartbeat, keyed by (coordinator, (group id, member id)). Kept
+    /// per coordinator, because a deposed coordinator stops receiving heartbeats.
     heard: BTreeMap<(NodeId, Name), Time>,
-    /// The member ids, or static instance ids, that sent LeaveGroup.
+    /// The members that sent LeaveGroup, as (group id, member id or static instance id).
     left: BTreeSet<Name>,
     /// The last observed state of each group, by coordinator.
     seen: BTreeMap<(NodeId, String), GroupSnapshot>,

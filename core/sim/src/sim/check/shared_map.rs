@@ -3,13 +3,14 @@
 
 use std::sync::Arc;
 
-/// The maximum number of entries in a chunk, and so the most that a write to a shared chunk copies.
+/// The maximum number of entries in one chunk of a `SharedMap`. Clones of the map share chunks, so this is also the
+/// most entries that one write has to copy.
 const CHUNK: usize = 64;
 
 /// A copy-on-write sorted map, optimized for mostly increasing keys.
 #[derive(Clone, Debug)]
 pub(super) struct SharedMap<K, V> {
-    /// Sorted, non-empty chunks.
+    /// The entries in key order, split into non-empty chunks that clones of the map share until one of them writes.
     chunks: Vec<Arc<Vec<(K, V)>>>,
 }
 
@@ -54,7 +55,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         })
     }
 
-    /// The last entry with a smaller key.
+    /// Returns the entry with the greatest key that is strictly less than `key`, if there is one.
     pub(super) fn before(&self, key: K) -> Option<&(K, V)> {
         match self.place(key) {
             (chunk, 0) => self.chunks[chunk.checked_sub(1)?].last(),
@@ -62,7 +63,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         }
     }
 
-    /// The entries from this key on.
+    /// Iterates in key order over the entries whose key is at least `key`.
     pub(super) fn since(&self, key: K) -> impl Iterator<Item = &(K, V)> {
         let (chunk, at) = self.place(key);
         self.chunks[chunk..].iter().flat_map(|entries| entries.iter()).skip(at)
@@ -77,7 +78,8 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         self.chunks.retain(|entries| !entries.is_empty());
     }
 
-    /// Evicts the oldest chunks, keeping roughly the last `entries` entries.
+    /// Removes the entries with the smallest keys so that roughly `entries` remain. The count is approximate, because
+    /// whole chunks are removed at a time.
     pub(super) fn keep_last(&mut self, entries: usize) {
         self.chunks.drain(..self.chunks.len().saturating_sub(entries / CHUNK + 1));
     }
@@ -86,7 +88,8 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
         self.chunks.iter().map(|entries| entries.len()).sum()
     }
 
-    /// Returns the chunk and index of the first entry at or after `key`, or the end of the last chunk.
+    /// Returns the position of the first entry whose key is at least `key`, as (chunk index, index within the chunk).
+    /// If there is none, returns the position just past the last entry.
     fn place(&self, key: K) -> (usize, usize) {
         let Some((last, others)) = self.chunks.split_last() else { return (0, 0) };
         if let Some(from_end) = last.iter().rev().take(2).position(|entry| entry.0 < key) {

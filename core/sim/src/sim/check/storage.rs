@@ -19,7 +19,7 @@ pub(super) struct Storage {
     replicas: BTreeMap<(NodeId, PartitionKey), Replica>,
 }
 
-/// A replica as of its last change.
+/// The segments, offsets and retention settings of a replica's log, as recorded when it last changed.
 #[derive(Clone, Debug)]
 struct Replica {
     segments: Vec<SegmentSummary>,
@@ -58,7 +58,9 @@ impl Replica {
 }
 
 impl Storage {
-    /// Checks the changed partitions of a broker. `retention` must not have seen this change yet.
+    /// Checks the logs of the `changed` partitions on broker `id`: indexes agree with the batches, and segments were
+    /// deleted only when retention allowed it. Call this before the `retention` checker sees the same change, because
+    /// its earlier state is needed.
     pub(super) fn check(
         &mut self,
         (id, disk): (NodeId, &MemDisk),
@@ -89,7 +91,8 @@ impl Storage {
         self.replicas.retain(|(node, _), _| *node != id);
     }
 
-    /// Drops a replica that was removed from the broker, since it may come back with a new log.
+    /// Discards the tracked state of replicas that broker `id` no longer hosts, since they may come back with a new
+    /// log.
     pub(super) fn retain_assigned(&mut self, id: NodeId, broker: &Broker) {
         let is_assigned = |key| broker.replicas().partitions().any(|partition| partition.key == key);
         self.replicas.retain(|(node, key), _| *node != id || is_assigned(*key));
@@ -102,7 +105,9 @@ pub(super) fn audit(id: NodeId, partition: &Partition, disk: &MemDisk, found: &m
     }
 }
 
-/// Checks a truncation that moved the whole log forward (`AbstractFetcherThread.fetchOffsetAndTruncate`).
+/// Checks a follower whose truncation moved its log start past its previous end offset (`before.end`). Its log must now
+/// be empty, with no producer state, and start no later than the highest log start offset seen on any replica
+/// (`AbstractFetcherThread.fetchOffsetAndTruncate`).
 fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention: &Retention, found: &mut Findings) {
     let (name, log, start) = (&partition.name, &partition.log, partition.log.log_start_offset());
     if start <= before.end {
@@ -118,8 +123,8 @@ fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention:
     }
 }
 
-/// Checks that retention justified each segment deleted from the start of a log. Deleting offsets below `allowed` needs
-/// no justification.
+/// Checks that a retention limit justified each segment deleted from the start of a log, given the replica's state
+/// `before` and `after` a change. Deleting offsets below `allowed` needs no justification.
 fn check_deletions(
     id: NodeId,
     partition: &Partition,

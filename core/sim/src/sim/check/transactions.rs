@@ -21,7 +21,8 @@ pub(super) type Verdict = ((i64, i16), bool);
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
-    /// Checks the outcome reported by a partition or the producer against earlier reports.
+    /// Records whether the transaction `of` (producer id, epoch) committed, and adds a violation to `found` if an
+    /// earlier report disagrees. `who` names the partition or producer that reports the outcome.
     pub(super) fn compare(
         &mut self,
         who: &dyn Display,
@@ -42,12 +43,14 @@ impl Verdicts {
 pub(super) struct Transactions {
     /// The open transactions by producer id, as (epoch of the last batch, base offsets of the batches).
     open: BTreeMap<i64, (i16, Vec<i64>)>,
-    /// The batches of open or aborted transactions.
+    /// The base offsets of the batches that belong to open or aborted transactions.
     uncommitted: BTreeSet<i64>,
-    /// The batches of ended transactions, each with the offset of its marker, in the order of the markers.
+    /// The batches of ended transactions, as (batch base offset, offset of the commit or abort marker), ordered by
+    /// marker offset.
     decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
-    /// Batches whose marker was above a new leader's high watermark, and whether that marker commits.
+    /// Batches whose transaction marker was in a new leader's log but above its high watermark. Maps each base offset
+    /// to `true` for a commit marker and `false` for an abort marker.
     inherited: BTreeMap<i64, bool>,
     /// The transaction outcomes seen since the last `take_ended`.
     ended: Vec<Verdict>,
@@ -80,8 +83,8 @@ impl Transactions {
         }
     }
 
-    /// Records the transaction outcomes in `rest`, the batches that a new leader reloaded beyond the committed log. The
-    /// leader may treat these markers as replicated, because a snapshot does not store
+    /// Records the commit and abort markers in `rest`, the batches beyond the committed log that a new leader reloaded.
+    /// The leader may treat these markers as replicated, because a snapshot does not store
     /// `ProducerStateManager.unreplicatedTxns`. Kafka 4.3.1 also serves such a transaction after a restart, and its
     /// outcome does not change.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
@@ -105,7 +108,8 @@ impl Transactions {
         std::mem::take(&mut self.ended)
     }
 
-    /// Whether a consumer may skip this batch.
+    /// Whether a consumer may skip the batch whose base offset is `batch`. Transaction markers are always skipped. With
+    /// `read_committed`, so are batches of open or aborted transactions, and those whose marker may have been lost.
     pub(super) fn is_skipped(&self, batch: i64, read_committed: bool) -> bool {
         self.markers.contains(&batch)
             || (read_committed && (self.uncommitted.contains(&batch) || self.undecided.contains(&batch)))
@@ -115,7 +119,8 @@ impl Transactions {
         self.uncommitted.contains(&batch)
     }
 
-    /// Checks the last stable offset of a leader whose high watermark covers the whole committed log.
+    /// Checks that the leader's last stable offset has not passed the first batch of an open transaction. Call only if
+    /// its high watermark covers the whole committed log.
     pub(super) fn check_last_stable_offset(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
         // Retention does not wait for open transactions (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and a restart
@@ -129,8 +134,9 @@ impl Transactions {
         }
     }
 
-    /// Drops the history from offset `from` onwards. Transactions that are open at that offset become undecided: the
-    /// old leader may have ended them, while the new leader ends them with their producer's next marker.
+    /// Discards the transaction state from offset `from` onwards, after an unclean election lost those records.
+    /// Transactions open at that offset are no longer checked: the old leader may have ended them, while the new leader
+    /// ends them with their producer's next marker.
     pub(super) fn lose(&mut self, from: i64, found: &mut Findings) {
         let reopened = self.decided.split_off(self.decided.partition_point(|(_, marker)| *marker < from));
         let open = std::mem::take(&mut self.open).into_values().flat_map(|(_, batches)| batches);
