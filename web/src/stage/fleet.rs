@@ -41,7 +41,7 @@ pub struct FleetProps {
     pub ui: Rc<Ui>,
 }
 
-/// The state of a replica, as its cell shows it.
+/// The state of one replica in the Fleet layout's matrix of brokers and partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cell {
     Leader,
@@ -83,7 +83,8 @@ impl Cell {
     }
 }
 
-/// The data needed to render a broker's row. Equal values skip rendering.
+/// The data for one broker's row in the matrix of brokers and partitions. The row is not rendered again while this
+/// value is unchanged.
 #[derive(Clone, PartialEq)]
 struct Line {
     row: usize,
@@ -94,7 +95,7 @@ struct Line {
     description: String,
     leads: usize,
     holds: usize,
-    /// The broker's replica in each column, if any.
+    /// For each partition (matrix column), the state of the broker's replica, or `None` if it has no replica.
     cells: Vec<Option<Cell>>,
 }
 
@@ -195,12 +196,14 @@ struct HeadsProps {
     short: Vec<u8>,
 }
 
-/// Whether this column starts a new topic.
+/// Whether the partition at index `column` of `names` belongs to a different topic than the one before it. False for
+/// the first column.
 fn starts_topic(names: &[TopicPartition], column: usize) -> bool {
     column > 0 && names[column - 1].topic != names[column].topic
 }
 
-/// The column headers: topics, partition numbers, and a mark where replicas are missing.
+/// The column headers of the broker-by-partition matrix: topic names, partition numbers, and a warning mark on
+/// partitions that are under-replicated or have no live leader.
 #[component]
 fn Heads(props: &HeadsProps) -> Html {
     let topics = props.names.chunk_by(|a, b| a.topic == b.topic).map(|run| {
@@ -274,8 +277,8 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// Renders consumer lag as bars under the columns. A group's lag is measured from its committed offsets, as on its
-/// card.
+/// Renders the total consumer lag of each partition in `names` as a bar under its matrix column. A group's lag is
+/// measured from its committed offset, and that of a consumer without a group from its position.
 fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html {
     let alone = model::without_group(view);
     let of = |name: &TopicPartition| -> i64 {
@@ -312,7 +315,7 @@ fn waiting(view: &ClusterView) -> Html {
     }
 }
 
-/// The legend for the cells.
+/// The legend that explains the replica states and warning marks in the broker-by-partition matrix.
 #[component]
 fn Key() -> Html {
     let sample = |cell: Cell, word: &'static str| {
@@ -328,7 +331,8 @@ fn Key() -> Html {
     }
 }
 
-/// Renders the replicas of the selected partition on one offset axis.
+/// Renders a card that shows the log of each replica of partition `h`, aligned by offset. `editing` determines whether
+/// the replicas can be dragged to another broker.
 fn strips(view: &ClusterView, h: &Headline, editing: Editing) -> Html {
     let strips = h.partition.replicas.iter().filter_map(|id| model::strip(view, h, *id, Size::BIG.cells() as usize));
     html! {

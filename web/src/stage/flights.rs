@@ -15,16 +15,19 @@ use super::{
 };
 use crate::{context::use_choose, settings::less_motion, ui::UiAction};
 
-/// Distance from the centre of a chip to its label. All lengths in this file are in pixels.
+/// The distance from the centre of a message's marker to its text label. All lengths in this file are in pixels.
 const BESIDE: f64 = 24.0;
 const LETTER: f64 = 7.0;
-/// Chips whose centres are closer than this, horizontally and vertically, hide each other's letters.
+/// The (horizontal, vertical) distance between centres below which two message markers overlap and hide each other's
+/// letters.
 const CHIP: (f64, f64) = (26.0, 14.0);
 
-/// Fraction of a cut link that a message travels, so that it stops before the scissors in the middle.
+/// The fraction of its path that a message travels on a cut network link, so that it stops before the scissors icon in
+/// the middle.
 const BEFORE_CUT: f64 = 0.3;
 
-/// Maximum number of messages drawn. If there are more, only the newest message of each kind on each lane is drawn.
+/// The maximum number of in-flight messages drawn. Above it, only the newest message for each sender, receiver, API and
+/// direction is kept, up to this limit.
 const MAX_CHIPS: usize = 24;
 
 #[derive(Properties, PartialEq)]
@@ -33,7 +36,7 @@ pub struct FlightsProps {
     pub geometry: Rc<Geometry>,
     pub background: bool,
     pub picked: Option<EventId>,
-    /// Content drawn above the paths and below the chips.
+    /// SVG content to draw above the messages' paths but below their markers.
     pub children: Html,
 }
 
@@ -93,12 +96,14 @@ pub fn Flights(props: &FlightsProps) -> Html {
     }
 }
 
-/// Returns the frames to draw, including background traffic only if it is enabled.
+/// Returns the in-flight messages to draw. Background traffic, such as heartbeats and empty fetches, is included only
+/// if `background` is set.
 pub fn visible(view: &ClusterView, background: bool) -> impl Iterator<Item = &FrameView> {
     view.in_flight.iter().filter(move |frame| background || !frame.facts.background)
 }
 
-/// Selects at most `MAX_CHIPS` messages to draw. Returns them and the number of messages omitted.
+/// Reduces the in-flight messages, each paired with its path, to at most `MAX_CHIPS`, preferring the newest. Returns
+/// the remaining messages and the number omitted.
 fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize) {
     if all.len() <= MAX_CHIPS {
         return (all, 0);
@@ -112,8 +117,8 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     (all, surplus)
 }
 
-/// Returns the indices of the chips to draw with letters: `first`, and every chip that does not overlap one already
-/// chosen. The other chips are drawn behind them without letters.
+/// Chooses which message markers show their letters, and returns their indices in `places` (the markers' centres). The
+/// marker at index `first` is always chosen, then each one that overlaps none already chosen.
 fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     let mut seen: Vec<usize> = first.into_iter().collect();
     for (at, (x, y)) in places.iter().enumerate() {
@@ -126,7 +131,8 @@ fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     seen
 }
 
-/// Returns a frame's lane. A response follows its request's lane in reverse.
+/// Returns the path along which a message is animated in the diagram, or `None` if its connection is not drawn. A
+/// response follows its request's path in reverse.
 fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
     let facts = &frame.facts;
     if facts.response {
@@ -136,8 +142,8 @@ fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
     }
 }
 
-/// Returns the fraction of its lane that a frame has travelled. With reduced motion, the frame is drawn at its end
-/// point, and the highlighted lane shows its path.
+/// Returns how far a message has travelled along its path, from 0 to 1; on a cut link it stops at `BEFORE_CUT`. If the
+/// user prefers reduced motion, returns the final value immediately.
 fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
     let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);
@@ -151,8 +157,9 @@ fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Chooses the side of a chip for its label. Returns `Some(true)` for the right, `Some(false)` for the left, or `None`
-/// if neither side is free.
+/// Chooses the side on which to put the label `words` of the message at (`x`, `y`), avoiding the other message markers
+/// (`chips`) and staying within the diagram's `width`. Returns `Some(true)` for right, `Some(false)` for left, or
+/// `None` if neither side is free.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {

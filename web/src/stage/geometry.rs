@@ -11,10 +11,10 @@ use crate::model::{self, group::Group};
 
 const CARD_WIDTH: f64 = 220.0;
 const CARD_GAP: f64 = 40.0;
-/// The width of broker cards that would not fit at their usual size. `MIN_CARD_GAP` is the gap between them.
+/// The reduced width of a broker's card in pixels, used when the cards would not fit side by side at `CARD_WIDTH`.
 const NARROW_CARD_WIDTH: f64 = 196.0;
 const MIN_CARD_GAP: f64 = 20.0;
-/// The space that a rack's frame takes above its cards. `RACK_PADDING` applies to the other sides.
+/// The height in pixels of a rack's header, which sits above the cards of the rack's brokers.
 const RACK_HEADER: f64 = 28.0;
 const RACK_PADDING: f64 = 6.0;
 pub const TOP: f64 = 8.0;
@@ -28,7 +28,7 @@ pub const HEX_PITCH: f64 = 62.0;
 
 pub type Point = (f64, f64);
 
-/// A box on the stage.
+/// A rectangle in the cluster diagram, in pixels.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Rect {
     left: f64,
@@ -57,24 +57,24 @@ fn card_spacing(count: f64, width: f64) -> (f64, f64) {
     }
 }
 
-/// The level of detail at which the stage is drawn.
+/// The level of detail of the cluster diagram. More compact levels are used when the window is not tall enough.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Density {
-    /// Number of replicas on a broker's card.
+    /// The maximum number of replicas drawn on each broker's card.
     pub replicas: usize,
-    /// Whether all replicas except the large one take a single line each.
+    /// Whether each replica, except that of the selected partition, is drawn on a single line.
     pub flat: bool,
-    /// Whether groups use one line per member.
+    /// Whether a consumer group's card uses one line per member instead of one per partition.
     pub rows: bool,
-    /// Height of the space for lanes between brokers and clients.
+    /// The height in pixels of the gap between brokers and clients, where the connection lines are drawn.
     lanes: f64,
 }
 
 /// Default number of replicas on a card.
 const DEFAULT_REPLICAS: usize = 3;
 
-/// Returns the densities from the most detailed to the most compact. Each shows at least `wanted` replicas per card,
-/// regardless of space.
+/// Returns the cluster diagram's possible levels of detail, from the most detailed to the most compact. Each has space
+/// for at least `wanted` replicas on a broker's card.
 fn densities(wanted: usize) -> [Density; 6] {
     let (replicas, lanes) = (wanted.max(DEFAULT_REPLICAS), 94.0);
     [
@@ -114,15 +114,16 @@ pub struct Geometry {
     consumers: Vec<NodeId>,
 }
 
-/// The path of one connection across the stage, from the node that opened it to the one that accepted it.
+/// The line that represents one connection in the cluster diagram, from the node that opened it to the one that
+/// accepted it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Lane {
     pub points: Vec<Point>,
 }
 
 impl Geometry {
-    /// Lays out the stage at the most detailed density that fits `room`, with at least `wanted` replicas per card. If
-    /// none fits, the stage scrolls.
+    /// Lays out the cluster diagram with as much detail as fits in `room` (width, height in pixels), with space for at
+    /// least `wanted` replicas per broker. If nothing fits, the most compact layout is used and the diagram scrolls.
     pub fn new(view: &ClusterView, groups: &[Group], room: (f64, f64), wanted: usize) -> Self {
         let brokers: Vec<_> = model::rack::racks(view).into_iter().flat_map(|rack| rack.brokers).collect();
         let has_racks = view.nodes.iter().any(|node| node.rack.is_some());
@@ -163,7 +164,8 @@ impl Geometry {
         Rect { left, top, width: self.card_width, height: self.density.brokers_height() }
     }
 
-    /// Returns the frame around the cards of adjacent brokers, or `None` if `brokers` is empty.
+    /// Returns the rectangle drawn around a rack's broker cards, or `None` if `brokers` is empty. `brokers` must be in
+    /// left-to-right order.
     pub(super) fn rack_frame(&self, brokers: &[NodeId]) -> Option<Rect> {
         let (first, last) = (self.card(*brokers.first()?), self.card(*brokers.last()?));
         Some(Rect {
@@ -174,8 +176,8 @@ impl Geometry {
         })
     }
 
-    /// Returns the x position of a broker's line to the controllers. On a narrow card, the line is further left to
-    /// leave space for its label.
+    /// Returns the x position of the vertical line that joins a broker's card to the controllers and represents its
+    /// broker session. On a narrow card, the line is further left to leave space for its label.
     pub(super) fn session_x(&self, broker: NodeId) -> f64 {
         self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
@@ -184,7 +186,7 @@ impl Geometry {
         BROKERS_TOP + self.rack_header + self.density.brokers_height()
     }
 
-    /// Returns the vertical position nearest to `y` at which a lane's label overlaps no card.
+    /// Clamps `y` to the gap between the broker cards and the client cards, so that a message's label overlaps no card.
     pub fn label_y(&self, y: f64) -> f64 {
         y.clamp(self.brokers_bottom() + 14.0, self.clients_top() - 8.0)
     }
@@ -193,7 +195,8 @@ impl Geometry {
         self.density.clients_top() + self.rack_header
     }
 
-    /// Returns a broker's left edge. Brokers that do not fill the width are centred.
+    /// Returns the x position of the left edge of the `index`th broker's card. The cards are centred if they do not
+    /// fill the diagram's width.
     fn broker_left(&self, index: usize) -> f64 {
         let taken = self.brokers.len() as f64 * (self.card_width + self.card_gap) - self.card_gap;
         (self.width - taken).max(0.0) / 2.0 + index as f64 * (self.card_width + self.card_gap)
@@ -203,7 +206,8 @@ impl Geometry {
         self.brokers.iter().position(|b| *b == id)
     }
 
-    /// Returns the path of the connection that `from` opened to `to`.
+    /// Returns the line in the diagram for the connection that node `from` opened to node `to`, or `None` if no such
+    /// line is drawn.
     pub fn lane(&self, from: NodeId, to: NodeId) -> Option<Lane> {
         let controller = |id| self.controllers.iter().position(|c| *c == id);
         if let (Some(a), Some(b)) = (self.broker(from), self.broker(to)) {
@@ -229,8 +233,8 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position of a slot on a broker's lower edge. Connections to other brokers use the outer slots, and
-    /// connections from clients use the middle ones.
+    /// Returns the x position at which a connection line meets the lower edge of the `broker`th card. `slot` counts
+    /// these attachment points from the left: other brokers use the outer ones, and clients the middle ones.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;
@@ -292,7 +296,8 @@ impl Lane {
         self.points.windows(2).map(|p| distance(p[0], p[1])).sum()
     }
 
-    /// Returns the point at this fraction of the path, and the points that lead to it.
+    /// Returns the point at fraction `share` (0 to 1) of the line's length, and the part of the line from its start to
+    /// that point.
     pub fn at(&self, share: f64) -> (Point, Vec<Point>) {
         let mut left = self.length() * share.clamp(0.0, 1.0);
         let mut passed = vec![self.points[0]];
@@ -315,7 +320,7 @@ fn distance(a: Point, b: Point) -> f64 {
     (a.0 - b.0).abs() + (a.1 - b.1).abs()
 }
 
-/// An SVG path with rounded corners.
+/// Returns SVG path data (the `d` attribute) for a line through `points`, with rounded corners.
 pub fn path(points: &[Point]) -> String {
     let mut text = String::new();
     for (i, &(x, y)) in points.iter().enumerate() {

@@ -17,20 +17,21 @@ use crate::{
     },
 };
 
-/// Heights of the card's parts, used to compute the layout.
+/// The height in pixels of the header of a consumer group's card.
 const HEAD: f64 = 35.0;
 const STEP: f64 = 18.0;
 const NAMES: f64 = 16.0;
 const FIRST: f64 = 24.0;
 const NEXT: f64 = 17.0;
 const END: f64 = 6.0;
-/// Width of a member's name in its row. `PARTITION_WIDTH` is the width of each partition after it.
+/// The width in pixels reserved for a member's name when a consumer group is drawn with one line per member.
 const MEMBER_WIDTH: f64 = 164.0;
 const PARTITION_WIDTH: f64 = 98.0;
-/// Gap between two cards.
+/// The vertical gap in pixels between the cards of two consumer groups.
 pub const GAP: f64 = 8.0;
 
-/// Returns the height of a group's card at this width, including a line reserved for a rebalance.
+/// Returns the height in pixels of a consumer group's card that is `width` wide, including a line reserved for the
+/// rebalance status. `row` selects the compact form, with one line per member.
 pub fn height(group: &Group, row: bool, width: f64) -> f64 {
     let a_line = if row { ((width - MEMBER_WIDTH) / PARTITION_WIDTH).floor().max(1.0) as usize } else { 1 };
     let lines = |shares: usize| shares.div_ceil(a_line).saturating_sub(1) as f64 * NEXT;
@@ -41,7 +42,7 @@ pub fn height(group: &Group, row: bool, width: f64) -> f64 {
     HEAD + STEP + if row { 0.0 } else { NAMES } + rows + unread + END
 }
 
-/// The groups of a snapshot.
+/// Returns the consumer groups to display, built from the snapshot's cluster state and the events up to its time.
 #[hook]
 pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
     use_lab().story(|story| groups(&snapshot.view, story.until(snapshot.now)))

@@ -9,13 +9,14 @@ use yew::prelude::*;
 use super::geometry::{BROKERS_TOP, CONTROLLERS_HEIGHT, Geometry, Lane, TOP, path};
 use crate::{context::use_lab, model};
 
-/// The data needed to render the lanes. Equal values skip rendering.
+/// The data for drawing the connection lines in the cluster diagram. They are not rendered again while this value is
+/// unchanged.
 #[derive(Properties, PartialEq, Clone)]
 pub struct LanesProps {
     pub geometry: Rc<Geometry>,
     /// The initiator, target and state of each connection.
     pub lanes: Vec<(NodeId, NodeId, State)>,
-    /// For each broker: the label of its line to the controllers, and whether it shows a fault.
+    /// For each broker: (broker id, label of its line to the controllers, whether the label reports a fault).
     pub sessions: Vec<(NodeId, AttrValue, bool)>,
 }
 
@@ -28,8 +29,9 @@ pub enum State {
     Slow(u64),
 }
 
-/// Returns the cluster's connections as (initiator, target, state). The target is the broker that the initiator
-/// believes is the leader, or the actual leader if the initiator has no metadata yet.
+/// Returns the connections to draw, as (initiator, target, state). Followers and clients connect to the broker that
+/// they believe is the leader, or to the actual leader if they have no metadata yet. Connections to group coordinators,
+/// and cut or slow links, are included too.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
@@ -84,8 +86,8 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns, for each broker, the label of its line to the controllers and whether that label reports a fault. The label
-/// shows the broker's expiring session or its metadata offset.
+/// Returns (broker id, label, is a fault) for the line that joins each broker to the controllers. The label shows the
+/// broker's metadata offset or, as a fault, that its session is expiring or that it is fenced.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -137,7 +139,7 @@ pub fn Lanes(props: &LanesProps) -> Html {
     html! { <>{ for lanes }{ for sessions }</> }
 }
 
-/// The labels that show the added latency of slow links, drawn above the message paths.
+/// Draws a label such as "+200 ms" on each network link that has added latency.
 #[component]
 pub fn Delays(props: &LanesProps) -> Html {
     let mut delays: Vec<(f64, f64, u64)> = Vec::new();
@@ -155,8 +157,8 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Adds a delay label to `said`. Nearby links with the same delay share one label, and a label for a different delay is
-/// moved below it.
+/// Adds a "+N ms" label at (`x`, `y`) to `said`, the (x, y, delay) labels placed so far. If a nearby label shows the
+/// same delay, nothing is added; if it shows a different one, the new label moves below it.
 fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

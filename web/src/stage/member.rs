@@ -83,7 +83,8 @@ pub fn member_description(member: &Member) -> String {
     [reads, words, leads].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// Renders a partition's cells: its offsets, and a gauge from the committed offset to the high watermark.
+/// Renders the table cells for a group's progress in one partition: name, committed offset, position, gauge and lag.
+/// `reader` is the assigned member's name, or "none" to flag an unassigned partition.
 pub fn cells(share: &PartitionProgress, reader: &str) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {
@@ -121,7 +122,7 @@ fn numbers(share: &PartitionProgress) -> String {
     format!("{}: lag {}{committed}{position}{words}", share.partition, count(share.lag()))
 }
 
-/// Formats a lag, or `–` if no offset is committed, as Kafka's tools do.
+/// Formats a consumer lag. `None` means that no offset is committed, and is shown as `–`, as in Kafka's tools.
 pub fn count(lag: Option<i64>) -> String {
     lag.map_or_else(|| "–".into(), |lag| lag.to_string())
 }
@@ -139,8 +140,8 @@ fn little_gauge(share: &PartitionProgress) -> Html {
     }
 }
 
-/// Renders a gauge: the stub is the committed offset, the pin the position, the flag the high watermark, and the
-/// shading the lag.
+/// Renders a small gauge of a group's progress in one partition. A short bar marks the committed offset, a pin the
+/// consumer's position and a flag the high watermark; the lag is shaded.
 fn gauge(share: &PartitionProgress) -> Html {
     const RECORDS: i64 = 6;
     const RIGHT: f64 = 104.0;
@@ -164,7 +165,8 @@ struct MemberButtonsProps {
     member: Member,
 }
 
-/// The buttons that control a member's process. An external client has none.
+/// The buttons that start, resume, slow, stop or kill a consumer group member. External clients and
+/// consume-transform-produce applications get none here.
 #[component]
 fn MemberButtons(props: &MemberButtonsProps) -> Html {
     let lab = use_lab();
@@ -222,7 +224,8 @@ pub struct PatternProps {
     pub name: String,
 }
 
-/// A member's fill pattern, which distinguishes it without relying on colour.
+/// A small square whose fill pattern, chosen from the first letter of the name, identifies a consumer group member
+/// without relying on colour.
 #[component]
 pub fn Pattern(props: &PatternProps) -> Html {
     let index = props.name.bytes().next().map_or(0, |letter| usize::from(letter.wrapping_sub(b'A')) % 6);

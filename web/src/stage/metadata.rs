@@ -8,10 +8,11 @@ use yew::prelude::*;
 
 use crate::model;
 
-/// Width of a record that is drawn with its letters. `NARROW` is the width without them.
+/// The width in pixels of a metadata log record that is labelled with the abbreviation of its type. Unlabelled records
+/// are `NARROW` wide.
 const WIDE: f64 = 28.0;
 const NARROW: f64 = 8.0;
-/// Number of newest records that are drawn with letters.
+/// The number of most recent metadata records, excluding no-ops, that are labelled with the abbreviation of their type.
 const LETTERED: usize = 5;
 
 #[derive(Properties, PartialEq)]
@@ -78,7 +79,8 @@ pub fn MetadataLog(props: &MetadataLogProps) -> Html {
     }
 }
 
-/// Renders only the offsets, for a cluster whose metadata log cannot be read from outside.
+/// Renders the metadata log's high watermark and log end offset without any records, for a cluster whose metadata
+/// records cannot be read.
 fn only_numbers(props: &MetadataLogProps, log: &ControllerView) -> Html {
     let style = format!("position:absolute;left:{}px;top:0", props.left);
     html! {
@@ -110,7 +112,7 @@ fn cell(record: &MetadataRecordView, x: f64, width: f64, committed: bool) -> Htm
     }
 }
 
-/// Returns a record's tooltip, which also explains its letters.
+/// Returns the tooltip of a metadata log record: the abbreviation of its type, its offset and a description.
 fn tooltip(record: &MetadataRecordView) -> String {
     let what = if record.mark == "NO" {
         "NoOp: an empty record that advances the log while the cluster is idle"
@@ -130,7 +132,8 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
     active.or_else(|| furthest(true)).or_else(|| furthest(false))
 }
 
-/// Returns a label that lists the voters that have the whole log.
+/// Returns a label such as "held by 101, 102" that lists the controllers whose metadata log has caught up with that of
+/// `log`, in the same epoch. Empty if there are none.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
     let whole = |n: &&lab_core::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)

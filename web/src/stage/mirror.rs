@@ -38,7 +38,8 @@ pub struct WholeProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// A text version of the cluster for when the diagram is hidden. It includes brokers and groups as well as partitions.
+/// A text version of the cluster for screen readers, used when the diagram is hidden. Unlike `Mirror`, it covers
+/// brokers and consumer groups as well as partitions.
 #[component]
 pub fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;
