@@ -33,12 +33,14 @@ impl Storage {
         }
     }
 
-    /// Whether the value under this key outlives the page.
+    /// Whether a value stored under `key` survives a page reload. False if storage is blocked, or if the last write of
+    /// `key` failed and is held only in memory.
     pub fn persists(self, key: &str) -> bool {
         self.area().is_some() && UNSAVED.with_borrow(|unsaved| !unsaved.contains_key(&(self, key.into())))
     }
 
-    /// Returns the storage area, if available. With site data blocked, even the window's getter throws.
+    /// Returns the browser's `localStorage` or `sessionStorage`, or `None` if it is unavailable, for example because
+    /// site data is blocked.
     fn area(self) -> Option<web_sys::Storage> {
         let window = web_sys::window()?;
         match self {

@@ -7,8 +7,8 @@ use lab_core::{
     trace::{Event, EventKind},
 };
 
-/// Number of events retained. Older events are evicted, except for actions and decisions. The backend still has all of
-/// them.
+/// The number of events that the page retains. Older ones are evicted, except for user actions and cluster decisions
+/// such as fencing a broker. The backend still has all of them.
 const MAX_EVENTS: usize = 20_000;
 /// Excess allowed over `MAX_EVENTS`, so that pruning does not run for every new event.
 const SLACK: usize = 2_000;
@@ -16,24 +16,26 @@ const SLACK: usize = 2_000;
 /// A process exit within this time after a kill is attributed to the kill.
 const KILL_ENDS_MS: u64 = 1000;
 
-/// Visible events of the current branch up to its head, oldest first.
+/// The user-visible events of the current timeline branch, oldest first. It includes events after the playback
+/// position, up to the latest time reached.
 #[derive(Default)]
 pub struct EventHistory {
     events: Vec<Event>,
-    /// Number of backend events consumed, including hidden ones.
+    /// The number of events read from the backend so far, including those that were filtered out.
     taken: usize,
     is_thinned: bool,
-    /// Changes whenever `events` does.
+    /// A counter that increases whenever `events` changes, so that components know when to render again.
     pub version: u64,
 }
 
 impl EventHistory {
-    /// Index of the first backend event not yet consumed.
+    /// Returns the number of events read from the backend so far, which is the index of the next one to read.
     pub fn taken(&self) -> usize {
         self.taken
     }
 
-    /// Appends new events. `count` is the total number of backend events so far.
+    /// Appends the events in `new`, and evicts old ones if there are too many. `count` is the backend's total number of
+    /// events so far. Background events such as heartbeats are dropped unless `background` is set.
     pub fn extend(&mut self, new: Vec<Event>, count: usize, background: bool) {
         self.taken = count;
         let before = self.events.len();
@@ -47,8 +49,8 @@ impl EventHistory {
         }
     }
 
-    /// Evicts the oldest `surplus` events, except actions and decisions, which may be causes of later events. At most
-    /// `MAX_EVENTS / 2` of these are kept.
+    /// Evicts the oldest `surplus` events, except user actions and cluster decisions (configuration changes, partition
+    /// changes and fencing), which may explain later events. At most `MAX_EVENTS / 2` of these exceptions are kept.
     fn prune(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
         let from = old.len().saturating_sub(MAX_EVENTS / 2);
@@ -56,12 +58,13 @@ impl EventHistory {
         self.is_thinned = true;
     }
 
-    /// Whether events up to `now` have been evicted, leaving only actions and decisions.
+    /// Whether the history up to `now` has been evicted to save memory, leaving only user actions and cluster decisions
+    /// such as fencing a broker.
     pub fn is_pruned_until(&self, now: Time) -> bool {
         self.is_thinned && self.until(now).iter().all(survives_pruning)
     }
 
-    /// Removes all events, after a change of branch or event filter.
+    /// Removes all events. Called when the user switches to another timeline branch or changes the event filter.
     pub fn clear(&mut self) {
         self.events.clear();
         self.is_thinned = false;
@@ -96,8 +99,8 @@ impl EventHistory {
         ended
     }
 
-    /// Returns the event to show in the caption: the newest one up to `now` that `shown` accepts, skipping bookkeeping
-    /// events.
+    /// Returns the event to describe in the line under the cluster diagram: the newest one up to `now` that the filter
+    /// `shown` accepts. Routine events (a follower catching up, a record being buffered) are skipped.
     pub fn caption(&self, now: Time, shown: impl Fn(&Event) -> bool) -> Option<&Event> {
         let told = |event: &&Event| {
             !matches!(event.kind, EventKind::FollowerCaughtUp { .. } | EventKind::RecordBuffered { .. }) && shown(event)
@@ -106,7 +109,8 @@ impl EventHistory {
     }
 }
 
-/// Whether the event survives pruning. Actions and decisions do, because the Why tab may need them much later.
+/// Whether the event is kept when old events are evicted. User actions, configuration changes, partition changes and
+/// broker fencing are kept, because the Why tab may cite them as causes much later.
 fn survives_pruning(event: &Event) -> bool {
     let kind = &event.kind;
     kind.is_action()

@@ -61,7 +61,8 @@ pub fn Partitions(props: &PartitionsProps) -> Html {
     }
 }
 
-/// Renders the brokers that have no replica of the partition, as drop targets for a dragged replica.
+/// Renders the brokers that have no replica of the selected partition `picked`, so that a replica can be dragged onto
+/// them. `headlines` lists all partitions.
 fn other_brokers(view: &ClusterView, headlines: &[Headline], picked: &Headline) -> Html {
     let others = model::brokers(view).filter(|(node, _)| !picked.partition.replicas.contains(&node.id));
     let row = |(node, broker): (&NodeView, &BrokerView)| {
@@ -93,7 +94,8 @@ pub struct ViewProps {
     pub view: Rc<ClusterView>,
 }
 
-/// The quorum in one row, with its buttons.
+/// Renders the controller quorum in a single row: each controller with its process buttons, the quorum epoch, and the
+/// brokers' metadata offsets.
 #[component]
 pub fn Quorum(props: &ViewProps) -> Html {
     let view = &props.view;
@@ -132,7 +134,7 @@ struct StackedProps {
 const LEFT: f64 = 148.0;
 const ROW: f64 = 88.0;
 const ROWS_TOP: f64 = 56.0;
-/// Height of the line that each consumer of the partition gets above the offsets.
+/// The height in pixels of each consumer's row above a partition's offset axis.
 const READER: f64 = 26.0;
 
 #[component]
@@ -177,7 +179,8 @@ fn Stacked(props: &StackedProps) -> Html {
     }
 }
 
-/// Renders the offsets above the strips, and the leader's high watermark across all of them.
+/// Renders the offset axis above a partition's stacked replica logs (`strips`), a vertical line at the leader's high
+/// watermark, and a row with the position and lag of each consumer in `readers`.
 fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, PositionView)], height: f64) -> Html {
     // Use the replica with the highest log end offset, because one far behind is drawn off the shared axis.
     let Some((_, any)) = strips.iter().max_by_key(|(_, strip)| strip.log_end) else { return Html::default() };
@@ -225,14 +228,15 @@ fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, Posit
     }
 }
 
-/// Returns the consumers of the partition with their positions.
+/// Returns the consumers of partition `name` that are not down, each with its position in that partition.
 fn readers(view: &ClusterView, name: &TopicPartition) -> Vec<(ConsumerView, PositionView)> {
     let running = view.consumers().filter(|c| c.process != ProcessState::Down);
     let here = |p: &&PositionView| p.name == *name && p.position >= 0;
     running.filter_map(|c| Some((c.clone(), c.positions.iter().find(here)?.clone()))).collect()
 }
 
-/// Renders the bracket that joins the in-sync replicas.
+/// Renders a bracket that joins the rows of a partition's in-sync replicas. `strips` has one entry per replica row, and
+/// `rows_top` is the y position of the first row.
 fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
     let rows: Vec<usize> =
         strips.iter().enumerate().filter(|(_, (_, s))| s.role != Role::Out).map(|(row, _)| row).collect();
@@ -253,7 +257,9 @@ fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
     }
 }
 
-/// Renders the frames in flight between these brokers, moving from row to row.
+/// Renders the messages in flight between a partition's replicas, moving from the sender's row to the receiver's.
+/// `row_of` maps a broker to its row, the rows start at y = `rows_top`, and `background` includes traffic such as empty
+/// fetches.
 fn arriving(view: &ClusterView, row_of: &dyn Fn(NodeId) -> Option<usize>, background: bool, rows_top: f64) -> Html {
     let frames = flights::visible(view, background).filter_map(|frame| {
         let (a, b) = (row_of(frame.facts.from)?, row_of(frame.facts.to)?);
@@ -313,7 +319,7 @@ struct LittleProps {
     headline: Headline,
 }
 
-/// A compact card for an unselected partition.
+/// A compact card that shows the replica logs of a partition other than the selected one. Clicking its name selects it.
 #[component]
 fn Little(props: &LittleProps) -> Html {
     let choose = use_choose();

@@ -14,7 +14,8 @@ use crate::{
     model,
 };
 
-/// Returns the extra height that transactional producers need in the table.
+/// Returns the extra height in pixels that the Producers card needs, because each transactional producer takes an
+/// additional row.
 pub fn more_height(view: &ClusterView) -> f64 {
     view.producers().filter(|producer| producer.transactional_id.is_some()).count() as f64 * 30.0
 }

@@ -16,7 +16,8 @@ use crate::{
     ui::{Dialog, UiAction},
 };
 
-/// Requests the reassignment, and plays the simulation so that the move can be watched.
+/// Starts a reassignment that moves the replica of `partition` from broker `from` to broker `to`. On a simulated
+/// cluster, it also starts playback so that the user can watch the move.
 pub(super) fn move_replica(lab: &Lab, partition: &PartitionView, from: NodeId, to: NodeId) {
     match lab.act(&reassign::action(partition, from, to)) {
         Ok(()) if lab.is_live() => {}
@@ -37,7 +38,8 @@ pub(crate) struct MoveButtonProps {
     pub from: NodeId,
 }
 
-/// Renders the Move button if some broker can take the replica.
+/// Renders the button that opens the reassignment dialog for the replica `strip`. Renders nothing if no broker can take
+/// the replica.
 pub(crate) fn move_button(strip: &Strip) -> Html {
     html! { if strip.is_movable { <MoveButton partition={strip.partition.clone()} from={strip.broker} /> } }
 }
@@ -87,7 +89,7 @@ pub(crate) fn MoveForm(props: &MoveFormProps) -> Html {
     }
 }
 
-/// Describes a target broker, such as `2 replicas, rack a, down`.
+/// Returns a summary of a broker to which a replica could be moved, such as `2 replicas, rack a, down`.
 fn details(view: &ClusterView, broker: NodeId) -> String {
     let Some(node) = view.node(broker) else { return String::new() };
     let replicas = node.broker.as_ref().map_or(0, |broker| broker.replicas.len());

@@ -2,21 +2,22 @@
 
 use crate::model::Strip;
 
-/// The dimensions of a strip. Only the newest records are wide enough for labels.
+/// The dimensions of a log strip: the drawing of one replica's log as a row of cells, one per record. Only the newest
+/// records get cells wide enough for a label.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Size {
-    /// Number of labelled records. Each is `wide_pitch` pixels wide.
+    /// The number of newest records that are drawn as wide, labelled cells. Each takes `wide_pitch` pixels.
     pub wide: i64,
     pub wide_pitch: f64,
     /// Number of older, unlabelled records. Each is `pitch` pixels wide.
     pub narrow: i64,
     pub pitch: f64,
-    /// Number of records drawn for a replica that is far behind.
+    /// The number of records drawn for a replica that lags too far to be aligned with the other replicas' offsets.
     pub tail: i64,
-    /// The y position of the frame's top edge.
+    /// The y position of the top edge of the border around the records, in pixels.
     pub top: f64,
     pub height: f64,
-    /// Vertical padding between the frame and the cells.
+    /// The vertical padding in pixels between the record cells and the border around them.
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
@@ -50,9 +51,11 @@ impl Size {
         word_below: 0,
         ..Self::BIG
     };
-    /// A low strip with labelled records, drawn under the partition's name on a card.
+    /// The dimensions of a short log drawing with labelled records but no offset labels. It is used under the name of
+    /// an unselected partition on a broker's card.
     pub const LOW: Self = Self { top: 1.0, height: 14.0, inset: 1.0, labels: false, ..Self::BIG };
-    /// A strip drawn beside the partition's name.
+    /// The dimensions of a one-line log drawing without labels, which fits beside the partition's name on a broker's
+    /// card.
     pub const FLAT: Self = Self { narrow: 16, pitch: 6.0, ..Self::LITTLE };
     pub const KEYS: Self = Self {
         wide: 18,
@@ -75,7 +78,8 @@ impl Size {
         ..Self::BIG
     };
 
-    /// Returns these dimensions reduced to fit a narrow card.
+    /// Returns these dimensions with one fewer record cell of each kind, so that the log drawing fits a narrow broker
+    /// card.
     pub(super) fn narrowed(self) -> Self {
         Self { wide: self.wide - 1, narrow: self.narrow - 1, tail: self.tail - 1, ..self }
     }
@@ -92,13 +96,14 @@ impl Size {
         if self.is_off_axis(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
     }
 
-    /// Whether a replica is so far behind that its log end is off the shared axis. The strip then shows the replica's
-    /// own last records, followed by a gap labelled with its lag.
+    /// Whether the replica `strip` lags too far to be drawn aligned with the partition's other replicas. If so, its own
+    /// last records are drawn, followed by a gap labelled with its lag.
     pub fn is_off_axis(&self, strip: &Strip) -> bool {
         strip.axis_end - strip.log_end > self.cells() - self.tail
     }
 
-    /// Left edge of an offset's cell.
+    /// Returns the x position in pixels of the left edge of the record at `offset`, in the drawing of the replica log
+    /// `strip`.
     pub fn x(&self, strip: &Strip, offset: i64) -> f64 {
         let first = self.first(strip);
         let end = if self.is_off_axis(strip) { strip.log_end } else { strip.axis_end };
@@ -106,7 +111,8 @@ impl Size {
         (offset.min(widened) - first) as f64 * self.pitch + (offset - widened).max(0) as f64 * self.wide_pitch
     }
 
-    /// Width of an offset's cell, including the gap after it.
+    /// Returns the width in pixels of the record at `offset` in the drawing of the replica log `strip`, including the
+    /// gap after it.
     pub fn cell(&self, strip: &Strip, offset: i64) -> f64 {
         self.x(strip, offset + 1) - self.x(strip, offset)
     }

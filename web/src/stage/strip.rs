@@ -54,12 +54,14 @@ fn px(value: f64) -> AttrValue {
     format!("{value:.2}").trim_end_matches('0').trim_end_matches('.').to_string().into()
 }
 
-/// The first offset that is drawn.
+/// Returns the first offset of the replica log `strip` that is drawn at this `size`. It is never below the log start
+/// offset.
 fn visible_start(strip: &Strip, size: Size) -> i64 {
     size.first(strip).max(strip.log_start).max(0)
 }
 
-/// Draws the leader epochs as alternating bands, each labelled above its first record.
+/// Draws a shaded background band behind the records of each leader epoch in a replica's log, with the epoch number
+/// above it. Draws nothing if `size` has no labels.
 fn bands(strip: &Strip, size: Size) -> Html {
     if !size.labels {
         return Html::default();
@@ -98,8 +100,9 @@ fn bands(strip: &Strip, size: Size) -> Html {
     bands.collect()
 }
 
-/// Returns the left edge for a band's label: the position nearest to `start` that avoids the `taken` ranges and still
-/// overlaps the band. Returns `None` if there is no such position.
+/// Returns the x position for a leader epoch's label of this `width`, where the epoch's records span `start` to `end`.
+/// The label overlaps that span, is as close to `start` as possible, and avoids the occupied x ranges in `taken`.
+/// Returns `None` if it does not fit.
 fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) -> Option<f64> {
     let is_free = |left: &f64| taken.iter().all(|(from, to)| *left <= from - width || left >= to);
     let candidates = taken.iter().flat_map(|(from, to)| [from - width, *to]).chain([start + 1.0]);
@@ -156,8 +159,8 @@ fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     }
 }
 
-/// Draws the mark for a record that was processed twice (two stacked records) or skipped (a record with a missing
-/// corner). The legend also uses it.
+/// Draws the symbol for a record that a consumer group processed twice (`is_done_again`: two stacked records) or
+/// skipped (otherwise: a record with a missing corner).
 pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let sign = match is_done_again {
         true => format!("M{} {}h{}v1.2h-{2}z", px(x), px(y + height - 3.0), px(width)),
@@ -217,7 +220,8 @@ fn transactions(strip: &Strip, size: Size) -> Html {
     html! { <>{ for shown.map(one) }{ stable }</> }
 }
 
-/// Draws the labels of the newest records.
+/// Draws a short label, derived from the key, on each of the newest records of a replica's log. `mishaps` lists the
+/// records that were skipped or processed twice, whose labels are styled differently.
 fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     let from = visible_start(strip, size);
     let y = size.top + size.height / 2.0 + 4.0;
@@ -246,8 +250,8 @@ fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Ht
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
 
-/// Returns a record's label. With an offset axis, it is the first three letters of the key. Without an axis, it is the
-/// key's first letter and the offset; long offsets are shortened, as in `a’04`.
+/// Returns the short label drawn on a record. If an offset axis is shown (`has_axis`), it abbreviates the key, normally
+/// to three letters. Otherwise it is the key's first letter and the offset, shortened from 1000 on, as in `a’04`.
 fn name(record: &Record, has_axis: bool) -> String {
     // Keys of Kafka's internal topics are binary.
     let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
@@ -264,8 +268,8 @@ fn name(record: &Record, has_axis: bool) -> String {
     }
 }
 
-/// Draws the frame: thick for the leader, solid when in sync, and dashed when out of the ISR or down. It is open on the
-/// left if there are older records.
+/// Draws the border around a replica's records: thick for the leader, solid for an in-sync follower, and dashed when
+/// out of the ISR or down. It is open on the left if older records are not drawn.
 fn frame(strip: &Strip, size: Size) -> Html {
     let class = match strip.role {
         Role::Leader => "frame leader",
@@ -281,7 +285,7 @@ fn frame(strip: &Strip, size: Size) -> Html {
     html! { <path {class} d={format!("M{left} {top}H{right}V{bottom}H{left}{close}")} /> }
 }
 
-/// Draws a divider at each segment boundary.
+/// Draws a vertical divider at each log segment boundary among the visible records of a replica's log.
 fn segments(strip: &Strip, size: Size) -> Html {
     let drawn = visible_start(strip, size) + 1..strip.log_end;
     let part = |&base: &i64| format!("M{} {}v{}", px(size.x(strip, base) - 0.5), size.top - 2.0, size.height + 4.0);
@@ -315,7 +319,8 @@ fn truncated_records(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// The x position below which the high watermark's number does not fit to the left of its flag.
+/// The x position below which the high watermark's marker is too close to the left edge for its label, which then goes
+/// on the marker's right.
 const NO_ROOM_LEFT: f64 = 24.0;
 
 fn flag_x(strip: &Strip, size: Size) -> f64 {
@@ -323,7 +328,8 @@ fn flag_x(strip: &Strip, size: Size) -> f64 {
     size.x(strip, strip.high_watermark.clamp(from, strip.log_end.max(from)))
 }
 
-/// Draws the high watermark's flag under the strip, between two cells.
+/// Draws the flag-shaped marker for the high watermark under a replica's log. If `size` has labels, it adds the offset,
+/// and the last stable offset where that applies and fits.
 fn flag(strip: &Strip, size: Size) -> Html {
     let x = flag_x(strip, size);
     let bottom = size.top + size.height;
@@ -376,10 +382,12 @@ fn log_end(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// Minimum distance between the centres of two names.
+/// The minimum distance in pixels between the names above two consumer position markers. Closer names are merged into
+/// one label.
 const LETTER: f64 = 10.0;
 
-/// Draws each consumer's position as a pin with its letter above the next record, and its committed offset as a stub.
+/// Draws the consumers' progress above a replica's log: a small triangle with the consumer's name at its position, and
+/// a short bar at its committed offset.
 fn pins(strip: &Strip, size: Size) -> Html {
     // In the layout that draws keys, consumers have their own lines above the axis.
     if !size.labels || size.keys {
@@ -406,14 +414,15 @@ fn pin_x(strip: &Strip, size: Size, offset: i64) -> f64 {
     size.x(strip, offset.clamp(from, strip.log_end.max(from)))
 }
 
-/// Returns the labels above the consumers' pins, as (x position of the centre, names).
+/// Returns the labels above the consumers' position markers on a replica's log, as (centre x, text). Consumers whose
+/// markers are close together share one label.
 fn pin_names(strip: &Strip, size: Size) -> Vec<(f64, String)> {
     let pins = strip.pins.iter().filter(|_| size.top > 10.0 && !size.keys);
     merge_close_names(pins.map(|pin| (pin_x(strip, size, pin.position), &*pin.names)))
 }
 
-/// Merges the names of pins that are too close together into one label at their midpoint. Returns each label's x
-/// position and text.
+/// Takes (x position, name) for each consumer's position marker, and returns (x position, text) for each label to draw.
+/// Names that are too close together are concatenated into one label at their midpoint.
 fn merge_close_names<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64, String)> {
     let mut pins: Vec<_> = pins.collect();
     pins.sort_by(|a, b| a.0.total_cmp(&b.0));
@@ -430,7 +439,8 @@ fn merge_close_names<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64
     places.into_iter().map(|(first, last, names)| ((first + last) / 2.0, names)).collect()
 }
 
-/// Draws the break in the axis between this replica's log end and that of the others.
+/// Draws a dashed line after the last record of a replica that is far behind the others, labelled with the number of
+/// records that it lacks.
 fn gap(strip: &Strip, size: Size) -> Html {
     let (x, middle) = (size.x(strip, strip.log_end), size.top + size.height / 2.0);
     html! {

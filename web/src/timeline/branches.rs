@@ -21,7 +21,8 @@ pub struct BranchesProps {
     pub width: f64,
 }
 
-/// Renders the branch rows, or nothing if there is only one branch.
+/// Renders a selectable row for each timeline branch (an alternative history forked from the simulation), and a Compare
+/// button. Renders nothing if there is only one branch.
 #[component]
 pub fn Branches(props: &BranchesProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());

@@ -20,7 +20,7 @@ use bar::Bar;
 use branches::Branches;
 use lanes::{Isr, Marks};
 
-/// The x position of the lanes' left edge.
+/// The x position in pixels at which the timeline's time axis and event rows begin.
 pub const LEFT: f64 = 104.0;
 const RIGHT: f64 = 16.0;
 
@@ -70,7 +70,8 @@ pub struct SliderProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// The slider for keyboards and screen readers. The pointer uses the graphic instead, whose time axis is not linear.
+/// The time slider for keyboard and screen reader users. It ignores the pointer, which seeks on the timeline graphic
+/// instead, because the graphic's time axis is not linear.
 #[component]
 pub fn Slider(props: &SliderProps) -> Html {
     let lab = use_lab();
@@ -131,7 +132,7 @@ struct ScrubProps {
     scale: Rc<Scale>,
 }
 
-/// The area in which dragging the pointer seeks in time.
+/// A transparent overlay on the timeline. Clicking or dragging in it moves playback to the time under the pointer.
 #[component]
 fn Scrub(props: &ScrubProps) -> Html {
     let lab = use_lab();
