@@ -28,10 +28,10 @@ use crate::client::{AdminConfig, Links};
 /// `default.api.timeout.ms` of Kafka's admin client.
 const API_TIMEOUT_MS: u64 = 60_000;
 
-/// The reason why a run ends early.
+/// The reason why a tool's function returns early: a failure, a usage error, or a response that has not arrived yet.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Stop {
-    /// A response is pending.
+    /// A response is pending. The tool's function is run again from the start when it arrives.
     Waits,
     /// The command line is invalid.
     Misused(String),
@@ -108,22 +108,26 @@ enum CachedResponse {
     Nothing(ToolError),
 }
 
-/// A tool's connections and the responses received so far.
+/// An admin tool's connections and the responses received so far. The tool's function is run again after each response,
+/// and its earlier requests are answered from this cache.
 #[derive(Clone, Debug)]
 pub(super) struct ResponseCache {
     links: Links<()>,
     began_ms: u64,
     answers: Vec<CachedResponse>,
     under_way: bool,
-    /// The number of cached responses, counted from the first, that survive a restart. See [`Cluster::checkpoint`].
+    /// The number of cached responses, counted from the first, that are kept when the tool starts over after a
+    /// retriable error. See [`Cluster::checkpoint`].
     kept: usize,
-    /// The time of the first restart since the last checkpoint.
+    /// The time at which the tool first started over after a retriable error, since the last checkpoint. Retries stop
+    /// `api_timeout_ms` later.
     restarted_ms: Option<u64>,
     /// Whether a broker has responded with NOT_CONTROLLER, so that the controller must be looked up.
     seeks_controller: bool,
     api_timeout_ms: u64,
     retry_backoff_ms: u64,
-    /// The warnings printed before the first run. The output of every run starts with them.
+    /// The warnings that were printed while the tool's settings were read. They are copied to the start of the output
+    /// each time the tool's function runs again.
     pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
@@ -148,7 +152,8 @@ impl ResponseCache {
         }
     }
 
-    /// Handles an input and returns whether the tool should be rerun.
+    /// Handles a network or timer input, and caches any response. Returns `true` if no request is in flight, so that
+    /// the tool's function should run again.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
         self.links.handle(ctx, input);
         self.links.expire(ctx);
@@ -191,7 +196,8 @@ impl ResponseCache {
     }
 }
 
-/// An admin tool's access to the cluster during one run.
+/// An admin tool's blocking-style access to the cluster. A request returns its cached response if there is one.
+/// Otherwise it returns `Stop::Waits`, and the tool's function is run again once the response arrives.
 pub(super) struct Cluster<'a, 'b> {
     pub ctx: &'a mut Ctx<'b>,
     pub memory: &'a mut ResponseCache,
@@ -270,7 +276,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Self { ctx, memory, next: 0 }
     }
 
-    /// Marks the work so far as done, so that a restart does not repeat a change such as `--shift-by`.
+    /// Keeps the responses consumed so far, even if a later retriable error makes the tool start over. Call this after
+    /// a change that must not be sent twice, such as `--shift-by`.
     pub fn checkpoint(&mut self) {
         if self.next > self.memory.kept {
             (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
@@ -288,7 +295,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(())
     }
 
-    /// Returns a node to which the pending request can be sent now.
+    /// Returns the ID of a broker that matches `to` and can take the next request now, or `None` if the tool must wait.
+    /// After a timeout, or for an unknown broker, caches an error that names the operation `call`.
     fn ready(&mut self, call: &str, to: Destination) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
@@ -313,8 +321,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Accepts the newest response, whose error code is `code`. If the code means that a leader or coordinator has
-    /// moved, or that a transaction is still completing, restarts from the last checkpoint instead.
+    /// Consumes the next cached response, whose error code is `code`. If it has just arrived with a transient error,
+    /// such as a moved leader or coordinator, discards the responses since the last checkpoint and returns
+    /// `Stop::Waits` to retry. Retries end after the API timeout.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,

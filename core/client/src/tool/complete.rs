@@ -6,8 +6,8 @@ use super::{
     input::split,
 };
 
-/// Returns the completions of the last word of `line`. `names` lists the existing names of a kind, such as "topic" or
-/// "group".
+/// Returns the tab completions of the last word of `line`: tool names, subcommands, flags or flag values. `names` takes
+/// a flag's name, such as "topic" or "group", and returns its possible values.
 pub fn complete(line: &str, names: impl Fn(&str) -> Vec<String>) -> Vec<String> {
     let mut words = split(line);
     let begun = if line.ends_with(' ') { String::new() } else { words.pop().unwrap_or_default() };

@@ -144,7 +144,8 @@ fn alter(flags: &Flags, entity: &Entity, cluster: &mut Cluster<'_, '_>, out: &mu
     Ok(())
 }
 
-/// Splits at commas, except those within brackets such as `[a,b]`.
+/// Splits the value of `--add-config` into its `KEY=VALUE` pairs. Commas within brackets, as in `key=[a,b]`, do not
+/// split.
 fn pairs(text: &str) -> impl Iterator<Item = &str> {
     let mut depth = 0;
     text.split(move |c| {

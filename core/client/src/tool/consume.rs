@@ -60,7 +60,9 @@ pub(super) struct ConsoleConsumer {
 }
 
 impl ConsoleConsumer {
-    /// Starts the consumer. `client` supplies its ID, seed and bootstrap servers.
+    /// Starts `kafka-console-consumer` with the given flags. `client` supplies its ID, seed and bootstrap servers.
+    /// `is_piped` is true if it runs as a program whose writes to standard output are confirmed, and false in the web
+    /// page's console.
     pub fn start(
         flags: &Flags,
         client: &AdminConfig,
@@ -141,12 +143,14 @@ impl ConsoleConsumer {
         true
     }
 
-    /// Prints an error saying that the tool is exiting before the coordinator responded.
+    /// Prints an error saying that the last offsets may not be committed. Called when the tool exits before its
+    /// consumer has closed.
     pub fn abandon(&self, out: &mut Out) {
         out.error("ERROR The consumer did not close in time: its last offsets may not be committed.");
     }
 
-    /// Handles the result of a write to standard output. After a failure, no further offset is committed.
+    /// Handles the result of writing the printed records to standard output. On success they count as read. On failure
+    /// the tool stops, and commits no further offsets.
     pub fn written(&mut self, now_ms: u64, succeeded: bool) {
         let records = self.unwritten.take().unwrap_or_default();
         self.last_ms = now_ms;

@@ -82,7 +82,8 @@ fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resu
     Ok(())
 }
 
-/// The level that `command` requests for each `--feature`.
+/// Parses the `--feature NAME=LEVEL` flags into a map from feature name to level. `command` is `upgrade`, `downgrade`
+/// or `disable`; `disable` takes only names and means level 0.
 fn levels<'a>(command: &str, flags: &'a Flags) -> Result<BTreeMap<&'a str, i16>, Stop> {
     let mut levels = BTreeMap::new();
     for text in flags.values("feature") {

@@ -59,14 +59,15 @@ pub(super) struct Flags {
     given: Vec<(&'static str, String)>,
     /// The arguments that are not flags, such as a subcommand.
     pub words: Vec<String>,
-    /// Entries of properties files: flag, key and value.
+    /// The entries of the properties files named on the command line, each as (flag that named the file, key, value).
     entries: Vec<(&'static str, String, String)>,
     /// The content of the JSON flag, if any. No tool takes more than one JSON document.
     pub json: json::Document,
 }
 
 impl Flags {
-    /// Parses the arguments that follow a tool's name.
+    /// Parses `words`, the arguments that follow a tool's name. `list` specifies the flags that the tool accepts, such
+    /// as `"list topic= config*"` (see `Kind`). The error is a message for the user.
     pub fn read(list: &'static str, words: &[String]) -> Result<Self, String> {
         let mut flags = Self::default();
         let mut words = words.iter().peekable();
@@ -131,8 +132,9 @@ impl Flags {
         }
     }
 
-    /// Returns the one action that was given, and fails unless there is exactly one. `last` is the separator before the
-    /// last action in Kafka's error message.
+    /// Returns the one flag out of `actions`, such as `list` or `describe`, that was given. Fails with a usage error
+    /// unless there is exactly one. In that error's list of actions, `last` separates the final two, to match Kafka's
+    /// wording.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {
@@ -149,7 +151,7 @@ impl Flags {
         if self.has(name) { Ok(()) } else { misused(format!("Missing required argument \"[{name}]\"")) }
     }
 
-    /// Rejects `flag` together with any of `others`.
+    /// Fails with a usage error if `flag` was given together with any of `others`.
     pub fn exclude(&self, flag: &str, others: &[&str]) -> Result<(), Stop> {
         match others.iter().find(|other| **other != flag && self.has(flag) && self.has(other)) {
             Some(other) => conflict(flag, other),
@@ -157,13 +159,13 @@ impl Flags {
         }
     }
 
-    /// Rejects more than one of `flags`.
+    /// Fails with a usage error if more than one of `flags` was given.
     pub fn at_most_one(&self, flags: &[&str]) -> Result<(), Stop> {
         flags.iter().try_for_each(|flag| self.exclude(flag, flags))
     }
 
-    /// Rejects every flag that `action` would ignore. `used` lists the flags that the action accepts, separated by
-    /// spaces.
+    /// Fails with a usage error if a flag was given that does not apply to `action`, such as `describe`. `used` lists
+    /// the flags that do apply, separated by spaces; the flags common to all tools are always allowed.
     pub fn only(&self, action: &str, used: &'static str) -> Result<(), Stop> {
         let is_used = |flag: &str| flag == action || known(used).any(|(name, _)| name == flag);
         match self.given.iter().find(|(flag, _)| !is_used(flag)) {
@@ -193,8 +195,8 @@ fn conflict(flag: &str, other: &str) -> Result<(), Stop> {
     misused(format!("Option \"[{flag}]\" can't be used with option \"[{other}]\""))
 }
 
-/// Finds a flag by its name, an alias or an unambiguous abbreviation. Unsupported flags are ignored when checking for
-/// ambiguity.
+/// Looks up `name` in `list`, a tool's flag specification, and returns the flag's full name and kind. `name` may be an
+/// alias or an unambiguous prefix. Unsupported flags do not make a prefix ambiguous.
 fn find(list: &'static str, name: &str) -> Option<(&'static str, Kind)> {
     let name = list.split_whitespace().find_map(|alias| alias.strip_prefix(name)?.strip_prefix(':')).unwrap_or(name);
     let candidates = || known(list).filter(|(flag, _)| !name.is_empty() && flag.starts_with(name));

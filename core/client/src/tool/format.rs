@@ -128,7 +128,8 @@ impl Table {
         self
     }
 
-    /// Builds the table of a group's state (`ConsumerGroupService.printStates`).
+    /// Builds the one-row table of `--describe --state` for a group whose coordinator is `at`
+    /// (`ConsumerGroupService.printStates`).
     pub(super) fn state(group: &str, description: &GroupDescription, at: &Coordinator) -> Self {
         let assignor = if description.assignor.is_empty() { NOTHING } else { &description.assignor };
         let at = format!("{}:{}  ({})", at.host, at.port, at.node_id);

@@ -114,7 +114,8 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     Ok(())
 }
 
-/// Parses the comma-separated values of `--state` or `--type`, ignoring case. Fails on a value that is not in `valid`.
+/// Parses the comma-separated value of `flag` (`state` or `type`) into the matching entries of `valid`, ignoring case.
+/// Returns an empty list if the flag is absent, and fails on an unknown value.
 fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'static str>, Stop> {
     let list = flags.value(flag).unwrap_or_default();
     let find = |word: &str| valid.iter().copied().find(|name| name.eq_ignore_ascii_case(word.trim()));

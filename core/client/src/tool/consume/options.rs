@@ -54,7 +54,8 @@ pub(super) fn config(flags: &Flags, client: &AdminConfig, out: &mut Out) -> Resu
     Ok(config)
 }
 
-/// Returns the group ID. Fails if `--group`, the property flags and the config file specify different IDs.
+/// Returns the consumer group ID, or `None` if none was given. Fails if it is empty, or if `--group`, the property
+/// flags and the config file specify different IDs.
 fn group(flags: &Flags) -> Result<Option<&str>, Stop> {
     let mut ids = properties::all(flags, "group.id");
     ids.extend(flags.value("group"));

@@ -32,7 +32,8 @@ fn utc_offset(zone: &str) -> Option<UtcOffset> {
     UtcOffset::from_hms(sign * number_in(hours, 0..=23)?, sign * minutes, 0).ok()
 }
 
-/// Parses a field. As in Java's `SimpleDateFormat`, it may have any number of digits, so `.5` is 5 milliseconds.
+/// Parses one numeric field of a date or time, which must consist only of digits. As in Java's `SimpleDateFormat`, any
+/// number of digits is allowed, so `.5` is 5 milliseconds.
 fn number<T: FromStr>(digits: &str) -> Option<T> {
     digits.parse().ok().filter(|_| digits.bytes().all(|byte| byte.is_ascii_digit()))
 }

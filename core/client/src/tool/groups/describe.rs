@@ -42,7 +42,8 @@ pub(super) fn describe(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>
     Ok(())
 }
 
-/// Sets the end offset of each partition that has a leader.
+/// Fills in `end` for each entry of `offsets`, by querying the partition's leader for its end offset. Partitions
+/// without a leader are left unchanged.
 fn fetch_end_offsets(offsets: &mut [PartitionOffsets<'_>], cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let leaders = admin::leaders(&cluster.metadata("listOffsets", None)?, offsets.iter().map(|row| row.partition));
     for row in offsets {
