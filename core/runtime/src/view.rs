@@ -34,11 +34,11 @@ pub use self::{
 use crate::trace::QuorumRole;
 pub use crate::trace::{Payload, RecordPreview};
 
-/// The cluster at one instant.
+/// A snapshot of the cluster's nodes, clients and network at one instant, as the web page displays it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ClusterView {
     pub at: Time,
-    /// Number of events recorded so far.
+    /// The number of trace events recorded so far.
     pub events: u64,
     pub nodes: Vec<NodeView>,
     /// The clients. In JSON they form one list per kind: `producers`, `consumers` and `applications`.
@@ -47,7 +47,8 @@ pub struct ClusterView {
     pub links: Vec<LinkView>,
     /// Frames that have been sent but have not arrived.
     pub in_flight: Vec<FrameView>,
-    /// Settings that differ from Kafka's defaults to make the lab usable.
+    /// The settings for which Kafka Lab uses another value than Kafka's default, listed so that users can see the
+    /// difference.
     pub presets: Vec<Preset>,
     /// Invariant violations found by the checkers. Any entry indicates a bug.
     pub violations: Vec<String>,
@@ -86,7 +87,7 @@ pub struct NodeView {
     pub broker: Option<BrokerView>,
 }
 
-/// A quorum voter's local view.
+/// One controller's own view of the metadata quorum and of its replica of the metadata log, for display.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ControllerView {
     pub role: QuorumRole,
@@ -104,7 +105,8 @@ pub struct ControllerView {
     /// The reason why the metadata log cannot be written, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage_error: Option<String>,
-    /// The newest records of the metadata log: offset, epoch, short name ("PartitionChange orders-0 leader 2").
+    /// The newest records of the metadata log, each with its offset, its epoch and a summary such as "PartitionChange
+    /// orders-0 leader 2".
     pub tail: Vec<MetadataRecordView>,
     /// The state that only the active controller has. `None` on other voters.
     pub active: Option<ActiveView>,
@@ -135,7 +137,8 @@ pub struct RegistrationView {
     pub last_heartbeat: Time,
     /// When the broker session expires unless a heartbeat arrives.
     pub session_ends: Time,
-    /// The controller's first session check after `session_ends`, which is when it would fence the broker.
+    /// The time at which the controller will fence the broker unless a heartbeat arrives. This is its first session
+    /// check after `session_ends`.
     #[serde(default)]
     pub fences_at: Time,
 }
@@ -158,7 +161,8 @@ pub struct PartitionView {
     pub min_insync_replicas: i32,
 }
 
-/// A broker's local view.
+/// One broker's own view of its replicas, groups, transactions and clients, for display. It may lag behind the
+/// controller's.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BrokerView {
     pub broker_epoch: i64,
@@ -174,7 +178,8 @@ pub struct BrokerView {
     pub groups: Vec<GroupView>,
     /// The transactional IDs that this broker coordinates.
     pub transactions: Vec<TransactionView>,
-    /// Requests waiting in purgatory: "Produce from 1001, until orders-0 HW 44".
+    /// A description of each delayed request in the broker's purgatory, such as "Produce from 1001, until orders-0 HW
+    /// 44".
     pub parked: Vec<String>,
     /// Open client connections.
     pub clients: Vec<ConnectionView>,
@@ -296,13 +301,13 @@ pub struct ReplicaView {
     /// reported.
     #[serde(default)]
     pub lag: i64,
-    /// Leader epochs and their start offsets. An offset of -1 means that the epoch started before the known part of the
-    /// log.
+    /// The leader epoch history, as (leader epoch, start offset). A start offset of -1 means that the epoch began
+    /// before the known part of the log.
     pub epochs: Vec<(i32, i64)>,
     /// The base offset of each segment, oldest first. The last segment is the active one.
     pub segments: Vec<i64>,
-    /// The offset up to which the log has been compacted, or `None` if it never was. Gaps below it held superseded
-    /// values.
+    /// The offset up to which the log has been compacted, or `None` if it never was. Offsets missing below it belonged
+    /// to records that compaction removed.
     pub cleaned_to: Option<i64>,
     /// Whether `cleanup.policy` includes `compact`.
     #[serde(default)]
@@ -332,7 +337,7 @@ pub struct RecordView {
     /// Whether the value is null, as opposed to empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tombstone: bool,
-    /// The first headers, with their values as text.
+    /// The record's first headers (at most 8), as (key, value as text).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub headers: Vec<(String, String)>,
     pub transaction: InTransaction,
@@ -364,7 +369,7 @@ impl RecordView {
     pub const KEPT: usize = 64;
     /// The maximum number of truncated records in a view.
     pub const CUT: usize = 16;
-    /// Headers listed per record.
+    /// The maximum number of headers that are shown for one record.
     const HEADERS: usize = 8;
 
     /// Converts a batch's records for display. Unreadable records are skipped, and markers get a descriptive value.
@@ -398,7 +403,8 @@ impl RecordView {
         })
     }
 
-    /// Sets the outcome of each transactional record in `tail` from its producer's next marker.
+    /// Marks each transactional record in `tail`, a run of records in offset order, as committed or aborted according
+    /// to its producer's next transaction marker. A record with no later marker is marked open.
     pub fn resolve_transactions(tail: &mut [Self]) {
         let mut ends: BTreeMap<i64, InTransaction> = BTreeMap::new();
         for record in tail.iter_mut().rev() {

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::{AdminCommand, ConsumerCommand};
 
-/// A user action. The simulator supports all of them; other backends report unsupported ones in the returned text.
+/// An action that a user can take on a cluster, such as injecting a fault or producing a record. The simulator supports
+/// all of them; other backends return an error message for those that they cannot perform.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "snake_case")]
 pub enum Action {
@@ -93,7 +94,7 @@ pub enum Action {
     AddConsumer {
         consumer: Option<NodeId>,
     },
-    /// Starts a new consumer with the settings of an existing one.
+    /// Starts a new consumer with the same settings as the existing consumer `like`.
     AnotherConsumer {
         like: NodeId,
     },

@@ -10,7 +10,8 @@ use strum::IntoStaticStr;
 
 use super::{PendingBatch, PositionView, ProcessState};
 
-/// The view of one client. A new kind of client needs a variant here, and an entry in [`Self::who`] and in [`by_kind`].
+/// The displayed state of one producer, consumer or read-process-write application. A new kind of client needs a
+/// variant here, and an entry in [`Self::who`] and in [`by_kind`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum ClientView {
@@ -105,7 +106,7 @@ pub struct ProducerView {
     pub acked: u64,
     /// The number of records that are buffered or in flight.
     pub waiting: u64,
-    /// The oldest batches of the waiting records.
+    /// The oldest of the batches that are buffered or in flight, at most `PendingBatch::LISTED`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub batches: Vec<PendingBatch>,
     pub retries: u64,
@@ -113,7 +114,8 @@ pub struct ProducerView {
     pub last_error: Option<String>,
     /// Per partition: the last acknowledged offset.
     pub acked_offsets: Vec<(TopicPartition, i64)>,
-    /// The leaders of the producer's topics according to its metadata. Empty before the first Metadata response.
+    /// The brokers that lead partitions of the producer's topics, according to its own metadata. Empty before the first
+    /// Metadata response.
     #[serde(default)]
     pub leaders: Vec<NodeId>,
     /// The transactional ID, or `None` if the producer is not transactional.
@@ -163,7 +165,7 @@ pub enum ApplicationPhase {
 /// A read-process-write application.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ApplicationView {
-    /// The consumer, whose ID, name and process state are the application's.
+    /// The application's consumer. Its ID, name and process state also stand for the application as a whole.
     pub consumer: ConsumerView,
     pub producer: ProducerView,
     /// The output topic.
@@ -172,9 +174,11 @@ pub struct ApplicationView {
     pub exactly_once: bool,
     #[serde(default)]
     pub phase: ApplicationPhase,
-    /// The number of side effects outside Kafka since the application started: one payment per processed record.
+    /// The number of side effects outside Kafka since the application started. The simulated application makes one
+    /// payment per processed record.
     pub effects: u64,
-    /// The number of those side effects that were duplicates from reprocessing. Transactions cannot roll them back.
+    /// The number of side effects outside Kafka (simulated payments) that were repeated because a record was processed
+    /// again. Transactions cannot roll them back.
     pub effects_again: u64,
     /// The number of transactions committed since the application started.
     pub committed: u64,
@@ -192,7 +196,8 @@ pub struct ConsumerView {
     pub process: ProcessState,
     pub read: u64,
     pub positions: Vec<PositionView>,
-    /// The leaders of the consumer's partitions according to its metadata. Empty before the first Metadata response.
+    /// The brokers that lead the consumer's partitions, according to its own metadata. Empty before the first Metadata
+    /// response.
     #[serde(default)]
     pub leaders: Vec<NodeId>,
     /// Whether `isolation.level` is `read_committed`.
@@ -204,7 +209,8 @@ pub struct ConsumerView {
     pub member_id: Option<String>,
     /// The group generation, or -1 if the consumer is not in one.
     pub generation: i32,
-    /// The record being processed, if the application has a processing delay.
+    /// The (partition, offset) of the record being processed. Set only if the simulated application has a processing
+    /// delay.
     pub working_on: Option<(TopicPartition, i64)>,
     /// The number of polled records not yet processed, including the current one.
     pub unprocessed: u64,
@@ -219,7 +225,8 @@ pub struct ConsumerView {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PoolView {
     pub workers: usize,
-    /// Records that were polled and are not finished. The first `workers` of them are in progress.
+    /// The (partition, offset) of each record that was polled but is not fully processed. The first `workers` of them
+    /// are in progress, and the rest wait.
     pub unfinished: Vec<(TopicPartition, i64)>,
 }
 

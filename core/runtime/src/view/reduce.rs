@@ -49,12 +49,12 @@ impl ClusterView {
         self.clients.iter().filter_map(|client| if let ClientView::Producer(p) = client { Some(p) } else { None })
     }
 
-    /// Returns all producers, including those of applications.
+    /// Returns all producers: the standalone ones and those inside read-process-write applications.
     pub fn writers(&self) -> impl Iterator<Item = &ProducerView> + Clone {
         self.producers().chain(self.applications().map(|application| &application.producer))
     }
 
-    /// Returns all consumers, including those of applications.
+    /// Returns all consumers: the standalone ones and those inside read-process-write applications.
     pub fn consumers(&self) -> impl Iterator<Item = &ConsumerView> + Clone {
         self.clients.iter().filter_map(|client| match client {
             ClientView::Consumer(consumer) => Some(consumer),
@@ -147,8 +147,8 @@ impl ClusterView {
         groups
     }
 
-    /// Returns every transactional ID with its coordinator. If two brokers claim to coordinate an ID, the newer
-    /// producer ID and epoch win.
+    /// Returns (coordinating broker, state) for every transactional ID. If two brokers claim to coordinate an ID, the
+    /// one with the newer producer ID and epoch is returned.
     pub fn transactions(&self) -> impl Iterator<Item = (NodeId, &TransactionView)> {
         let mut known: BTreeMap<&str, (NodeId, &TransactionView)> = BTreeMap::new();
         for node in self.nodes.iter().filter(|node| node.process != ProcessState::Down) {

@@ -2,10 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The terminal's most recent command, which runs one of Kafka's CLI tools (`lab_client::tool`).
+/// The most recent command typed into the web page's terminal, with its output. It runs one of Kafka's CLI tools
+/// (`lab_client::tool`).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TerminalCommand {
-    /// The number of earlier commands.
+    /// The command's position in the terminal's history, starting at 0.
     pub number: usize,
     pub line: String,
     /// The tool's output so far.

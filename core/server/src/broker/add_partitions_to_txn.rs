@@ -70,7 +70,9 @@ impl Api for AddPartitionsToTxnRequest {
 }
 
 impl Broker {
-    /// Validates one transaction. Returns its provisional result, and the partitions to add if a write is needed.
+    /// Validates one transaction of an AddPartitionsToTxn request; `of_client` is true if a client sent it rather than
+    /// a broker. Returns the per-partition result so far and, unless validation failed or only verification was
+    /// requested, the partitions for the coordinator to add.
     fn check_partitions(
         &self,
         reply: &Reply,
@@ -136,7 +138,8 @@ impl Broker {
         (result, Some(add))
     }
 
-    /// Records the outcome of one transaction in the request.
+    /// Records the coordinator's `result` for one transaction of a pending AddPartitionsToTxn request, and responds
+    /// once all are complete. `gather` identifies the request, and `transaction` is the transaction's index in it.
     pub(super) fn partitions_added(
         &mut self,
         ctx: &mut Ctx,

@@ -23,8 +23,8 @@ use crate::metadata::{
 
 const LOGGER: i8 = 8;
 
-/// The result for each resource that the broker handled locally. `None` means the resource must be forwarded to the
-/// controller.
+/// The broker's own result for each resource of an AlterConfigs or IncrementalAlterConfigs request, in request order.
+/// `None` means that the resource must be forwarded to the controller.
 pub type LocalResults = Vec<Option<ResourceResult>>;
 
 impl Broker {
@@ -130,7 +130,8 @@ fn invalid_request<T>(why: &str) -> Result<T, Rejection> {
     Err((ErrorCode::InvalidRequest, Some(why.to_owned())))
 }
 
-/// Merges the local results with the controller's, in request order.
+/// Builds the response to a config change, with one result per entry of `changes`, in order. `answered` holds the
+/// results that the broker produced itself, and `rest` holds the controller's results for the other resources.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],
     answered: LocalResults,

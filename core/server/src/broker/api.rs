@@ -68,7 +68,8 @@ pub(super) trait Api: Request {
 
 /// A request that is rejected as a whole if the principal is not authorized.
 pub(super) trait Guarded: Api {
-    /// The resource to authorize. `None` if no check is needed, or the request will be rejected for another reason.
+    /// Returns the resource on which the client needs permission for this request. `None` if no check is needed, or if
+    /// the request will be rejected for another reason.
     fn needs(&self, version: i16) -> Option<Resource<'_>>;
 
     /// Builds a response with `error` for every item in the request (Kafka: `AbstractRequest.getErrorResponse`).

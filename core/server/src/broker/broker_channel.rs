@@ -28,10 +28,11 @@ pub struct BrokerChannel<T> {
     answers: Vec<BrokerResponse<T>>,
 }
 
-/// The outcome of a request.
+/// The outcome of a request that this broker sent to a broker: the items that it carried, and the response if one
+/// arrived.
 #[derive(Clone, Debug)]
 pub struct BrokerResponse<T> {
-    /// The items that the request carried.
+    /// The queued items that were batched into the request.
     pub items: Vec<T>,
     /// The response's version and frame. `None` if the request failed or the broker is unavailable.
     frame: Option<(i16, Bytes)>,
@@ -93,8 +94,9 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Connects to each broker that has queued items and sends them. `write` builds one request from all the items for
-    /// a broker.
+    /// Sends each broker's queued items as one request of the given `version`, connecting first if needed; `write`
+    /// builds that request. Also expires timed-out requests, and fails the items for a broker that is fenced or unknown
+    /// in `image`.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

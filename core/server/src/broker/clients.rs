@@ -30,7 +30,7 @@ pub struct Client {
     /// The ID of the fetch session that the consumer last used, or 0 if there is none. The session holds the consumer's
     /// position in each partition.
     session: i32,
-    /// The fetch offsets of the last sessionless fetch.
+    /// The partitions and offsets of the consumer's last Fetch request, if it used no fetch session. Otherwise empty.
     positions: Vec<PlannedPartition>,
 }
 

@@ -6,7 +6,7 @@ use lab_runtime::seam::{Ctx, Input, Time};
 
 use super::{Broker, COMPONENTS, observer::Delta};
 
-/// A part of the broker with its own timers, connections or pending work.
+/// A subsystem of the broker with its own timers, connections or pending work, such as the group coordinator.
 ///
 /// Components call each other, so their state is in the fields of [`Broker`], and the implementing types are empty.
 /// Every method does nothing by default.
@@ -38,7 +38,7 @@ pub(super) trait Component {
     /// ready, so that the work of several requests is batched.
     fn poll_transmit(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// The time at which this component must next be driven.
+    /// Returns the time of this component's next timer, at which the broker must wake up. `None` if it has no timer.
     fn deadline(&self, _broker: &Broker) -> Option<Time> {
         None
     }
@@ -56,7 +56,8 @@ impl Broker {
         }
     }
 
-    /// Runs all pending work. Must be called after each input.
+    /// Fires due timers, handles all ready client requests and sends the broker's own requests, until no work remains.
+    /// Must be called after each input.
     pub(super) fn drain(&mut self, ctx: &mut Ctx) {
         let cause = ctx.out.cause();
         COMPONENTS.iter().for_each(|component| component.tick(self, ctx));

@@ -22,7 +22,7 @@ const BACKOFF_MS: u64 = 50;
 #[derive(Clone, Debug)]
 pub struct ControllerChannel<P> {
     network: NetworkClient<ControllerRequest<P>>,
-    /// The node that the last connection was opened to.
+    /// The controller that this channel last connected to, or -1 before the first connection.
     node: NodeId,
     not_before: Time,
     waiting: VecDeque<ControllerRequest<P>>,
@@ -76,7 +76,9 @@ impl<P: Clone> ControllerChannel<P> {
         self.enqueue(ctx, request, purpose, deadline);
     }
 
-    /// Queues a request whose frame `write` builds for the given correlation ID.
+    /// Queues a request for the controller that the caller encodes itself: `write` receives the correlation ID and
+    /// returns the frame. `purpose` comes back with the response, and the request is retried until `deadline` (forever
+    /// if `None`).
     pub fn send_raw(
         &mut self,
         ctx: &Ctx,
@@ -133,7 +135,8 @@ impl<P: Clone> ControllerChannel<P> {
         self.take_events(ctx.now.mono);
     }
 
-    /// Retries a request on a new connection, after a NOT_CONTROLLER error or a malformed response.
+    /// Puts the request `question` back at the front of the queue and disconnects, so that it is resent on a new
+    /// connection. Used after a NOT_CONTROLLER error or a malformed response.
     pub fn retry(&mut self, ctx: &mut Ctx, question: ControllerRequest<P>) {
         self.waiting.push_front(question);
         self.disconnect(ctx);
