@@ -17,11 +17,12 @@ use super::{Broker, component::Component, controller_channel::ControllerChannel,
 
 #[derive(Clone, Debug)]
 pub(super) struct ControllerChannels {
-    /// Registration and heartbeats.
+    /// The channel for the broker's registration and heartbeats.
     pub heartbeats: ControllerChannel<Purpose>,
-    /// AlterPartition requests.
+    /// The channel for AlterPartition requests, which propose ISR changes.
     pub isrs: ControllerChannel<Purpose>,
-    /// Requests sent to the controller on behalf of clients.
+    /// The channel for requests sent on behalf of clients: forwarded admin requests, topic auto-creation and producer
+    /// ID allocation.
     pub forwarding: ControllerChannel<Purpose>,
 }
 
@@ -97,7 +98,8 @@ impl Broker {
         }
     }
 
-    /// Handles an event on one of the controller channels.
+    /// Handles an event on a connection to the controller. If it completes a request, passes the response to the code
+    /// that sent it, or retries the request.
     fn handle_controller_response(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         let Some(channel) = self.channels.all_mut().into_iter().find(|c| c.owns(conn)) else { return };
         let Some(answer) = channel.handle(ctx, input) else { return };

@@ -17,17 +17,20 @@ use crate::{
 /// The maximum number of log bytes replayed in one step, so that the broker keeps serving requests during a load.
 const REPLAY_BYTES: usize = 1 << 20;
 
-/// A coordinator hosted by a broker.
+/// A group or transaction coordinator, as the broker that hosts it sees it. The trait gives generic broker code access
+/// to the coordinator's state and actions.
 pub(super) trait Coordinator: CoordinatorShard {
     /// Returns the coordinator's runtime and the broker's metadata image.
     fn runtime(broker: &mut Broker) -> (&mut CoordinatorRuntime<Self>, &MetadataImage);
 
-    /// Performs an effect specific to this coordinator.
+    /// Carries out an action that this kind of coordinator requested, such as sending a response. Log appends are
+    /// handled by the shared code instead.
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Self::Effect);
 }
 
 impl Broker {
-    /// Updates which partitions of the coordinator's topic this broker leads, after a metadata change.
+    /// Tells coordinator `S` which partitions of its internal topic this broker now leads. The coordinator starts
+    /// loading the new ones and unloads those that were lost.
     pub(super) fn update_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         let topic_id = self.image.topic_id(S::TOPIC);
         let led: Vec<(i32, i32, i64)> = topic_id
@@ -47,7 +50,8 @@ impl Broker {
         }
     }
 
-    /// Performs the coordinator's effects until none remain.
+    /// Runs coordinator `S` until it has no more work. Continues loading its partitions, reports high watermarks to it,
+    /// and performs the log appends and other actions that it requests.
     pub(super) fn drive_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         self.replay_coordinator::<S>(ctx);
         loop {
@@ -93,7 +97,8 @@ impl Broker {
         runtime.appended(ctx, image, append, end);
     }
 
-    /// Passes the next batches of each loading partition to the coordinator.
+    /// Continues loading coordinator `S`. For each partition of its internal topic that is still loading, reads the
+    /// next batches from the log and replays them.
     fn replay_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         for (partition, next_offset) in S::runtime(self).0.loading() {
             let key = self.key_of::<S>(partition);

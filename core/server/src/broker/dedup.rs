@@ -9,7 +9,8 @@ pub struct Deduplicator<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// The indexes of a topic and its partition. An index equal to the number of entries so far denotes a new entry.
+/// The position of a partition in a deduplicated list: the index of its topic, and its index within that topic. An
+/// index equal to the current length of its list means that the entry is new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub topic: usize,

@@ -35,8 +35,9 @@ impl Api for DescribeTopicPartitionsRequest {
     }
 }
 
-/// Validates the request: the cursor's topic must be one of those requested, and its partition must not be negative. An
-/// empty topic name fails with UNKNOWN_SERVER_ERROR, as in Kafka (`DescribeTopicPartitionsRequestHandler`).
+/// Validates a DescribeTopicPartitions request. Its pagination cursor must not have a negative partition and, if topics
+/// are listed, must name one of them. Without a cursor, an empty topic name fails with UNKNOWN_SERVER_ERROR, as in
+/// Kafka (`DescribeTopicPartitionsRequestHandler`).
 fn check(request: &DescribeTopicPartitionsRequest) -> Result<(), ErrorCode> {
     let named = |name: &str| request.topics.iter().any(|t| t.name == name);
     match &request.cursor {

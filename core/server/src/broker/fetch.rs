@@ -101,8 +101,9 @@ impl Broker {
         }
     }
 
-    /// Sends an error response that echoes `session_id`. The partitions in `asked` are listed with the error only in
-    /// versions that use topic names (`FetchRequest.getErrorResponse`).
+    /// Responds to a Fetch request with the top-level `error` and the given `session_id`. `asked` holds the requested
+    /// partitions, which are also listed with the error in versions that use topic names
+    /// (`FetchRequest.getErrorResponse`).
     fn fetch_failed(
         &mut self,
         ctx: &mut Ctx,

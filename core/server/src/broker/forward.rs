@@ -48,8 +48,9 @@ impl Broker {
         self.forward_some(ctx, asked, LocalResults::new());
     }
 
-    /// Forwards the part of a request that the broker did not handle locally. In `asked`, `body` is the client's whole
-    /// request and `frame` is the part to forward. `answered` holds the local results.
+    /// Forwards a client's request to the controller, possibly without the config resources that the broker already
+    /// handled. `asked.frame` is the request to forward, and `asked.body` is the client's original. `answered` holds
+    /// the broker's own results, which are merged into the response.
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
         let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
@@ -76,7 +77,9 @@ impl Broker {
         self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
-    /// Handles the controller's response to an Envelope request.
+    /// Handles the controller's response to a forwarded client request, and passes the result on to the client.
+    /// `question` is the Envelope request, which is retried if the node was not the active controller or the response
+    /// was malformed (`envelope` is `None`).
     pub(super) fn handle_envelope_response(
         &mut self,
         ctx: &mut Ctx,
@@ -104,7 +107,8 @@ impl Broker {
         }
     }
 
-    /// Responds with the local and controller results merged. Returns `None` if the controller's response is malformed.
+    /// Responds to a partly forwarded config change by merging the broker's own results with the controller's response
+    /// frame `data`. Returns `None`, without responding, if `data` or the original request cannot be decoded.
     fn respond_merged<R: AlterRequest>(&mut self, ctx: &mut Ctx, forwarded: &Forwarded, data: &Bytes) -> Option<()> {
         let Forwarded { reply, body, answered } = forwarded;
         let (_, response) = frame::parse_response::<R>(reply.version, data).ok()?;
@@ -114,7 +118,8 @@ impl Broker {
         Some(())
     }
 
-    /// Responds with the local results, and `error` for all other resources.
+    /// Responds to a partly forwarded config change when forwarding failed. Resources that the broker handled itself
+    /// keep their results, and all others get `error`.
     fn reject_merged<R: AlterRequest>(
         &mut self,
         ctx: &mut Ctx,
@@ -129,8 +134,8 @@ impl Broker {
         Ok(())
     }
 
-    /// Passes the response to a relayed DescribeQuorum request on to the client, or retries if the node was not the
-    /// quorum leader.
+    /// Passes the controller's DescribeQuorum response on to the client, or an error if it was malformed (`response` is
+    /// `None`). Retries the request `question` if the node was not the quorum leader.
     pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,

@@ -21,7 +21,7 @@ use super::{
 /// The first SyncGroup version in which a member must state its protocol type and name (KIP-559).
 const PROTOCOL_IN_SYNC_SINCE: i16 = 5;
 
-/// The first version in which a missing protocol name is null rather than empty.
+/// The first JoinGroup version whose response encodes a missing protocol name as null rather than as an empty string.
 const NULL_PROTOCOL_SINCE: i16 = 7;
 
 impl Api for JoinGroupRequest {
@@ -54,8 +54,8 @@ impl Api for SyncGroupRequest {
 }
 
 impl Guarded for SyncGroupRequest {
-    /// Returns the group, or `None` if the protocol is missing, because Kafka validates the protocol before authorizing
-    /// the request.
+    /// Returns the group as the resource to authorize. Returns `None` if the request lacks a required protocol type or
+    /// name, because Kafka reports that error before it authorizes the request.
     fn needs(&self, version: i16) -> Option<Resource<'_>> {
         names_its_protocol(self, version).then_some(Resource::Group(&self.group_id))
     }

@@ -29,11 +29,11 @@ use super::{
     api::{Api, Guarded},
 };
 
-/// The first version that identifies topics by ID (KIP-848).
+/// The first OffsetCommit and OffsetFetch version that identifies topics by ID (KIP-848).
 const BY_ID_SINCE: i16 = 10;
-/// The first version with several groups in one request (KIP-709).
+/// The first OffsetFetch version with several groups in one request (KIP-709).
 const BATCHED_SINCE: i16 = 8;
-/// The first version with a top-level error code.
+/// The first OffsetFetch version whose response has a top-level error code.
 const TOP_LEVEL_ERROR_SINCE: i16 = 2;
 
 impl Api for OffsetCommitRequest {
@@ -211,7 +211,8 @@ impl Broker {
         self.conns.respond::<OffsetDeleteRequest>(ctx, reply, &response);
     }
 
-    /// Fills in the topic's name from its ID, or its ID from its name. Returns `None` if the topic is unknown.
+    /// Looks up a topic and fills in `name` from `id` if `by_id` is set, or else `id` from `name`. Returns `None` if
+    /// the topic is unknown.
     fn resolve(&self, by_id: bool, name: &mut String, id: &mut Uuid) -> Option<()> {
         if by_id {
             name.clone_from(&self.image.topic_by_id(*id)?.name);
@@ -222,11 +223,10 @@ impl Broker {
     }
 }
 
-/// Puts unauthorized and unknown partitions first, as Kafka does (`OffsetCommitResponse.Builder.merge`,
-/// `OffsetDeleteResponse.Builder.merge`). The coordinator's results follow, and each topic is listed once. If no
-/// partition was rejected, the order is unchanged.
-///
-/// An entry of `topics` that has no partitions stands for an unknown topic.
+/// Reorders a response's (topic, partition results) pairs so that unauthorized and unknown partitions come first and
+/// each topic is listed once, as Kafka does (`OffsetCommitResponse.Builder.merge`,
+/// `OffsetDeleteResponse.Builder.merge`). `error_code` returns a partition result's error code, and a topic without
+/// partitions counts as unknown. If nothing was rejected, the order is unchanged.
 fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

@@ -80,7 +80,8 @@ impl Broker {
         }
     }
 
-    /// Pairs `reply` with the client's host, formatted as in Kafka.
+    /// Returns the context of a group member's request: the response handle `reply`, and the client's host in Kafka's
+    /// format (`/127.0.0.1`).
     pub(super) fn caller(&self, reply: Reply) -> Caller {
         let peer = self.conns.get(reply.conn).map_or("", |c| c.peer.as_str());
         let host = peer.rsplit_once(':').map_or(peer, |(host, _)| host).trim_matches(['[', ']']);

@@ -32,7 +32,8 @@ pub struct ProducerIds {
     left: i32,
     waiting: VecDeque<(Reply, Time)>,
     asked: bool,
-    /// Whether the transaction coordinator needed an ID and found the block empty.
+    /// Whether the transaction coordinator needed a producer ID after the allocated range ran out, so that a new range
+    /// must be requested from the controller.
     wanted: bool,
     retry_at: Option<Time>,
 }
@@ -97,7 +98,8 @@ impl Api for InitProducerIdRequest {
 }
 
 impl Broker {
-    /// Assigns IDs to waiting requests, and requests a new block when the current one runs out.
+    /// Assigns producer IDs to the waiting InitProducerId requests, and fails those that have timed out. Requests a new
+    /// block of IDs from the controller if more are needed.
     pub(super) fn drive_producer_ids(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         while self.producer_ids.left > 0

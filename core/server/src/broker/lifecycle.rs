@@ -33,7 +33,8 @@ pub struct Lifecycle {
     /// fenced again keeps serving requests (Kafka: `BrokerServer.startup` opens its sockets after
     /// `initialUnfenceFuture`).
     listening: bool,
-    /// Whether heartbeats report the log directory as offline.
+    /// Whether the broker's heartbeats report its log directory as offline, which they do so that the controller moves
+    /// leadership away from a full disk.
     reports_full_disk: bool,
     next_at: Time,
     retry_ms: u64,

@@ -84,7 +84,9 @@ impl Api for ListOffsetsRequest {
 }
 
 impl Broker {
-    /// Looks up the offset in one partition (`Partition.fetchOffsetForTimestamp`).
+    /// Looks up the offset for the timestamp that `asked` gives for one partition, or returns `Ok(None)` if there is
+    /// none (`Partition.fetchOffsetForTimestamp`). A consumer (`replica_id` -1) sees only offsets below the high
+    /// watermark, or below the last stable offset if `read_committed` is set.
     fn fetch_offset_for_timestamp(
         &self,
         disk: &dyn Disk,
