@@ -26,10 +26,11 @@ use super::{
     quorum_state_file::{ElectionState, ReplicaKey},
 };
 
-/// The check-quorum timeout, in tenths of the fetch timeout. A leader resigns if no majority fetches within this time.
+/// The multiple of `controller.quorum.fetch.timeout.ms`, times ten (15 means 1.5), after which a leader resigns if no
+/// majority of voters has fetched from it.
 const CHECK_QUORUM_FACTOR_X10: u64 = 15;
 
-/// An observer that has not fetched for this long is evicted.
+/// The time without a fetch after which the leader stops tracking an observer (a non-voting replica).
 const OBSERVER_SESSION_MS: u64 = 300_000;
 
 /// The maximum number of observers tracked for DescribeQuorum, since their ids are not verified.
@@ -46,7 +47,8 @@ pub(super) struct Leader {
     pub(super) voters: BTreeMap<NodeId, Progress>,
     pub(super) observers: BTreeMap<ReplicaKey, Progress>,
     check_quorum_deadline: Time,
-    /// Voters that have fetched since the check-quorum timer was set.
+    /// The voters that have fetched since `check_quorum_deadline` was last reset. The deadline is reset again once they
+    /// form a majority with the leader.
     fetched: BTreeSet<NodeId>,
 }
 
@@ -88,7 +90,8 @@ impl Leader {
         !self.voters.is_empty() && self.check_quorum_deadline <= now
     }
 
-    /// The other voters, most caught up first.
+    /// Returns the other voters, most caught up first: the order in which they should stand for election when this
+    /// leader resigns.
     pub(super) fn successors(&self) -> Vec<ReplicaKey> {
         let mut voters: Vec<_> = self.voters.iter().collect();
         voters.sort_by_key(|(id, progress)| (std::cmp::Reverse(progress.end_offset), **id));
@@ -166,7 +169,8 @@ impl Raft {
         Ok(last_offset)
     }
 
-    /// Records a replica's fetch and its progress. `fetch_offset` is `None` if the replica has diverged or needs a
+    /// Records that `replica` has fetched from this leader. A voter's fetch counts as proof that the leader still
+    /// reaches it. `fetch_offset` becomes the replica's log end offset, and is `None` if it has diverged or needs a
     /// snapshot.
     pub(super) fn note_fetch(&mut self, ctx: &Ctx<'_>, replica: ReplicaKey, fetch_offset: Option<i64>) {
         let log_end_offset = self.log.end_offset();

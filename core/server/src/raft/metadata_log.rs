@@ -31,18 +31,20 @@ const BACKLOG_MAX: usize = 200_000;
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// The key of a written checkpoint and, if the checkpoint came from the leader, its records, which replace the log.
+/// A snapshot whose file has been written: its id and, if it was downloaded from the leader, its records, which are to
+/// replace the log. The records are `None` for a snapshot that this node took itself.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
 pub(super) struct MetadataLog {
     dir: String,
     log: Log,
-    /// Batches that continue `log` and wait for free disk space. Only an observer has any.
+    /// Batches that follow the end of `log` but are held in memory because the disk is full. Only an observer has any.
     backlog: VecDeque<Batch>,
     /// Whether the last append failed for lack of space.
     is_full: bool,
-    /// The flush in progress. Records appended meanwhile wait for the next one.
+    /// The log flush in progress, with the tokens of its disk syncs that have not completed. Records appended meanwhile
+    /// wait for the next flush.
     flush: Option<(Flush, BTreeSet<Token>)>,
     /// The snapshots, oldest first, excluding the bootstrap checkpoint. The log starts at or below the end of the
     /// newest.
@@ -154,9 +156,8 @@ impl MetadataLog {
         }
     }
 
-    /// Appends batches, or keeps them in memory if the disk is full. This is safe for an observer, whose log does not
-    /// count toward a majority. It lets the broker still learn that it has lost its leaderships or that a topic was
-    /// deleted.
+    /// Appends batches, or keeps them in memory if the disk is full, so that a broker with a full disk still learns of
+    /// metadata changes. Only an observer may call this, because its log does not count toward a majority.
     pub(super) fn append_or_defer(&mut self, disk: &mut dyn Disk, records: &Bytes) -> Result<(), AppendFailed> {
         if self.backlog.is_empty() && self.append(disk, records).is_ok() {
             return Ok(());
@@ -170,7 +171,8 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Writes as much of the backlog as the disk accepts.
+    /// Appends to the log the batches that were held in memory while the disk was full, stopping at the first that
+    /// fails.
     pub(super) fn write_backlog(&mut self, disk: &mut dyn Disk) {
         while let Some(bytes) = self.backlog.front().map(|batch| batch.bytes.clone())
             && self.append(disk, &bytes).is_ok()
@@ -192,7 +194,8 @@ impl MetadataLog {
         }
     }
 
-    /// Reads batches into memory, for delivery and display. Returns none if the disk cannot be read.
+    /// Reads about `max_bytes` of batches into memory, starting at `offset`. Returns an empty list if the disk cannot
+    /// be read.
     pub(super) fn batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         if self.backlog.is_empty() || offset < self.log.log_end_offset() {
             return self.log.read_batches(disk, offset, max_bytes).unwrap_or_default();
@@ -262,7 +265,8 @@ impl MetadataLog {
         self.writing.values().chain(&self.written).any(|(_, install)| install.is_some())
     }
 
-    /// Writes a checkpoint. [`Self::take_written`] returns it once it is durable.
+    /// Writes `file` as the snapshot `key` and starts syncing it; [`Self::take_written`] returns it once it is durable.
+    /// `install` holds its records if it came from the leader and is to replace the log.
     pub(super) fn write_snapshot(
         &mut self,
         disk: &mut dyn Disk,
@@ -281,7 +285,8 @@ impl MetadataLog {
         std::mem::take(&mut self.written)
     }
 
-    /// Replaces the whole log with the leader's snapshot.
+    /// Empties the log so that it starts at the end of the snapshot `key`, which was downloaded from the leader.
+    /// Deletes all other snapshots.
     pub(super) fn restart_at(&mut self, disk: &mut dyn Disk, key: SnapshotKey) -> DiskResult<()> {
         self.log.truncate_fully_and_start_at(disk, key.end_offset)?;
         self.backlog.clear();
@@ -311,7 +316,8 @@ impl MetadataLog {
         format!("{}/{}", self.dir, key.file_name())
     }
 
-    /// Returns a checkpoint's total size and a chunk of it.
+    /// Reads part of the snapshot `key` for a FetchSnapshot response. Returns the file's total size and a slice of at
+    /// most `max_bytes` starting at byte `position`.
     pub(super) fn snapshot_chunk(
         &mut self,
         disk: &mut dyn Disk,

@@ -87,7 +87,8 @@ impl ElectionState {
     }
 }
 
-/// Writes the file and tracks which write is durable.
+/// The writer of the `quorum-state` file, which holds this node's epoch, leader and vote. It tracks whether the latest
+/// write has been synced to disk.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     path: String,
@@ -120,7 +121,7 @@ impl Store {
         ))
     }
 
-    /// Replaces the content and starts a sync.
+    /// Overwrites the `quorum-state` file with `state` and starts syncing it. If the write fails, a retry is scheduled.
     pub(super) fn write(&mut self, disk: &mut dyn Disk, out: &mut Outbox, state: ElectionState, now: Time) {
         self.written += 1;
         self.attempt(disk, out, state, now);
@@ -149,7 +150,8 @@ impl Store {
         self.in_flight.contains_key(&token)
     }
 
-    /// Handles a completed sync. A failed one is safe to retry, because the whole file is rewritten.
+    /// Handles the result of the `quorum-state` file sync identified by `token`. After a failure, schedules a retry,
+    /// which is safe because it rewrites the whole file.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>, now: Time) {
         let Some(number) = self.in_flight.remove(&token) else { return };
         match result {

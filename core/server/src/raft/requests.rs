@@ -41,7 +41,8 @@ pub(super) enum RequestKind {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     pub(super) ask: RequestKind,
-    /// The value of [`Raft::round`] when the request was sent.
+    /// The number of role transitions ([`Raft::round`]) when the request was sent. If that number has since changed,
+    /// the response is stale.
     pub(super) round: u64,
 }
 
@@ -69,7 +70,8 @@ pub(super) fn peers(config: &NodeConfig) -> BTreeMap<NodeId, Peer> {
     others.map(|voter| (voter.id, peer(&voter.endpoint))).collect()
 }
 
-/// Creates the network client. Its reconnect backoff is zero, because [`Peer`] handles backoff.
+/// Creates the network client for requests to the other voters. Its reconnect backoff is zero, because [`Peer`] handles
+/// backoff.
 pub(super) fn network(config: &NodeConfig) -> NetworkClient<InFlight> {
     let settings = NetworkSettings {
         client_id: format!("raft-client-{}", config.node_id),
@@ -83,7 +85,8 @@ pub(super) fn network(config: &NodeConfig) -> NetworkClient<InFlight> {
 }
 
 impl Raft {
-    /// Resets the backoff of connected peers at the start of a round.
+    /// Clears the retry backoff of every connected voter. Called on each role transition, so that the new role's
+    /// requests are sent immediately.
     pub(super) fn new_round(&mut self) {
         for (_, peer) in self.peers.iter_mut().filter(|(id, _)| self.network.is_ready(**id)) {
             peer.failures = 0;
@@ -97,7 +100,7 @@ impl Raft {
         self.network.ready(ctx, to, &peer.endpoint) && !self.has_request_in_flight(to)
     }
 
-    /// Whether the peer has a request of this round in flight.
+    /// Whether a request sent to `peer` since this node's last role transition is still waiting for its response.
     fn has_request_in_flight(&self, peer: NodeId) -> bool {
         self.network.in_flight(peer).any(|request| request.round == self.round)
     }
@@ -121,7 +124,8 @@ impl Raft {
         self.network.send(ctx, to, version, request, InFlight { ask: kind, round: self.round });
     }
 
-    /// Backs off from a voter after an error or an unusable response.
+    /// Delays the next request to the voter `from`, after it returned an error or an unusable response. The delay
+    /// doubles with each consecutive failure, up to a cap.
     pub(super) fn back_off(&mut self, from: NodeId) {
         if let Some(peer) = self.peers.get_mut(&from) {
             peer.back_off(self.now, self.config.controller_quorum_retry_backoff_ms, ANSWERED_BACKOFF_MAX_MS);

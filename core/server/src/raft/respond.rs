@@ -35,7 +35,8 @@ pub(super) struct HeldResponse {
     cause: Option<EventId>,
 }
 
-/// Builds an error-only response, for an unauthorized request. Returns `None` if the API is not a quorum API.
+/// Builds the encoded response that rejects the quorum request `to` with `error`, for example because it is
+/// unauthorized. Returns `None` if the request is not for a quorum API.
 pub fn refusal(to: &Reply, error: ErrorCode) -> Option<Vec<Part>> {
     fn of<R: Request>(to: &Reply, response: &R::Response) -> Option<Vec<Part>> {
         Some(to.frame::<R>(response))
@@ -72,7 +73,8 @@ impl Raft {
         }
     }
 
-    /// Sends the held responses once the quorum state is durable.
+    /// Sends the responses that were waiting for the `quorum-state` file to be synced. Does nothing while it is not yet
+    /// durable.
     pub(super) fn release_held(&mut self, ctx: &mut Ctx<'_>) {
         if self.held.is_empty() || !self.store.is_durable() {
             return;
@@ -86,7 +88,8 @@ impl Raft {
         ctx.out.because(cause);
     }
 
-    /// Reports the connection's peer to the driver.
+    /// Tells the I/O driver that node `id` is at the other end of the inbound connection `conn`. Does nothing if `id`
+    /// is negative (unknown).
     pub(super) fn identify(&self, ctx: &mut Ctx<'_>, conn: ConnId, id: i32) {
         if id >= 0 {
             ctx.out.push(Output::Identified { conn, peer: NodeId(id) });
@@ -98,7 +101,8 @@ impl Raft {
         cluster_id.is_none_or(|id| *id == self.config.cluster_id)
     }
 
-    /// Whether the voter key in a request is absent or identifies this replica.
+    /// Whether a request addressed to the voter with this `id` and `directory_id` is meant for this replica. A negative
+    /// id or a zero directory id means unspecified, and matches.
     pub(super) fn is_local_voter(&self, id: i32, directory_id: Uuid) -> bool {
         let local = self.local_key();
         id < 0 || (id == local.id.0 && (directory_id.is_zero() || directory_id == local.directory_id))

@@ -141,7 +141,8 @@ impl Raft {
         let _ = self.log.write_snapshot(ctx.disk, ctx.out, key, &file, None);
     }
 
-    /// Writes a fully downloaded snapshot. It replaces the log once it is durable.
+    /// Writes `file`, a snapshot fully downloaded from the leader `from`, to disk. It replaces the log once it is
+    /// durable. If it is corrupt or cannot be written, the next request to the leader is delayed.
     pub(super) fn install_snapshot(&mut self, ctx: &mut Ctx<'_>, from: NodeId, key: SnapshotKey, file: &[u8]) {
         let file = Bytes::copy_from_slice(file);
         let taken = decode(&file)
@@ -151,7 +152,8 @@ impl Raft {
         }
     }
 
-    /// Installs snapshots that have become durable, or deletes the log prefix that they cover.
+    /// Finishes the snapshots whose files have become durable. One downloaded from the leader replaces the log; one
+    /// taken locally causes the log prefix that it covers to be deleted.
     pub(super) fn drive_snapshots(&mut self, ctx: &mut Ctx<'_>) {
         for (key, install) in self.log.take_written() {
             let SnapshotKey { end_offset, epoch } = key;
@@ -170,7 +172,8 @@ impl Raft {
         }
     }
 
-    /// Serves a raw chunk of a checkpoint file (`KafkaRaftClient.handleFetchSnapshotRequest`).
+    /// Handles FetchSnapshot: responds with the requested byte range of a snapshot file
+    /// (`KafkaRaftClient.handleFetchSnapshotRequest`).
     pub(super) fn handle_fetch_snapshot(&mut self, ctx: &mut Ctx<'_>, to: &Reply, request: &FetchSnapshotRequest) {
         let partition = match request.topics.as_slice() {
             [TopicSnapshot { name, partitions }] if name == TOPIC => partitions.first().filter(|p| p.partition == 0),

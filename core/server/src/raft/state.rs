@@ -90,7 +90,8 @@ impl Role {
 }
 
 impl Raft {
-    /// Restores the replica's state from disk (`QuorumState.initialize`).
+    /// Starts a replica of the metadata log from the log and `quorum-state` file in `dir`: a voter if `is_voter` is
+    /// set, otherwise an observer (`QuorumState.initialize`).
     pub(super) fn start(config: &NodeConfig, dir: &str, is_voter: bool, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let damaged = |what: String| StartError::Damaged { file: format!("{dir}/quorum-state"), what };
         let voters = config.voters.iter().map(|voter| voter.id).collect();
@@ -210,7 +211,8 @@ impl Raft {
         Role::Candidate { ballots: self.own_ballot(), deadline: self.election_deadline() }
     }
 
-    /// Transitions to a new state. This is the only place where the epoch, leader, vote and role change.
+    /// Switches to `role` and to the epoch, leader and vote in `election`, which is persisted if it has changed. Emits
+    /// the resulting leadership events. Every change of epoch, leader, vote or role goes through this method.
     pub(super) fn transition_to(&mut self, ctx: &mut Ctx<'_>, election: ElectionState, role: Role) {
         let before = self.election;
         assert!(election.epoch >= before.epoch, "an epoch never goes back");
@@ -289,8 +291,8 @@ impl Raft {
         self.transition_to(ctx, election, role);
     }
 
-    /// Returns the next epoch. If the epoch would overflow, which takes a corrupt file or frame, no election is
-    /// possible, so this stops the replica and returns `None`.
+    /// Returns the current epoch plus one. On overflow, which only a corrupt file or message can cause, marks the
+    /// replica as failed and returns `None`.
     pub(super) fn next_epoch(&mut self, ctx: &mut Ctx<'_>) -> Option<i32> {
         let next = self.election.epoch.checked_add(1);
         if next.is_none() {
@@ -308,8 +310,8 @@ impl Raft {
         self.transition_to(ctx, self.election, Role::Resigned { deadline, successors, unacked });
     }
 
-    /// Applies the epoch and leader reported in any message from another replica (`maybeHandleCommonResponse`,
-    /// `maybeTransition`).
+    /// Catches up with the `epoch` and `leader` reported in a message from another replica. Moves to that epoch if it
+    /// is newer, and follows the leader if none was known in it (`maybeHandleCommonResponse`, `maybeTransition`).
     pub(super) fn maybe_transition(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: Option<NodeId>) {
         // Ignore a leader that is not a peer: a non-voter is unreachable, and this node already knows whether it leads.
         let leader = leader.filter(|id| self.peers.contains_key(id));

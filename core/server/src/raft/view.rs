@@ -12,7 +12,8 @@ use lab_storage::disk::Disk;
 use super::{Raft, RaftEvent, Role};
 use crate::metadata::record::MetadataRecord;
 
-/// The most bytes read for one delivery, so that starting on a long log does not stall the state machine.
+/// The approximate limit on the bytes of committed records that are read and emitted as events at one time, so that
+/// replaying a long log does not stall the node.
 const DELIVER_BYTES: usize = 1 << 20;
 
 /// The quorum state that is shown in a `ControllerView`.
@@ -71,8 +72,8 @@ impl Raft {
         self.delivered
     }
 
-    /// Delivers the batches below the high watermark to the owner, and then announces leadership if this node is the
-    /// leader.
+    /// Emits a `RaftEvent::Committed` for the next batches below the high watermark. On a new leader, also emits
+    /// `RaftEvent::BecameLeader` once all records of earlier epochs have been emitted.
     pub(super) fn deliver(&mut self, ctx: &mut Ctx<'_>) {
         self.has_more_to_deliver = false;
         if let Some(committed) = self.high_watermark
@@ -118,7 +119,8 @@ impl Raft {
     }
 }
 
-/// Returns a short label for a record.
+/// Returns the type name of an encoded metadata record, such as `PartitionChange`, for the trace. Returns an error text
+/// if it cannot be decoded.
 pub(super) fn record_text(value: &Bytes) -> String {
     match MetadataRecord::decode(value) {
         Ok(record) => record.name().into(),

@@ -25,7 +25,7 @@ use crate::metadata::{
     registration::{RECOVERED, nodes},
 };
 
-/// The retry backoff, as in Kafka.
+/// The delay before a failed AlterPartition request is retried, as in Kafka.
 const RETRY_MS: u64 = 50;
 
 #[derive(Clone, Debug, Default)]
@@ -170,7 +170,9 @@ impl ReplicaManager {
         })
     }
 
-    /// Handles the result for one partition (`Partition.handleAlterPartitionUpdate` and `handleAlterPartitionError`).
+    /// Handles the controller's result `answer` for the ISR change `asked` of one partition. Adopts the new ISR on
+    /// success; depending on the error, drops the proposal, waits for newer metadata or retries
+    /// (`Partition.handleAlterPartitionUpdate` and `handleAlterPartitionError`).
     fn handle_alter_partition_result(
         &mut self,
         ctx: &mut Ctx,

@@ -19,8 +19,8 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// Partitions whose metadata change has not been applied yet, with the causing event. Deletions sort first, because a
-/// new replica may need the same directory.
+/// The partitions whose metadata change has not yet been applied to this broker's replicas, each with the trace event
+/// that caused it. Deletions sort first, because a new replica may need the same directory.
 pub(super) type PendingChanges = BTreeMap<(ChangeKind, PartitionKey), Option<EventId>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,9 +39,9 @@ impl ReplicaManager {
         self.told.extend(keys.into_iter().map(|key| ((fate(&key), key), ctx.out.cause())));
     }
 
-    /// Applies a bounded number of queued changes, so that heartbeats and responses continue while thousands are
-    /// pending. Clients may therefore learn of a partition before its leader does, as in Kafka, which applies changes
-    /// on a separate thread.
+    /// Applies a limited number of the queued partition metadata changes to this broker's replicas. The limit keeps
+    /// heartbeats and responses flowing while thousands are pending. As in Kafka, clients may therefore learn of a
+    /// partition before its leader does.
     pub fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         for _ in 0..STEP {
             let Some(((_, key), cause)) = self.told.pop_first() else { break };
@@ -51,7 +51,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether queued changes remain.
+    /// Whether any queued partition metadata changes have not yet been applied to this broker's replicas.
     pub fn is_behind(&self) -> bool {
         !self.told.is_empty()
     }
@@ -172,8 +172,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Removes logs that are not assigned to this broker, once the whole metadata log has been read (Kafka: stray
-    /// replicas).
+    /// Deletes the logs found on disk at startup whose partitions are not assigned to this broker (Kafka: stray
+    /// replicas). Call it only after the whole metadata log has been read.
     pub fn remove_strays(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         self.deferred.dirs.clear();
         let strays: Vec<PartitionKey> = self.unclaimed.keys().copied().collect();

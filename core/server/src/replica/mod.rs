@@ -56,7 +56,8 @@ pub fn node_endpoints(
     leader_endpoints(image, leaders, LISTENER)
 }
 
-/// Returns the id, host, port and rack of each distinct leader, which a response carries with a leader hint (KIP-951).
+/// Returns (id, host, port, rack) on `listener` for each distinct broker in `leaders`. Responses include these so that
+/// clients can find a partition's new leader (KIP-951).
 fn leader_endpoints<'a>(
     image: &'a MetadataImage,
     mut leaders: Vec<NodeId>,
