@@ -2,7 +2,8 @@
 
 use lab_common::id::Endpoint;
 
-/// The environment in which a tool starts. Its errors are complete messages, ready to print.
+/// The environment of a command-line tool: it reads files and resolves bootstrap addresses. Its errors are complete
+/// messages, ready to print.
 pub trait Host {
     /// The content of a file.
     fn read(&self, path: &str) -> Result<Vec<u8>, String>;
@@ -15,14 +16,16 @@ pub trait Host {
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String>;
 }
 
-/// The host for the page's console. It has no files and reaches only one cluster.
+/// The `Host` for tools that run in the web page's console. It has no files and reaches only the brokers in `cluster`.
 pub(super) struct Console<'a> {
     pub cluster: &'a [Endpoint],
-    /// Whether the cluster is real. If so, other local ports may belong to another cluster.
+    /// Whether the cluster is real rather than simulated. If so, an unfamiliar `localhost` port is not redirected to
+    /// it, because that port may belong to another cluster.
     pub is_live: bool,
 }
 
-/// The ports by which books and lessons address the brokers of a local cluster.
+/// The conventional ports of a local Kafka cluster, as used in books and lessons. The console redirects `localhost`
+/// with these ports to its own cluster.
 const USUAL_PORTS: [&str; 3] = ["9092", "9093", "9094"];
 
 impl Host for Console<'_> {
@@ -34,7 +37,8 @@ impl Host for Console<'_> {
         Err(format!("Cannot read {path}: this console has no files. `kafka-lab tool` reads them."))
     }
 
-    /// Resolves `localhost` to the page's cluster, so that commands from books run as printed.
+    /// Returns the brokers for the `HOST:PORT` addresses in `named`, or all of the console's brokers if it is empty.
+    /// `localhost` resolves to the console's cluster, so that commands from books run as printed.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let mut all = if named.is_empty() { self.cluster.to_vec() } else { Vec::new() };
         for &address in named {

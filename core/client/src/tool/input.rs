@@ -3,7 +3,8 @@
 
 use super::END_OF_INPUT;
 
-/// Splits a line into the command and its input lines. A literal `\` followed by `n` separates input lines.
+/// Splits `command <<< text` or `echo text | command` into the command and the lines of its standard input. A literal
+/// `\` followed by `n` separates lines, and `END_OF_INPUT` is appended. Without such input, the list is empty.
 pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     let (command, text) = match (line.split_once(" <<< "), line.split_once(" | ")) {
         (Some((command, text)), _) => (command, text),
@@ -16,7 +17,8 @@ pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     (command.trim(), text.split("\\n").chain([END_OF_INPUT]).map(str::to_owned).collect())
 }
 
-/// Splits at whitespace, except within quotes.
+/// Splits a command line into words at whitespace, like a shell. Single or double quotes keep text together and are
+/// removed.
 pub(super) fn split(line: &str) -> Vec<String> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     for c in line.chars() {

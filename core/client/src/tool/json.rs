@@ -20,7 +20,7 @@ pub(super) struct Document {
     text: String,
 }
 
-/// An element of `partitions`.
+/// An element of the `partitions` array in a tool's JSON input, such as one reassignment or one record deletion.
 pub(super) trait Entry: DeserializeOwned {
     /// Kafka's message for a partition that is listed twice.
     const DUPLICATE: &'static str;
@@ -45,7 +45,8 @@ impl Document {
         Ok(Self { origin: argument.into(), text: text.trim_start_matches('\u{feff}').into() })
     }
 
-    /// Parses the listed partitions. Fails if a partition is listed twice.
+    /// Parses the document's `partitions` array into entries of type `T`. Fails if the JSON is invalid, its `version`
+    /// is not 1, or a partition is listed twice.
     pub fn partitions<T: Entry>(&self) -> Result<Vec<T>, Stop> {
         let parsed: Partitions<T> = match self.parse() {
             Ok(parsed) => parsed,

@@ -44,12 +44,14 @@ impl LineSplitter {
         }
     }
 
-    /// Whether a part of a line remains after [`Self::next_line`] has returned `None`.
+    /// Whether the input so far ends in a line that has no line break yet. Meaningful only after [`Self::next_line`]
+    /// has returned `None`.
     pub fn has_partial_line(&self) -> bool {
         self.is_too_long || !self.buffer.is_empty() && self.buffer != BYTE_ORDER_MARK
     }
 
-    /// Whether the incomplete line already exceeds the limit, after [`Self::next_line`] has returned `None`.
+    /// Whether the unterminated line at the end of the input already exceeds the length limit. Meaningful only after
+    /// [`Self::next_line`] has returned `None`.
     pub fn is_too_long(&self) -> bool {
         self.is_too_long
     }

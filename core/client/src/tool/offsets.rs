@@ -25,7 +25,7 @@ pub(super) const GET_OFFSETS: Spec = Spec {
     refused: |refusal, _| format!("Error occurred: {}", refusal.text),
 };
 
-/// The special timestamps of ListOffsets, each with its name and the first version that has it.
+/// The special timestamps of ListOffsets, each as (timestamp, name for `--time`, first API version that supports it).
 const TIMES: [(i64, &str, i16); 6] = [
     (LATEST, "latest", 0),
     (EARLIEST, "earliest", 0),
@@ -69,7 +69,8 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     Ok(())
 }
 
-/// Returns the partitions that the flags select, each with its leader.
+/// Returns the sorted partitions that the flags select, each with its leader's broker ID, which is negative if it has
+/// no leader.
 fn partitions(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, i32)>, Stop> {
     let rules = rules(flags)?;
     let metadata = cluster.metadata("listTopics", None)?;
@@ -85,7 +86,8 @@ fn partitions(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<Vec<(Topic
     Ok(all)
 }
 
-/// Parses the selection flags into topic patterns, each with a range of partitions.
+/// Parses `--topic-partitions`, or `--topic` and `--partitions`, into pairs of a topic pattern and a range of partition
+/// numbers. A partition is selected if any pair matches it.
 fn rules(flags: &Flags) -> Result<Vec<(Pattern, Range<i64>)>, Stop> {
     let mut rules = Vec::new();
     if let Some(list) = flags.value("topic-partitions") {
@@ -120,7 +122,8 @@ fn range(text: &str) -> Option<Range<i64>> {
     }
 }
 
-/// Returns the offset for a timestamp, or for a special value such as `LATEST` or `EARLIEST`.
+/// Asks the broker `leader` for the partition's offset at `timestamp`, which may be a special value such as `LATEST` or
+/// `EARLIEST`. Returns -1 if there is no such offset.
 pub(super) fn offset(
     cluster: &mut Cluster<'_, '_>,
     partition: &TopicPartition,

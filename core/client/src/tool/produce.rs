@@ -39,7 +39,7 @@ pub(super) const CONSOLE_PRODUCER: Spec = Spec {
 const DEPRECATED: [(&str, &str); 3] =
     [("producer.config", "command-config"), ("producer-property", "command-property"), ("property", "reader-property")];
 
-/// Flags that set a producer property, each with the property that it overrides (`CommandLineUtils.maybeMergeOptions`).
+/// Pairs of a command-line flag and the producer property that it overrides (`CommandLineUtils.maybeMergeOptions`).
 const PROPERTY_FLAGS: [(&str, &str); 9] = [
     ("request-required-acks", "acks"),
     ("batch-size", "batch.size"),
@@ -64,13 +64,15 @@ pub(super) struct ConsoleProducer {
     reader: Reader,
     /// Whether `--sync` is set: records are sent one at a time, and the first failure ends the input.
     is_sync: bool,
-    /// Whether the `aborts` property is set. If so, an aborted transaction is not an error.
+    /// Whether the `aborts` property makes the producer abort some transactions on purpose. If so, an aborted
+    /// transaction is not reported as an error.
     expects_aborts: bool,
     /// Whether input comes from a process's standard input rather than the page's console.
     is_piped: bool,
     /// The next record, for which the producer has no capacity yet.
     held: Option<Record>,
-    /// Key and value sizes of the unacknowledged records, by handle.
+    /// The key and value sizes of each unacknowledged record, for error messages. Indexed by the handle that
+    /// `Producer::send` returned.
     sizes: BTreeMap<u64, Sizes>,
     stored: u64,
     phase: Phase,
@@ -88,7 +90,8 @@ enum Phase {
 }
 
 impl ConsoleProducer {
-    /// Starts the producer. `client` supplies its ID, seed and bootstrap servers.
+    /// Starts `kafka-console-producer` with the given flags. `client` supplies its ID, seed and bootstrap servers.
+    /// `is_piped` is true if input comes from a process's standard input, and false in the web page's console.
     pub fn start(
         flags: &Flags,
         client: &AdminConfig,
@@ -123,7 +126,8 @@ impl ConsoleProducer {
         })
     }
 
-    /// Whether every complete line so far has been handed to the producer.
+    /// Whether the tool can take more standard input: input has not ended, and no record is waiting for space in the
+    /// producer.
     pub fn wants_input(&self) -> bool {
         self.phase == Phase::Reading && self.held.is_none()
     }
@@ -182,7 +186,8 @@ impl ConsoleProducer {
         true
     }
 
-    /// Reports that the tool exits before every record is acknowledged.
+    /// Prints an error with the number of records acknowledged so far. Called when the tool exits without waiting for
+    /// the rest.
     pub fn abandon(&self, out: &mut Out) {
         out.error(&format!("ERROR Interrupted with {} of {} records acknowledged.", self.stored, self.lines.number));
     }

@@ -36,7 +36,7 @@ const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.of
                         max.poll.interval.ms max.poll.records metadata.max.age.ms partition.assignment.strategy \
                         retry.backoff.max.ms session.timeout.ms key.deserializer value.deserializer subscribe";
 
-/// The configuration of one kind of client.
+/// The configuration of an admin client, producer or consumer, to which a tool can apply `KEY=VALUE` properties.
 pub(super) trait Configurable {
     const NAME: &'static str;
     /// The property keys that this client supports in addition to the common ones, separated by spaces.
@@ -50,13 +50,15 @@ pub(super) fn get<'a>(flags: &'a Flags, key: &str) -> Option<&'a str> {
     flags.properties(&SOURCES).into_iter().find(|(name, _)| *name == key).map(|(_, value)| value.trim())
 }
 
-/// Returns the value of a client property from each flag or file that sets it.
+/// Returns every value given for the client property `key`, one per flag or file that sets it, from lowest to highest
+/// precedence.
 pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
     let given = SOURCES.iter().flat_map(|source| flags.properties(&[*source]));
     given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim()).collect()
 }
 
-/// Applies the command's client properties.
+/// Applies the properties from `--command-config`, `--command-property` and their older equivalents to `config`. An
+/// unsupported key is an error, except that a file's key for another kind of client only prints a warning to `out`.
 pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
     // Checked first, because this error also explains any `ssl.` and `sasl.` keys.
     if let Some(protocol) = get(flags, "security.protocol").filter(|value| !value.eq_ignore_ascii_case("PLAINTEXT")) {
@@ -82,7 +84,8 @@ pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mu
     Ok(())
 }
 
-/// Fails because `owner` does not support the property `key`. `keys` lists the supported keys, separated by spaces.
+/// Returns an error saying that `owner`, such as "the formatter", does not support the property `key`. The message
+/// lists `keys`, the supported keys separated by spaces.
 pub(super) fn unsupported<T>(owner: &str, key: &str, keys: &str) -> Result<T, Stop> {
     failed(format!("The property '{key}' is not supported by {owner}. Supported: {}", keys.replace(' ', ", ")))
 }

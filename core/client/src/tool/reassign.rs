@@ -42,7 +42,7 @@ pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
 /// The `log_dirs` value that lets the broker choose the directory.
 const ANY_DIR: &str = "any";
 
-/// The target replicas of one partition.
+/// One entry of a reassignment JSON file: a partition and the replicas that it should have.
 #[derive(Deserialize)]
 struct Move {
     topic: String,
@@ -146,8 +146,8 @@ fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> 
     Some(found.replica_nodes.clone())
 }
 
-/// Returns the log directory that holds a replica. If the replica does not exist yet and the broker has only one
-/// directory, returns that directory.
+/// Returns the path of the log directory that holds `partition`, among one broker's `dirs`. If none holds it, returns
+/// the broker's only directory, or `None` if it has several.
 fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
     let holds = dirs.iter().find(|dir| {
         let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);
@@ -156,7 +156,8 @@ fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> 
     holds.or(dirs.first().filter(|_| dirs.len() == 1)).map(|dir| dir.log_dir.as_str())
 }
 
-/// Checks the moves against the cluster, and returns the current assignment as elements of a rollback file.
+/// Returns the current replica assignment of each partition in `moves`, as JSON objects for a rollback file. Fails if a
+/// move names an unknown partition or broker, or would change a replica's log directory.
 fn current_assignment(
     moves: &[Move],
     metadata: &MetadataResponse,
@@ -247,7 +248,8 @@ fn change(request: &AlterPartitionReassignmentsRequest, cluster: &mut Cluster<'_
     all.try_for_each(|p| check(p.error_code, p.error_message.as_deref()))
 }
 
-/// Prints the status of each move. Returns `true` if the cluster has no reassignment in progress.
+/// Implements `--verify`: prints whether each requested reassignment is complete. Returns `true` if the cluster has no
+/// reassignment in progress at all.
 fn verify(
     moves: &[Move],
     metadata: &MetadataResponse,

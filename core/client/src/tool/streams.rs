@@ -14,7 +14,8 @@ pub enum Stream {
     Stderr,
 }
 
-/// Buffered output that the driver has not taken yet. Text written through [`fmt::Write`] goes to standard output.
+/// A tool's buffered standard output and standard error, and whether it has failed. Text written through [`fmt::Write`]
+/// goes to standard output.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Out {
     chunks: VecDeque<(Stream, Vec<u8>)>,
@@ -38,7 +39,7 @@ impl Out {
         self.append(Stream::Stderr, b"\n");
     }
 
-    /// Writes a line to standard error and makes the tool fail, without stopping it.
+    /// Writes a line to standard error and sets the exit status to 1. The tool keeps running.
     pub fn error(&mut self, text: &str) {
         self.warn(text);
         self.failed = true;

@@ -102,7 +102,8 @@ pub(super) fn reset(
     Ok(write!(out, "{table}")?)
 }
 
-/// Returns the selected partitions: `--topic orders`, `--topic orders:0,1`, or all that have a committed offset.
+/// Returns the sorted partitions that the flags select. `--topic orders` selects a whole topic, `--topic orders:0,1`
+/// some of its partitions, and `--all-topics` every partition in `committed`.
 pub(super) fn selected_partitions(
     flags: &Flags,
     committed: &CommittedOffsets,
@@ -137,7 +138,8 @@ pub(super) fn selected_partitions(
     Ok(all)
 }
 
-/// Returns the new offset of one partition, or fails if it cannot be determined.
+/// Returns the offset to which `target` would reset the group in `partition`, given the group's `committed` offsets.
+/// Fails if the partition has no leader, or if a shift has no committed offset to start from.
 fn new_offset(
     target: ResetTarget,
     partition: &TopicPartition,

@@ -74,7 +74,8 @@ impl Reader {
         Ok(())
     }
 
-    /// Parses a line into a record without a topic. `number` is the line number for error messages.
+    /// Parses an input line into a record's headers, key and value, using the configured separators. The caller sets
+    /// the topic. `number` is the line number for error messages.
     pub fn record(&self, line: &Bytes, number: u64) -> Result<Record, String> {
         let mut rest = &line[..];
         let mut field =
@@ -137,8 +138,9 @@ fn quote(text: &[u8]) -> String {
     format!("{}{ellipsis}", String::from_utf8_lossy(&text[..text.len().min(QUOTED_BYTES)]))
 }
 
-/// Converts a regular expression that matches only one fixed text, such as `\|`, into that text. Rejects any other
-/// expression. Kafka reads `headers.separator` as a regular expression.
+/// Unescapes a regular expression that matches only one fixed text, so that `\|` becomes `|`. Any other expression is
+/// rejected, with an error that names the property `key`. Needed because Kafka reads `headers.separator` as a regular
+/// expression.
 fn literal(key: &str, regex: &str) -> Result<String, Stop> {
     let reject = || invalid(key, regex, "a fixed text, with a backslash before each regular expression operator");
     let (mut text, mut chars) = (String::new(), regex.chars());
