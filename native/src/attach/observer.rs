@@ -44,7 +44,7 @@ pub(super) struct Observer {
     clock: Clock,
     cluster_id: String,
     clients: BTreeMap<NodeId, Client>,
-    /// The end of the backoff for each unresponsive broker.
+    /// For each unresponsive broker, the time before which it is not queried again.
     silent: BTreeMap<NodeId, Instant>,
     /// The last state that each broker reported, with the time of the report.
     said: BTreeMap<NodeId, (Time, BrokerView)>,
@@ -290,8 +290,8 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds the quorum's voters to `nodes`, and attaches the cluster metadata `active` to the quorum leader. If `quorum` is
-/// `None`, node 0 holds the metadata as a placeholder controller.
+/// Adds the KRaft voters in `quorum` to `nodes`, and stores the cluster metadata (`active`) on the quorum leader. If
+/// `quorum` is `None`, the metadata is stored on node 0, which acts as a placeholder controller.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,

@@ -35,9 +35,9 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
-/// The command fails when an error lasts this long and no record arrives.
+/// The time for which `consume` retries after an error. If the error persists and no record arrives, the command fails.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a write in progress may take after a signal.
+/// The time that a pending write to standard output may still take after a termination signal such as Ctrl-C.
 const FINISH_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
@@ -192,7 +192,8 @@ async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Sign
     Ok(())
 }
 
-/// Waits for records. Returns none with `--exit` once every partition has been read to its end.
+/// Polls the consumer until it has records, and returns them. With `--exit`, returns an empty list once every partition
+/// has been read to its end.
 async fn next_records(consumer: &RunningConsumer, args: &ConsumeArgs) -> Outcome<Vec<FetchedRecord>> {
     let mut healthy_at = Instant::now();
     loop {
@@ -234,7 +235,8 @@ fn line(record: &FetchedRecord, as_json: bool, to_terminal: bool) -> Cow<'_, [u8
     }
 }
 
-/// Escapes invalid UTF-8, and control characters other than tab and line feed.
+/// Converts a record value to text that is safe to print on a terminal. Escapes invalid UTF-8, and control characters
+/// other than tab and line feed.
 fn for_terminal(value: &[u8]) -> String {
     let mut text = String::with_capacity(value.len());
     for chunk in value.utf8_chunks() {
@@ -248,7 +250,8 @@ fn for_terminal(value: &[u8]) -> String {
     text
 }
 
-/// JSON strings cannot hold invalid UTF-8, so such bytes are given a second time in hexadecimal.
+/// Converts a record to the JSON object that `--json` prints. A key, value or header that is not valid UTF-8 is also
+/// given in hexadecimal, because a JSON string cannot hold its bytes.
 fn to_json(record: &FetchedRecord) -> serde_json::Value {
     let text = |bytes: &Option<Bytes>| bytes.as_ref().map(|bytes| String::from_utf8_lossy(bytes).into_owned());
     let hex = |bytes: &Option<Bytes>| {

@@ -18,7 +18,7 @@ use crate::{
     testing::TestCluster,
 };
 
-/// A command that is still running this long after a signal is killed.
+/// The time that the user's command has to exit after a signal is forwarded to it, before it is killed.
 const GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]
@@ -85,7 +85,8 @@ pub(super) fn run(args: &DevArgs) -> Outcome {
     })
 }
 
-/// Waits for the command and passes signals on. The cluster keeps running meanwhile, for the command's own cleanup.
+/// Waits for the user's command (`child`) to exit, and forwards termination signals to it. Kills it after a grace
+/// period or a further signal. The cluster keeps running meanwhile, so that the command can clean up.
 async fn wait(mut child: Child, signals: &mut Signals) -> std::io::Result<ExitStatus> {
     let mut was_interrupted = false;
     let signal = loop {

@@ -14,13 +14,14 @@ use crate::{
     },
 };
 
-/// Applies an action to a node.
+/// Sends the running cluster a fault command, such as kill or pause, for the node that `one` selects. `action` builds
+/// the command from the node's ID.
 pub(super) fn node(one: &OneNode, action: impl FnOnce(NodeId) -> Action) -> Outcome {
     let node = NodeId(one.id);
     act(&one.on, action(node), |status| json!(status.nodes.iter().find(|known| known.id == node)))
 }
 
-/// Applies an action to network links.
+/// Sends `action`, which cuts, slows or heals network links, to the running cluster that `on` selects.
 pub(super) fn links(on: &Running, action: Action) -> Outcome {
     act(on, action, |status| json!(status.links))
 }

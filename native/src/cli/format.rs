@@ -74,7 +74,8 @@ pub(super) fn check_cluster_id(id: &str) -> Outcome {
     Ok(())
 }
 
-/// Fails if the directory was formatted for another node, or for another cluster than the given one.
+/// Checks a data directory's `meta.properties` (`stored`). Fails if its node ID differs from that in `config`, or its
+/// cluster ID from `cluster_id`, if one is given.
 pub(super) fn check_identity(config: &ServerConfig, cluster_id: Option<&str>, stored: &MetaProperties) -> Outcome {
     let (node_id, dir) = (config.node.node_id.to_string(), config.data_dir.display());
     let cluster_id = cluster_id.unwrap_or(&stored.cluster_id);
@@ -90,7 +91,8 @@ pub(super) fn check_identity(config: &ServerConfig, cluster_id: Option<&str>, st
     Ok(())
 }
 
-/// The content of `meta.properties`, or `None` if the directory is not formatted. Nothing is created.
+/// Reads `meta.properties` from the data directory `dir`, without creating anything. Returns `None` if the directory is
+/// not formatted.
 pub(super) fn stored_identity(dir: &Path) -> Outcome<Option<MetaProperties>> {
     let path = dir.join(META_PROPERTIES);
     let reading = || format!("cannot read {}", path.display());

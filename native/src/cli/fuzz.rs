@@ -23,10 +23,11 @@ use serde_json::json;
 use super::print;
 use crate::failure::{Failure, Outcome};
 
-/// The time limit for shrinking a failing run.
+/// The time limit for reducing a failing simulation to a smaller one that violates the same invariant.
 const SHRINK_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The number of seeds expected to cover everything reachable. With fewer, missing coverage is not an error.
+/// The number of seeds from which `fuzz --reach` fails if an expected event, error or invariant branch was never
+/// covered. With fewer seeds, missing coverage is only reported.
 const ENOUGH_SEEDS: u64 = 1000;
 
 #[derive(Debug, Args)]
@@ -97,7 +98,8 @@ fn check(args: &FuzzArgs) -> Outcome {
     if broken > 0 { Err(Failure::new(format!("{broken} seed(s) violated an invariant"))) } else { Ok(()) }
 }
 
-/// Runs every seed once, on all cores. Returns the results in arbitrary order, and the number of seeds that panicked.
+/// Calls `run` once for each seed that `args` selects, in parallel on all cores. Returns the results in arbitrary
+/// order, and the number of seeds that panicked.
 fn each_seed<T: Send>(args: &FuzzArgs, run: impl Fn(u64, &ProgressBar) -> T + Sync) -> (Vec<T>, usize) {
     let bar = if args.json { ProgressBar::hidden() } else { ProgressBar::new(args.seeds) };
     bar.set_style(ProgressStyle::with_template("{bar:40} {pos}/{len} seeds, {eta} left").expect("a fixed template"));
@@ -179,7 +181,8 @@ fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
     println!("  open it one second before the failure: {link}");
 }
 
-/// Prints the coverage of the seeds.
+/// Runs the seeds, and prints how often each event, error and invariant branch occurred. Fails if an expected one never
+/// occurred although enough seeds were run.
 fn reach(args: &FuzzArgs) -> Outcome {
     let (runs, _) =
         each_seed(args, |seed, _| fuzz::reach(seed, &args.scenario).expect("the scenario name was validated"));

@@ -241,7 +241,7 @@ fn coordinator(cluster: &mut Connections, group_id: &str) -> Outcome<i32> {
     Err(kafka_error(&format!("cannot find the coordinator of group {group_id}"), last, None))
 }
 
-/// The group, or `None` if it does not exist.
+/// Returns the group's description from the broker `coordinator`, or `None` if the group does not exist.
 fn described(cluster: &mut Connections, group_id: &str, coordinator: i32) -> Outcome<Option<GroupDescription>> {
     match admin::describe_group(cluster, group_id, coordinator) {
         Ok(group) if group.state == "Dead" => {}
@@ -264,7 +264,7 @@ fn partitions_of(cluster: &mut Connections, topic: &str) -> Outcome<BTreeSet<Top
     Ok(found.partitions.iter().map(|p| TopicPartition::new(topic, p.partition_index)).collect())
 }
 
-/// The leaders of those `partitions` whose leader is a live broker.
+/// Looks up the leader of each of `partitions`. A partition whose leader is not a live broker is omitted.
 fn leaders(cluster: &mut Connections, partitions: &BTreeSet<TopicPartition>) -> Outcome<Leaders> {
     let mut topics: Vec<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
     topics.dedup();

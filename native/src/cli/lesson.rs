@@ -130,7 +130,8 @@ fn list(json: bool) -> Outcome {
     Ok(())
 }
 
-/// Reads and validates a lesson's exercise. `name` is what the command line named: a built-in lesson or a directory.
+/// Reads and validates a lesson's `exercise.toml`, the commands to try on a real cluster. Returns `None` if there is
+/// none, or a list of problems. `name` is the command-line argument: a built-in lesson's name or a directory.
 fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>, Vec<String>> {
     let text = match name.filter(|name| FOLDERS.iter().all(|folder| folder.name != *name)) {
         None => exercise::text(&lesson.name).map(String::from),
@@ -145,7 +146,7 @@ fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>
     exercise::check(lesson, text.as_deref()).map_err(|troubles| troubles.iter().map(ToString::to_string).collect())
 }
 
-/// The result of a lesson's scripts and of its exercise on real clusters.
+/// The result of running a lesson's solution scripts and its hands-on exercise on real clusters.
 #[derive(Serialize)]
 struct NativeReport {
     #[serde(flatten)]
@@ -154,7 +155,8 @@ struct NativeReport {
     commands: usize,
 }
 
-/// Returns `None` if the lesson has nothing to run on a real cluster.
+/// Runs a lesson's solution scripts and its hands-on exercise on real clusters, and reports the result. Returns `None`
+/// if the lesson has nothing to run there.
 fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<NativeReport>> {
     let exercise = read_exercise(args.name.as_deref(), lesson);
     let has_scripts = lesson.native && !args.exercises;
@@ -189,7 +191,8 @@ fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<Na
     Ok(Some(NativeReport { scripts: report, commands }))
 }
 
-/// Scripts and exercises run in real time, so a lesson can take a minute or more.
+/// Checks each of the `chosen` lessons on a real cluster, and fails if any of them does not pass. They run in real
+/// time, so a lesson can take a minute or more.
 fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
     let mut reports = Vec::new();
     for lesson in chosen {
@@ -211,8 +214,8 @@ fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
     }
 }
 
-/// Returns the selected lessons: all built-in ones, one of them by name, or a directory on disk, whose course is loaded
-/// too.
+/// Returns the files of the lessons to check: all built-in lessons if `name` is `None`, or else the built-in lesson or
+/// directory that it names. For a directory, also loads its parent's `course.toml`, if there is one.
 fn chosen(name: Option<&str>) -> Result<Vec<LessonFiles>, Failure> {
     let Some(name) = name else { return Ok(FOLDERS.to_vec()) };
     if let Some(folder) = FOLDERS.iter().find(|folder| folder.name == name) {

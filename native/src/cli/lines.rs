@@ -43,7 +43,8 @@ pub(super) enum LineError {
     Utf16,
 }
 
-/// The lines of the input, split as by `kafka-console-producer`. A line that is too long, or UTF-16 text, is an error.
+/// Splits chunks of input into lines, as `kafka-console-producer` does. A line that is too long, or UTF-16 text, is an
+/// error.
 pub(super) struct InputLines {
     splitter: LineSplitter,
     max_bytes: usize,
@@ -58,7 +59,7 @@ impl InputLines {
         self.splitter.push(chunk);
     }
 
-    /// Takes the next complete line.
+    /// Removes and returns the next complete line, or `None` if more input is needed.
     pub(super) fn next(&mut self) -> Result<Option<Bytes>, LineError> {
         match self.splitter.next_line() {
             Some(Line::Text(line)) if self.splitter.number == 1 && is_utf16(&line) => Err(LineError::Utf16),
@@ -69,14 +70,15 @@ impl InputLines {
         }
     }
 
-    /// The last line, if the input ended without a line break.
+    /// Marks the end of the input, and returns the last line if it had no line break.
     pub(super) fn finish(mut self) -> Result<Option<Bytes>, LineError> {
         self.splitter.finish();
         self.next()
     }
 }
 
-/// Detects a byte order mark and an ASCII character. Splitting such text at single bytes would garble every record.
+/// Whether the input looks like UTF-16: its first line starts with a byte order mark and an ASCII character. Splitting
+/// such text at single bytes would garble every record.
 fn is_utf16(first_line: &[u8]) -> bool {
     matches!(first_line, [0xff, 0xfe, b' '..=b'~', 0, ..] | [0xfe, 0xff, 0, b' '..=b'~', ..])
 }

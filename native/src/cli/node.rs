@@ -16,7 +16,8 @@ use crate::{
     properties::{ServerConfig, environment},
 };
 
-/// The `apache/kafka` image uses this id unless `CLUSTER_ID` is set, so compose files rely on a shared default.
+/// The cluster ID used when none is given. It is the default of the `apache/kafka` Docker image, so compose files that
+/// do not set `CLUSTER_ID` rely on it.
 const IMAGE_CLUSTER_ID: &str = "5L6g3nShT-eMCtK--X86sw";
 
 #[derive(Debug, Args)]

@@ -19,14 +19,14 @@ use tokio::{
 
 use crate::failure::{Outcome, While};
 
-/// A pipe takes a write of up to this size whole or not at all (`PIPE_BUF` on Linux).
+/// The largest write that a pipe accepts atomically, that is, whole or not at all (`PIPE_BUF` on Linux).
 const ATOMIC_BYTES: usize = 4096;
 
-/// Lines to be written together.
+/// A buffer of lines that are written to standard output together.
 #[derive(Default)]
 pub(super) struct Lines {
     bytes: Vec<u8>,
-    /// The position after each line.
+    /// For each line, the index in `bytes` just past its line feed.
     ends: Vec<usize>,
 }
 
@@ -41,13 +41,14 @@ impl Lines {
         self.ends.is_empty()
     }
 
-    /// Starts writing on another thread.
+    /// Starts writing the lines to standard output on another thread, and returns a handle that reports the progress.
     pub(super) fn write(self) -> Writing {
         let written = Arc::new(AtomicUsize::new(0));
         Writing { written: written.clone(), task: spawn_blocking(move || self.write_all(&written)) }
     }
 
-    /// Ends each write at the end of a line, so that an exit during a blocked write leaves no partial line in a pipe.
+    /// Writes all lines to standard output, and keeps the count of complete lines in `written`. Each write ends at a
+    /// line boundary, so that an exit during a blocked write leaves no partial line in a pipe.
     fn write_all(&self, written: &AtomicUsize) -> io::Result<()> {
         let lines_before = |position: usize| self.ends.partition_point(|end| *end <= position);
         let mut position = 0;
@@ -64,14 +65,15 @@ impl Lines {
     }
 }
 
-/// A write in progress.
+/// A handle to lines that another thread is writing to standard output.
 pub(super) struct Writing {
     task: JoinHandle<io::Result<()>>,
     written: Arc<AtomicUsize>,
 }
 
 impl Writing {
-    /// Waits for the result. Can be cancelled and called again, until it has returned.
+    /// Waits until all lines are written or the write fails. The future may be dropped and the method called again, but
+    /// not after it has returned a result.
     pub(super) async fn finished(&mut self) -> io::Result<()> {
         (&mut self.task).await?
     }
@@ -96,7 +98,8 @@ pub(super) async fn closed() {
     std::future::pending().await
 }
 
-/// The outcome of a command after a write error. A reader such as `head` may close the pipe when it has read enough.
+/// Converts an error from writing to standard output into the command's result. A broken pipe counts as success,
+/// because a reader such as `head` closes the pipe when it has read enough.
 pub(super) fn outcome(error: io::Error) -> Outcome {
     match error.kind() {
         io::ErrorKind::BrokenPipe => Ok(()),
