@@ -23,7 +23,8 @@ use crate::{
 
 /// The interval between progress lines.
 const PROGRESS: Duration = Duration::from_secs(1);
-/// The number of records sent before yielding to the socket tasks.
+/// The number of records that the benchmark sends before it yields, so that the network tasks on the same thread can
+/// run.
 const RECORDS_PER_YIELD: u64 = 256;
 /// The command fails if no record arrives for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -215,7 +216,7 @@ fn ms(histogram: &Histogram<u64>, percentile: f64) -> String {
     format!("{:.2}", histogram.value_at_percentile(percentile) as f64 / 1000.0)
 }
 
-/// Generates a value of varying letters, so that it does not compress trivially.
+/// Generates a record value of `size` letters that varies with `n`, so that it does not compress trivially.
 fn value(size: usize, n: u64) -> Bytes {
     (0..size as u64).map(|i| b'a' + ((i * 7 + n * 13 + i * n) % 26) as u8).collect()
 }

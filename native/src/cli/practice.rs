@@ -19,13 +19,13 @@ use crate::{
     supervisor::{practice, status::Status},
 };
 
-/// Commands that reach the cluster through its directory.
+/// The subcommands that `practice` points at its cluster by adding `--dir`: `status` and the fault injection commands.
 const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "resume", "cut", "slow", "heal"];
-/// Commands that are Kafka clients.
+/// The subcommands that act as Kafka clients, which `practice` points at its cluster by adding `--bootstrap`.
 const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];
 const UNTIL_TIMEOUT: Duration = Duration::from_secs(90);
-/// The timeout of one attempt. A client that picked a dead broker can block for a minute, whereas a new client finds
-/// the successor.
+/// The time limit for each run of a command that `--until` repeats. A client that picked a dead broker can block for a
+/// minute, whereas a new client finds a live one.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 const REPEAT_AFTER: Duration = Duration::from_millis(500);
 
@@ -111,7 +111,8 @@ fn status(dir: &Path) -> Outcome<Status> {
     faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
 }
 
-/// Returns the command's arguments, with the option that selects the practice cluster added.
+/// Returns `words`, a subcommand and its arguments, with the option added that points it at the practice cluster in
+/// `dir`. `broker` restricts a client's bootstrap list to that broker.
 fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
     let name = words[0].to_string_lossy();
     let mut line = words.to_vec();
@@ -132,7 +133,8 @@ fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<
     Ok(line)
 }
 
-/// The addresses of the running brokers. A paused broker would accept the connection and never respond.
+/// Returns the comma-separated addresses of the running brokers, or just that of the broker `only`. Paused brokers are
+/// left out, because they would accept the connection and never respond.
 fn bootstrap(status: &Status, only: Option<i32>) -> Outcome<String> {
     let brokers = status.nodes.iter().filter(|node| node.roles == "broker" && only.is_none_or(|id| id == node.id.0));
     let running = brokers.filter(|node| ["alive", "fenced"].contains(&node.state.as_str()));
@@ -152,7 +154,8 @@ fn parse(line: &[OsString]) -> Outcome<super::Command> {
     })
 }
 
-/// Runs a command until its output contains `pattern`, then prints that output and the time it took.
+/// Runs `kafka-lab` repeatedly until its output contains `pattern`, then prints that output and the time it took.
+/// `line` supplies the arguments for each run. Fails after 90 seconds.
 fn repeat(line: impl Fn() -> Outcome<Vec<OsString>>, pattern: &str) -> Outcome {
     let (program, began) = (std::env::current_exe().doing(|| "cannot find this program".into())?, Instant::now());
     loop {
@@ -170,7 +173,8 @@ fn repeat(line: impl Fn() -> Outcome<Vec<OsString>>, pattern: &str) -> Outcome {
     }
 }
 
-/// The standard output and standard error of one run.
+/// Runs `program` once with the arguments in `line`, and returns its standard output followed by its standard error.
+/// Returns an empty string if it times out.
 async fn attempt(program: &Path, line: Vec<OsString>) -> Outcome<String> {
     let mut command = tokio::process::Command::new(program);
     let output = command.args(line).stdin(Stdio::null()).kill_on_drop(true).output();

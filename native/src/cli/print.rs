@@ -20,8 +20,8 @@ pub(super) fn json(value: &impl Serialize) {
     println!("{}", to_json(value));
 }
 
-/// JSON that is safe on a terminal. The control characters that JSON allows unescaped become `\uXXXX`, which parses to the
-/// same value.
+/// Serializes `value` as JSON that is safe to print on a terminal. Control characters that JSON allows unescaped are
+/// written as `\uXXXX`, which parses to the same value.
 pub(super) fn to_json(value: &impl Serialize) -> String {
     let json = serde_json::to_string(value).expect("plain data");
     let is_safe = |text: &str| matches!(printable(text), Cow::Borrowed(_));

@@ -27,7 +27,8 @@ use crate::{
 
 /// Reading pauses while this many records are unacknowledged. `buffer.memory` limits their bytes.
 const MAX_UNACKNOWLEDGED: u64 = 20_000;
-/// Reading continues this long after a signal, for lines that were already in the pipe.
+/// The time for which `produce` keeps reading standard input after a termination signal, to send lines that were
+/// already in the pipe.
 const DRAIN: Duration = Duration::from_millis(250);
 const BLANK_LINE: &str = "no key separator in a blank line";
 
@@ -110,11 +111,12 @@ struct Session<'a> {
     lines: u64,
     /// Numbers of the skipped lines, in ascending order.
     skipped: Vec<u64>,
-    /// The first of a run of blank lines without a key separator. The run is an error unless it ends the input.
+    /// The line number at which the current run of blank lines without a key separator began. Such lines are an error
+    /// unless they end the input.
     blank_line: Option<u64>,
     stored: u64,
     failed: u64,
-    /// The handle of the earliest record that failed, and why.
+    /// The sequential number (from 0) of the earliest record that failed, and its error message.
     first_failure: Option<(u64, String)>,
     output_error: Option<std::io::Error>,
 }
@@ -148,8 +150,8 @@ impl<'a> Session<'a> {
         })
     }
 
-    /// Sends lines until the input ends, a signal arrives or a record fails. Returns an error only for invalid or
-    /// unreadable input.
+    /// Sends each input line as a record, until the input ends, a record fails, or shortly after a signal sets
+    /// `interrupt`. Returns an error only for invalid or unreadable input.
     async fn send_input(&mut self, interrupt: &Cell<Option<Interrupt>>) -> Outcome {
         if let Some(value) = &self.args.value {
             let record = record(self.args, bytes(value)).doing(|| "--value".into())?;
@@ -209,7 +211,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// The failure for a bad line. Blank lines that precede it were not trailing after all, and are reported instead.
+    /// Builds the failure that reports `error` on input line `number`. If blank lines without a key separator came
+    /// directly before it, the first of those is reported instead.
     fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
         let cause = match self.blank_line {
             Some(blank) => format!("line {blank}: {BLANK_LINE}"),
@@ -240,7 +243,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Counts deliveries and prints them for `--json`. Producing continues if standard output fails.
+    /// Adds the results of finished batches to the counts of stored and failed records, and prints them if `--json` is
+    /// set. Producing continues if standard output fails.
     async fn report(&mut self, deliveries: Vec<Delivery>) {
         let mut lines = Lines::default();
         for delivery in &deliveries {
@@ -267,7 +271,9 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Prints the number of stored records and returns the most serious failure.
+    /// Prints the number of stored records, and returns the command's final result. `read` and `flushed` are the
+    /// results of reading the input and of flushing the producer. A delivery failure takes precedence over an input
+    /// error.
     fn conclude(&mut self, read: Outcome, flushed: Outcome) -> Outcome {
         let sent = self.delivery_outcome(flushed);
         if !self.args.json || read.is_err() || sent.is_err() {
@@ -295,7 +301,8 @@ impl<'a> Session<'a> {
         Err(self.producer.explain(Failure::new(format!("{missing} record(s) were not stored{cause}"))))
     }
 
-    /// Handles count the records from 0, and every line that was not skipped is a record.
+    /// Returns the input line number (from 1) of the record with the sequential number `handle` (from 0), allowing for
+    /// skipped lines.
     fn line_of(&self, handle: u64) -> u64 {
         self.skipped.iter().fold(handle + 1, |line, skipped| line + u64::from(*skipped <= line))
     }

@@ -72,7 +72,8 @@ fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
     Ok(hash)
 }
 
-/// Reports why a replay stopped. After a difference, the rest of the recording is still read to its end.
+/// Builds the failure that explains why replaying `recording` stopped with `error`. If the replay diverged, the rest of
+/// the recording is read, to report its length or any damage.
 fn stopped(recording: &Recording, error: &ReplayError, as_json: bool) -> Failure {
     let ReplayError::Differs { input, inputs, made_by, .. } = error else { return Failure::new(error.to_string()) };
     let recorded = recording.count_inputs();

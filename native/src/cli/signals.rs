@@ -31,8 +31,8 @@ impl Signals {
     }
 }
 
-/// Whether SIGHUP is known not to be ignored. A handler would defeat `nohup`, and only Linux exposes the ignored
-/// signals, so no handler is installed elsewhere.
+/// Whether to install a SIGHUP handler. True only on Linux, and only if the process does not already ignore the signal,
+/// because a handler would defeat `nohup`.
 fn handles_hangup() -> bool {
     if !cfg!(target_os = "linux") {
         return false;

@@ -77,7 +77,8 @@ pub(super) fn sim(args: &SimArgs) -> Outcome {
     check_violations(&world)
 }
 
-/// Writes `node-1.recording`, then `node-1.recording.2` and so on for later incarnations.
+/// Writes each simulated node's recorded inputs to a file in `dir`, such as `node-1.recording`. A restarted node gets
+/// one more file per restart: `node-1.recording.2`, and so on.
 fn save_recordings(world: &World, dir: &Path) -> Outcome {
     let what = || format!("cannot write recordings into {}", dir.display());
     std::fs::create_dir_all(dir).doing(what)?;

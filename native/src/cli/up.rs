@@ -87,7 +87,8 @@ fn host(text: &str) -> Result<String, String> {
 }
 
 impl UpArgs {
-    /// The requested cluster. Flags that are left out keep the values of the cluster in `dir`.
+    /// Returns the specification of the cluster that the flags request. Omitted flags take their values from the
+    /// existing cluster in `dir`, or the defaults if there is none or `--fresh` is set.
     fn cluster_spec(&self, dir: &Path) -> Outcome<ClusterSpec> {
         let stored = if self.fresh { None } else { layout::read(dir)?.as_ref().map(ClusterSpec::stored) };
         let new = || ClusterSpec {
@@ -111,7 +112,8 @@ impl UpArgs {
         })
     }
 
-    /// Opens or creates the cluster. Invalid options and ports in use neither create nor remove any data.
+    /// Opens the cluster's data directory, creating and formatting it if necessary. Options and ports are checked
+    /// first, so that a failed check neither creates nor removes any data.
     fn open(&self) -> Outcome<Layout> {
         let dir = self.dir.path();
         let (wish, old) = (self.cluster_spec(&dir)?, OldCluster::find(&dir));

@@ -11,7 +11,8 @@ use lab_core::{
 
 use crate::failure::{Failure, Outcome};
 
-/// The scenarios in search order: random clusters, which detect most bugs, then the sandbox, then a consumer group.
+/// The simulator scenarios in which to search for a seed that detects the injected bug, in order: random clusters
+/// (which detect most bugs), the default sandbox cluster, and a consumer group.
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 
@@ -30,8 +31,9 @@ pub(super) struct ZooArgs {
     start: u64,
 }
 
-/// Prints one tab-separated line per bug: name, component and description. With `--seeds`, prints a line for the first
-/// seed that detects the enabled bug, if any: seed, scenario, violated invariant and details.
+/// Runs the mutation testing command. Without `--seeds`, prints the name, component and description of each injectable
+/// bug, separated by tabs. With `--seeds`, prints the first seed that detects the enabled bug, if any, with its
+/// scenario and the violated invariant.
 pub(super) fn run(args: &ZooArgs) -> Outcome {
     let Some(seeds) = args.seeds else {
         BUGS.iter().for_each(|(bug, of, what)| println!("{bug:?}\t{of}\t{}", what.trim()));
@@ -54,8 +56,8 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
     Ok(())
 }
 
-/// Returns the first invariant that the seed violates, with details. A panic in core is printed in the same format and
-/// ends the search.
+/// Simulates `scenario` with `seed`, and returns the first violated invariant and its details, separated by a tab, or
+/// `None` if there is none. A panic in the simulation is printed as a violation and exits the process.
 fn first_violation(seed: u64, scenario: &'static str) -> Option<String> {
     panic::set_hook(Box::new(move |why| {
         let what = why.payload_as_str().unwrap_or_default().lines().next().unwrap_or_default();

@@ -6,11 +6,12 @@ use lab_core::{id::Endpoint, tool::Host};
 
 use crate::{admin, cli::Bootstrap, properties};
 
-/// The largest JSON or properties file, so that naming a device or a log segment by mistake does not exhaust memory.
+/// The size limit for a JSON or properties file that a tool reads, so that naming a device or a log segment by mistake
+/// does not exhaust memory.
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
 pub(super) struct System<'a> {
-    /// The options before the tool's name.
+    /// The `--bootstrap` and `--dir` options given before the tool's name, which select the cluster.
     pub(super) cluster: &'a Bootstrap,
 }
 
@@ -28,8 +29,9 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
-    /// Resolves the bootstrap addresses. An address given to the tool is never replaced. If the options before the
-    /// tool's name also select a cluster, both must agree.
+    /// Returns the addresses that the tool should bootstrap from: `named`, those in its own arguments, or else those of
+    /// the cluster that `kafka-lab` selects. Fails if `--bootstrap` or `--dir` selects a cluster that lacks one of
+    /// `named`.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());

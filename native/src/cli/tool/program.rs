@@ -38,31 +38,33 @@ const READ_BYTES: usize = 64 << 10;
 const RETRY_AFTER: Duration = Duration::from_millis(1);
 /// How often time limits are checked.
 const TICK: Duration = Duration::from_millis(100);
-/// After a signal, how long a write may wait for a reader that has stalled.
+/// The time that a blocked write to standard output or error may take after a termination signal, before the stream is
+/// abandoned.
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
-/// After a signal, how long the producer may flush.
+/// The time that a producer tool has to flush its records after a termination signal.
 const FLUSH_WITHIN: Duration = Duration::from_secs(30);
-/// An error that the tool retries is reported once it has lasted this long.
+/// The time after which a warning is printed about an error that the tool keeps retrying.
 const WARN_AFTER: Duration = Duration::from_secs(3);
 
 struct Program {
     tool: Running<Tool>,
     reading: Option<JoinHandle<io::Result<Vec<u8>>>>,
     writing: Option<JoinHandle<io::Result<()>>>,
-    /// The stream and the start of the latest write.
+    /// The stream (standard output or error) that was written to last, and the time at which that write started.
     last_write: (Stream, Instant),
     /// Streams that cannot be written any more.
     closed: Vec<Stream>,
     /// Messages for standard error that do not come from the tool.
     notes: String,
-    /// The exit status of the first signal, and its time.
+    /// The exit status (128 plus the signal number) of the first termination signal received, and the time it arrived.
     signal: Option<(u8, Instant)>,
     failed: bool,
     /// The time at which the tool started retrying, and whether that was reported.
     trouble: Option<(Instant, bool)>,
 }
 
-/// Runs the tool to its end and returns the exit status.
+/// Runs one of Kafka's command-line tools until it exits, and returns its exit status. `words` is the tool's name
+/// followed by its arguments, and `host` gives it files and bootstrap addresses.
 pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
     let client = AdminConfig { id: NodeId(NodeId::FIRST_CLIENT), seed: random_u64(), ..AdminConfig::default() };
     let outbox = Outbox::new(client.id, 0, false);
@@ -99,7 +101,8 @@ pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
 }
 
 impl Program {
-    /// Starts the next write and the next read. Returns `false` once the tool has exited and its output is written.
+    /// Starts writing the tool's pending output and reading standard input, unless these are already in progress.
+    /// Returns `false` once the tool has exited and all its output is written.
     fn start_io(&mut self) -> bool {
         while self.writing.is_none() {
             let note = (!self.notes.is_empty()).then(|| (Stream::Stderr, std::mem::take(&mut self.notes).into_bytes()));
@@ -152,7 +155,8 @@ impl Program {
         self.notes += &format!("kafka-lab: {message}\n");
     }
 
-    /// The first signal ends the tool cleanly, and the second immediately.
+    /// Handles a termination signal whose exit status is `status`. The first signal shuts the tool down cleanly, and a
+    /// second one stops it immediately.
     async fn interrupt(&mut self, status: u8) {
         if self.signal.is_some() {
             return self.tool.with(|tool, _| tool.abandon());
@@ -192,7 +196,8 @@ impl Program {
     }
 }
 
-/// The result of a task, which is then removed. Without a task, it never completes.
+/// Waits for `task` to finish, sets it to `None` and returns its result. Never completes if `task` is already `None`,
+/// so that `select!` ignores it.
 async fn finished<T>(task: &mut Option<JoinHandle<io::Result<T>>>) -> io::Result<T> {
     let Some(handle) = task else { return pending().await };
     let result = handle.await;

@@ -18,7 +18,7 @@ use crate::{
     node,
 };
 
-/// The commands and options that only Apache Kafka's tool has.
+/// The space-separated subcommands and options of Apache Kafka's `kafka-storage` that this implementation rejects.
 const UNSUPPORTED: &str = "version-mapping feature-dependencies --add-scram -S --release-version -r \
                            --no-initial-controllers -N --initial-controllers -I";
 
@@ -54,7 +54,8 @@ enum Storage {
     },
 }
 
-/// Runs the tool. `words` starts with the tool's name. Every failure has status 1, as with the other tools.
+/// Runs `kafka-storage`. `words` is the tool's name followed by its arguments. Every failure exits with status 1, as
+/// with the other tools.
 pub(super) fn run(words: &[String]) -> Outcome {
     let is_given = |name: &&str| words.iter().any(|word| word.split('=').next() == Some(*name));
     if let Some(name) = UNSUPPORTED.split(' ').find(is_given) {
@@ -126,7 +127,8 @@ fn format(config: &Path, cluster_id: &str, ignore_formatted: bool, standalone: b
     Ok(())
 }
 
-/// Accepts `NAME=LEVEL` if formatting gives the feature that level anyway.
+/// Validates a `--feature NAME=LEVEL` argument. Feature levels are fixed, so only the level that formatting would set
+/// anyway is accepted.
 fn check_feature(text: &str) -> Outcome {
     let parsed = text.split_once('=').and_then(|(name, level)| Some((name.trim(), level.trim().parse::<i16>().ok()?)));
     let (name, level) = parsed.ok_or_else(|| Failure::new(format!("--feature {text}: expected NAME=LEVEL")))?;
