@@ -5,7 +5,8 @@ use std::{collections::VecDeque, sync::Arc};
 
 const CHUNK: usize = 1024;
 
-/// A list whose items keep their index, counted from 0, even after the oldest chunks are evicted.
+/// An append-only list that evicts its oldest items and is cheap to clone. Each item keeps the index that it got when
+/// pushed, counted from 0, even after older items are evicted.
 #[derive(Clone, Debug)]
 pub struct History<T> {
     /// Full chunks of [`CHUNK`] items, shared between clones.
@@ -17,7 +18,7 @@ pub struct History<T> {
 }
 
 impl<T: Clone> History<T> {
-    /// Keeps at least the newest `keep` items.
+    /// Creates an empty history that retains at least the newest `keep` items, and evicts older ones.
     pub fn new(keep: usize) -> Self {
         Self { chunks: VecDeque::new(), tail: Vec::new(), first: 0, keep }
     }
@@ -33,7 +34,8 @@ impl<T: Clone> History<T> {
         }
     }
 
-    /// Sets the minimum number of newest items to retain, effective from the next full chunk.
+    /// Sets the minimum number of newest items to retain. Excess items are not evicted immediately, but when a later
+    /// `push` fills a chunk of storage.
     pub fn keep(&mut self, keep: usize) {
         self.keep = keep;
     }
@@ -49,12 +51,13 @@ impl<T: Clone> History<T> {
         Self { chunks, tail: rest[..kept % CHUNK].to_vec(), first, keep: self.keep }
     }
 
-    /// Returns a history with no items that continues this one's numbering.
+    /// Returns a copy of this history with every item evicted. Its `len` is unchanged, so the next item pushed gets the
+    /// same index as it would here.
     pub fn forgotten(&self) -> Self {
         Self { chunks: VecDeque::new(), tail: Vec::new(), first: self.len(), keep: self.keep }
     }
 
-    /// Number of items ever pushed.
+    /// Returns the number of items ever pushed, including evicted ones. This is the index that the next item gets.
     pub fn len(&self) -> usize {
         self.first + self.chunks.len() * CHUNK + self.tail.len()
     }

@@ -4,12 +4,13 @@
 pub(super) const MAX_SCENARIO_BYTES: usize = 64 * 1024;
 pub(super) const MAX_STATEMENTS: usize = 1000;
 pub(super) const MAX_BROKERS: usize = 9;
-/// The maximum number of traffic statements, each of which may generate 10,000 keys.
+/// The maximum number of `traffic` statements in a scenario. It is limited because each one may generate 10,000 record
+/// keys.
 pub(super) const MAX_TRAFFIC_STATEMENTS: usize = 200;
 pub(super) const MAX_TOPIC_PARTITIONS: u64 = 100;
 /// The maximum number of partitions over all topics that a scenario declares.
 pub(super) const MAX_PARTITIONS: i64 = 2000;
-/// The maximum length of a link: about the longest URL that Chromium opens.
+/// The maximum length in bytes of a link that encodes a session. This is about the longest URL that Chromium opens.
 pub(super) const MAX_LINK_BYTES: usize = 2_000_000;
 pub(super) const MAX_LINK_ACTIONS: usize = 10_000;
 
@@ -37,12 +38,14 @@ pub(super) fn check_load(streams: impl IntoIterator<Item = (u32, u32)>) -> Resul
     Ok(())
 }
 
-/// Rejects a client's duration that would overflow its clock. Kafka's own durations end at Java's `Long.MAX_VALUE`.
+/// Returns an error if the client duration setting `name`, of `ms` milliseconds, would overflow the client's clock. The
+/// limit is Java's `Long.MAX_VALUE`, as in Kafka.
 pub(super) fn check_duration(name: &str, ms: u64) -> Result<(), String> {
     i64::try_from(ms).map(drop).map_err(|_| format!("{name}={ms} is too large; write at most {}", i64::MAX))
 }
 
-/// Shortens user input for an error message.
+/// Shortens user input for an error message: keeps the first `chars` characters of `text`, and appends `...` if any
+/// were removed.
 pub(super) fn excerpt(text: &str, chars: usize) -> String {
     text.char_indices().nth(chars).map_or_else(|| text.into(), |(end, _)| format!("{}...", &text[..end]))
 }

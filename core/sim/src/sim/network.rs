@@ -10,12 +10,12 @@ use lab_runtime::seam::{Listener, Time};
 
 use super::facts::ConnFacts;
 
-/// Index of a node in the world's list.
+/// The index of a simulated node in `World::nodes`. It is not the node's Kafka id.
 pub(super) type NodeIndex = usize;
-/// A connection's identifier in the world; never reused.
+/// Identifies a simulated TCP connection across the whole simulation. Keys are never reused.
 pub(super) type ConnKey = u64;
 
-/// The time a sender waits for an acknowledgement before it aborts the connection.
+/// The time for which a simulated TCP sender waits for an acknowledgement before it aborts the connection.
 pub(super) const TCP_TIMEOUT_MS: u64 = 60_000;
 /// The retransmission delays for a lost SYN. The connection attempt fails after the last one; they add up to Kafka's
 /// connection setup timeout of 10 s.
@@ -40,14 +40,16 @@ pub(super) struct End {
     pub(super) muted: bool,
 }
 
-/// One direction of a connection: a queue in arrival order, with at most one arrival scheduled at a time.
+/// One direction of a simulated TCP connection: the items in flight, in arrival order. At most one arrival is scheduled
+/// in the simulator's event queue at a time.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Flow {
     pub(super) queue: VecDeque<InFlight>,
     pub(super) last_arrival: Time,
     /// Whether an arrival is scheduled in the world's event queue.
     pub(super) scheduled: bool,
-    /// The time since which a cut link has been holding queued items.
+    /// The time since which queued items have been held back because the network link is cut, or `None` if they are not
+    /// held back.
     pub(super) held_since: Option<Time>,
 }
 
@@ -61,7 +63,7 @@ pub(super) struct InFlight {
 #[derive(Clone, Debug)]
 pub(super) enum Item {
     Opened,
-    /// A frame, with the id of the `Sent` event that recorded it.
+    /// A Kafka request or response. `sent` is the id of the `Sent` event that recorded its sending.
     Frame {
         bytes: Bytes,
         sent: EventId,
@@ -71,7 +73,8 @@ pub(super) enum Item {
     },
 }
 
-/// A directed link from one node to another.
+/// The injected faults on the network path from one node to another: whether it is cut, and its extra latency in
+/// microseconds.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Link {
     pub(super) cut: bool,
@@ -82,7 +85,7 @@ pub(super) struct Link {
 pub(super) struct Network {
     pub(super) conns: BTreeMap<ConnKey, Conn>,
     next_conn: ConnKey,
-    /// Only the links that differ from the healthy default.
+    /// The faults on each directed link, keyed by (sending node, receiving node). A link with no entry is healthy.
     links: BTreeMap<(NodeIndex, NodeIndex), Link>,
 }
 
@@ -103,8 +106,8 @@ impl Network {
         self.links.clear();
     }
 
-    /// Creates a pending connection and returns its key. `id` is the initiator's id for the connection. The acceptor's
-    /// end is not open yet.
+    /// Creates a connection from node `from` to `listener` on node `to`, and returns its key. `id` is the id by which
+    /// `from` knows the connection. The end at `to` is not open yet.
     pub(super) fn connect(&mut self, from: NodeIndex, id: ConnId, to: NodeIndex, listener: Listener) -> ConnKey {
         let key = self.next_conn;
         self.next_conn += 1;
@@ -122,7 +125,8 @@ impl Network {
 }
 
 impl Conn {
-    /// Returns the sender and receiver of flow `side`.
+    /// Returns the (sending node, receiving node) for one direction of the connection. `side` is 0 for data sent by the
+    /// node that opened it, and 1 for the reverse.
     pub(super) fn path(&self, side: usize) -> (NodeIndex, NodeIndex) {
         (self.ends[side].node, self.ends[1 - side].node)
     }

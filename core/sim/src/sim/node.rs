@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{program::Process, recording::Recorder};
 
-/// The APIs whose requests may be replayed as a fault.
+/// The APIs whose requests the simulator may deliver a second time, to inject a duplicate request as a fault.
 pub(super) const REPEATED: [ApiKey; 13] = [
     ApiKey::Produce,
     ApiKey::Fetch,
@@ -33,7 +33,7 @@ pub(super) const REPEATED: [ApiKey; 13] = [
     ApiKey::TxnOffsetCommit,
     ApiKey::WriteTxnMarkers,
 ];
-/// The number of requests kept for replay, per API.
+/// The number of recent requests that a node keeps per API, so that a fault can deliver one of them again.
 const KEPT_REQUESTS: usize = 16;
 
 #[derive(Clone)]
@@ -46,36 +46,38 @@ pub(super) struct Node {
     pub(super) process: Option<Process>,
     /// Whether the process accepts connections.
     pub(super) listening: bool,
-    /// Records the process's activity, if the world is being recorded.
+    /// Records the process's activity. `None` unless the simulation is being recorded.
     pub(super) recorder: Option<Box<Recorder>>,
     pub(super) disk: MemDisk,
     pub(super) out: Outbox,
-    /// The number of starts. Sync and job completions from an earlier incarnation are dropped.
+    /// The number of times this node's process has started. Completions of disk syncs and background jobs from an
+    /// earlier start are dropped.
     pub(super) incarnation: u32,
     /// The time of this node's earliest wake-up in the world's event queue.
     pub(super) wake_at: Option<Time>,
-    /// The number of wakes at one instant, to detect a state machine whose deadline stays in the past.
+    /// The number of times the node has been woken at the same simulated instant. It detects a state machine whose
+    /// deadline stays in the past.
     pub(super) idle_wakes: u32,
-    /// Extra latency added to each sync.
+    /// The extra latency in microseconds that a slow-disk fault adds to each disk sync.
     pub(super) sync_extra_us: u64,
-    /// The most recent requests received, by API key, for replay.
+    /// The most recent request frames that the node received, by API key. A fault can deliver one of them again.
     pub(super) heard: BTreeMap<i16, VecDeque<Bytes>>,
     /// Inputs that arrived while the node was paused.
     pub(super) parked: VecDeque<Input>,
     pub(super) conns: BTreeMap<ConnId, ConnKey>,
-    /// The id counter for events that the world records on this node's behalf.
+    /// The counter for the ids of events that the simulator itself records for this node, such as a kill or a pause.
     world_events: u64,
     /// The event that stopped or paused the process.
     pub(super) ended_by: Option<EventId>,
     pub(super) last_view: LastView,
 }
 
-/// The node's last view, kept when it exits or pauses.
+/// A snapshot of a node's displayed state, saved when its process exits or is paused.
 #[derive(Clone, Default)]
 pub(super) struct LastView {
     pub(super) node: Option<Box<NodeView>>,
     pub(super) client: Option<ClientView>,
-    /// A tool's output.
+    /// The terminal output of a command-line tool, if the node ran one.
     pub(super) said: String,
 }
 
@@ -109,8 +111,8 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Keeps a request so that a fault can replay it, if its API is in `REPEATED`. Replaying other APIs could leave a
-    /// client waiting forever for a response that was sent elsewhere.
+    /// Stores a received request `frame` so that a fault can deliver it again later. Only the APIs in `REPEATED` are
+    /// stored, because duplicating others could leave a client waiting forever for a response that was sent elsewhere.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

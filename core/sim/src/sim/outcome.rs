@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 use super::World;
 use crate::goal::{Evidence, Expr, Scope, Value};
 
-/// A run's metrics, aggregated over all non-internal partitions and clients.
+/// Availability and delivery metrics of one simulation run, aggregated over all non-internal partitions and all
+/// clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
     /// The longest time for which a partition had no serving leader.
@@ -27,13 +28,13 @@ pub struct Outcome {
     pub read: u64,
 }
 
-/// A metric: its name and the function that reads it.
+/// One metric of a simulation run: its display name, and the function that reads its value from an `Outcome`.
 pub struct Measure {
     pub name: &'static str,
     pub of: fn(&Outcome) -> u64,
 }
 
-/// The metrics in display order, most important first.
+/// The metrics by which simulation runs are compared, in display order with the most important first.
 pub const MEASURES: [Measure; 7] = [
     Measure { name: "longest time without a leader, ms", of: |o| o.unserved_ms },
     Measure { name: "longest time in which no record was acknowledged, ms", of: |o| o.unacked_ms },
@@ -72,7 +73,8 @@ impl Outcome {
     }
 }
 
-/// Counts lost records in the same way as lesson goals.
+/// Counts the acknowledged records that are no longer in the log. It evaluates the goal expression `lost(acks=any)`, so
+/// that the count agrees with the lessons' goals.
 fn lost(world: &World) -> u64 {
     let mut evidence = Evidence::default();
     let acked = |event: &&Event| matches!(event.kind, EventKind::BatchAcked { .. });

@@ -29,8 +29,8 @@ use super::{
 use crate::{goal::closest, program::Process};
 
 impl World {
-    /// Applies a user action after all events of the current instant. On error nothing changes, and the message gives
-    /// the reason.
+    /// Applies a user action, such as a fault or a client command, after running all events due at the current
+    /// simulated time. If the action is rejected it has no effect, and the error gives the reason.
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         self.run_until(self.now);
         if let Some(halt) = self.halted() {
@@ -93,7 +93,8 @@ impl World {
         }
     }
 
-    /// Sends an admin command. The response is discarded, so invalid arguments are rejected here.
+    /// Sends `command` to a running broker as an admin request. The response is discarded, so an invalid topic config
+    /// is rejected here instead. Also fails if no broker can handle the command.
     fn administer(&mut self, command: &AdminCommand) -> Result<(), String> {
         if let AdminCommand::Config { key, value, .. } = command {
             let known = table::key(Scope::Topic, key).ok_or_else(|| unknown_setting_error(key))?;
@@ -105,7 +106,8 @@ impl World {
         Ok(())
     }
 
-    /// Returns a running broker to handle the command; for DeleteRecords, the partition's leader.
+    /// Returns the index of the first running broker that can handle `command`, or `None` if there is none.
+    /// DeleteRecords needs the partition's leader; any broker can handle the other commands.
     fn broker_for_command(&self, command: &AdminCommand) -> Option<NodeIndex> {
         let leads = |broker: &Broker| match command {
             AdminCommand::DeleteRecords { partition, .. } => {
@@ -198,7 +200,8 @@ impl World {
         self.start(id)
     }
 
-    /// Looks up a broker or controller, the only nodes with disks.
+    /// Returns the index of `node` if it is a broker or controller, the only nodes with disks. Fails if it is a client
+    /// or does not exist.
     fn server(&self, node: NodeId) -> Result<NodeIndex, String> {
         let ix = self.require_node(node)?;
         let is_server = self.nodes[ix].role.kind().is_server();
@@ -399,8 +402,9 @@ impl World {
         Ok(())
     }
 
-    /// Registers a load, given as (records per second, record size), in place of the producer's earlier load on that
-    /// topic. Fails if all loads together would exceed the limit.
+    /// Registers a producer's generated traffic, replacing its earlier traffic to that topic. `key` is (producer's node
+    /// index, topic), and `load` is (records per second, bytes per record). Fails if all producers together would
+    /// exceed the simulator's limits.
     fn admit_load(&mut self, key: (NodeIndex, String), load: (u32, u32)) -> Result<(), String> {
         if load.0 == 0 || self.nodes[key.0].process.is_none() {
             self.loads.remove(&key);

@@ -10,7 +10,7 @@ use lab_protocol::config::{NodeConfig, fields::field};
 use super::{Scenario, scenario};
 use crate::program::Program;
 
-/// The admin client that creates a scenario's topics. It is hidden from views.
+/// The node id of the built-in admin client that creates a scenario's topics. This client is hidden from cluster views.
 pub(super) const ADMIN: NodeId = NodeId(1000);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub(super) enum Role {
     /// A client's kind and its index in the scenario.
     Client(NodeKind, usize),
     Admin,
-    /// A tool, with the index of the command line that it runs.
+    /// A Kafka command-line tool, with the index of its command among the lines typed into the simulated terminal.
     Tool(usize),
     #[cfg(test)]
     Toy,
@@ -44,8 +44,8 @@ impl Role {
     }
 }
 
-/// Returns the program that the scenario defines for `role`. `incarnation` counts the node's starts and gives each its
-/// own seed.
+/// Returns the program, with its configuration, that node `id` runs in the given `role` of the scenario. `incarnation`
+/// counts the node's starts, so that each start derives a different random seed from `seed`.
 pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, incarnation: u32) -> Program {
     let server = || Box::new(server_config(scenario, seed, id, role, incarnation));
     let seed = child_seed(seed, (u64::from(incarnation) << 32) | id.0 as u64);
@@ -63,8 +63,8 @@ pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, in
     }
 }
 
-/// Returns a server's configuration. The directory id derives from the world's seed and survives restarts; the
-/// incarnation id changes with each start.
+/// Builds the configuration of broker or controller `id` from the scenario. Its directory id depends only on `seed` and
+/// `id`, so it survives restarts. Its incarnation id also depends on `incarnation`, the number of starts.
 pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Role, incarnation: u32) -> NodeConfig {
     let node_seed = child_seed(seed, id.0 as u64);
     let process_seed = child_seed(node_seed, u64::from(incarnation));

@@ -17,7 +17,8 @@ use lab_protocol::wire::{
 };
 use lab_runtime::trace::EventKind;
 
-/// The expected coverage points, one per row: `NAME`, or `NAME | WHY NO RUN REACHES IT`.
+/// The list of situations that the fuzzer should reach (event kinds, API error codes and invariant cases). Each line is
+/// `NAME`, or `NAME | WHY NO RUN REACHES IT`.
 const EXPECTED: &str = include_str!("reach/expected.txt");
 
 #[derive(Clone, Debug, Default)]
@@ -31,14 +32,15 @@ pub struct Reach {
 /// A pending request, as (correlation id, API key, API version).
 type PendingRequest = (i32, ApiKey, i16);
 
-/// A row of the coverage table.
+/// A row of the fuzzer's coverage table: one situation, such as an event kind or an API error code, and how often the
+/// runs reached it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
     pub name: String,
     pub times: u64,
-    /// The reason why no run is expected to reach this point.
+    /// The reason why no fuzzer run is expected to reach this situation, or `None` if runs should reach it.
     pub reason: Option<&'static str>,
-    /// Whether the point is listed in `expected.txt`.
+    /// Whether this situation is listed in `expected.txt`, the list of expected fuzzer coverage.
     pub known: bool,
 }
 
@@ -56,7 +58,8 @@ impl Reach {
         }
     }
 
-    /// Counts a coverage point of an invariant.
+    /// Counts one occurrence of the situation named `what`, which an invariant checker reports to show that its check
+    /// was exercised.
     pub(super) fn cover(&mut self, what: &str) {
         *self.times.entry(format!("promise {what}")).or_default() += 1;
     }
@@ -84,7 +87,7 @@ impl Reach {
         self.asked.remove(&(id, conn));
     }
 
-    /// Merges the coverage of another run.
+    /// Adds the coverage counts of another fuzzer run to this one.
     pub fn add(&mut self, other: &Self) {
         let events = other.events.iter().map(|(.., name, times)| (name, times));
         for (name, times) in events.chain(&other.times) {
@@ -92,7 +95,8 @@ impl Reach {
         }
     }
 
-    /// Returns every point that was reached or is expected, sorted by name.
+    /// Returns the fuzzer's coverage table, sorted by name: one row for each situation that was reached or is listed in
+    /// `expected.txt`.
     pub fn table(&self) -> Vec<Row> {
         let rows = EXPECTED.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
         let expected: BTreeMap<&str, Option<&'static str>> =

@@ -7,7 +7,8 @@ use lab_runtime::{command::AdminCommand, view::Action};
 use super::Fuzz;
 
 const TOPIC: &str = "orders";
-/// The topic settings to change, as (key, disruptive value, harmless value).
+/// The topic configs that the fuzzer may change as a fault, as (config name, value that stresses the cluster, value
+/// that undoes the change).
 const SETTINGS: [(&str, &str, &str); 8] = [
     ("min.insync.replicas", "1", "1"),
     ("min.insync.replicas", "3", "1"),
@@ -20,7 +21,8 @@ const SETTINGS: [(&str, &str, &str); 8] = [
 ];
 
 impl Fuzz {
-    /// Runs a random admin operation and returns the actions that undo it.
+    /// Applies a random admin operation to the `orders` topic as a fault, such as a deletion, a reassignment or a
+    /// config change. Returns the actions that undo it, which is empty if it failed or is not undone.
     pub(super) fn admin_operation(&mut self) -> Vec<Action> {
         let topic = TOPIC.to_owned();
         let partition = TopicPartition::new(TOPIC, self.rng.i32(0..4));

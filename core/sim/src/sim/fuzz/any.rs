@@ -3,7 +3,8 @@
 //!
 //! Each setting may also keep Kafka's default, since some bugs need other settings to be absent.
 
-/// Generates the scenario text for a seed.
+/// Generates a random cluster with topics and clients from `seed`, as comma-separated text that `Scenario::parse`
+/// accepts.
 pub(super) fn generate(seed: u64) -> String {
     let mut draw = Generator { rng: fastrand::Rng::with_seed(seed ^ 0xA_11), text: "crowd,quiet".into() };
     draw.cluster();
@@ -29,7 +30,8 @@ struct Generator {
 }
 
 impl Generator {
-    /// Sets `key` to a random one of `values` with probability `percent`; otherwise it keeps its default.
+    /// With a probability of `percent` percent, appends `key=value` to the scenario text, choosing the value at random
+    /// from `values`. Otherwise the setting keeps its default.
     fn option(&mut self, percent: u8, key: &str, values: &[&str]) {
         let value = values[lab_common::random::index(&mut self.rng, values.len())];
         if self.rng.u8(..100) < percent {
@@ -97,8 +99,9 @@ impl Generator {
         self.option(if transactions { 0 } else { 60 }, "delete.retention.ms", &["1000", "10000"]);
     }
 
-    /// Sometimes adds settings that produce segments whose age comes from the file's modification time: segments
-    /// emptied by compaction, and segments of records without timestamps.
+    /// Randomly adds scenario settings that lead to log segments without timestamps, whose age for retention comes from
+    /// the file's modification time. These are segments emptied by compaction, and segments of records that have no
+    /// timestamp.
     fn segments_without_timestamps(&mut self) {
         if self.text.contains("cleanup.policy") && self.rng.u8(..100) < 20 {
             self.text = self.text.replace("cleanup.policy=compact", "cleanup.policy=\"compact,delete\"");
@@ -113,8 +116,8 @@ impl Generator {
         }
     }
 
-    /// Sometimes adds settings that stress storage within one run: a key map that fills up in every cleaning, dense
-    /// indexes for recovery and truncation to rebuild, and retention that overtakes a follower while it is down.
+    /// Randomly adds scenario settings that stress log storage. They make the log cleaner's key map fill up, make
+    /// indexes dense for recovery and truncation to rebuild, or let retention overtake a follower while it is down.
     fn storage_pressure(&mut self) {
         let is_compacted = self.text.contains("cleanup.policy");
         if is_compacted && self.rng.u8(..100) < 40 {
@@ -134,7 +137,7 @@ impl Generator {
         }
     }
 
-    /// Sets `key` to one of `values`, in place of any earlier choice.
+    /// Sets `key` in the scenario text to a random one of `values`, removing any earlier setting of that key.
     fn replace(&mut self, key: &str, values: &[&str]) {
         let others = self.text.split(',').filter(|option| option.split_once('=').is_none_or(|(name, _)| name != key));
         self.text = others.collect::<Vec<_>>().join(",");
@@ -203,7 +206,8 @@ impl Generator {
         self.option(50, "transaction.abort.timed.out.transaction.cleanup.interval.ms", &["1000", "3000"]);
     }
 
-    /// Adds up to two applications in one group that turn orders into payments.
+    /// Adds up to two transactional consume-transform-produce applications to the scenario. They share a consumer
+    /// group, read the `orders` topic and write to `payments`.
     fn applications(&mut self) {
         let names = &["T1", "T2"][..usize::from(self.rng.u8(..4).saturating_sub(1))];
         if names.is_empty() {

@@ -6,10 +6,12 @@ use lab_common::random::index;
 use super::Outcome;
 use crate::sim::{Draft, World, starts, trial};
 
-/// The time for which a serving cluster is observed, including its scheduled faults.
+/// The simulated time for which each generated cluster runs under the invariant checks, once it has been shown to work.
+/// Its scheduled faults occur during this time.
 const WATCHED_MS: u64 = 20_000;
 
-/// Generates a draft from random form choices.
+/// Generates a random cluster definition as a user of the web page's cluster builder might: picks a template, then
+/// makes up to nine random edits in the form.
 pub(super) fn generate(seed: u64) -> Draft {
     let mut rng = fastrand::Rng::with_seed(seed ^ 0xB_17);
     let all: Vec<&str> = starts().map(|(_, text)| text).collect();

@@ -6,7 +6,8 @@ use lab_runtime::view::{ClusterView, ConsumerView, GroupState, PositionView, Pro
 use super::exemptions::Exemptions;
 use crate::sim::Scenario;
 
-/// Describes the first way in which the cluster has not converged, if any.
+/// Describes the first sign that the cluster has not yet recovered from its faults, or returns `None` if it has. Checks
+/// replication, transactions, consumer groups and clients, ignoring the cases that `exemptions` allows.
 pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
     replication_problem(view)
         .or_else(|| transaction_problem(view, exemptions))
@@ -15,7 +16,8 @@ pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions:
         .or_else(|| client_problem(view, exemptions))
 }
 
-/// Describes a partition whose replicas are not all in sync, if any.
+/// Describes the first partition that has no leader or whose replicas are not all in sync. Returns `None` if every
+/// partition is fully replicated; having no partitions or no active controller is also a problem.
 fn replication_problem(view: &ClusterView) -> Option<String> {
     let headline = view.headline();
     if headline.is_empty() {
@@ -50,7 +52,8 @@ fn replication_problem(view: &ClusterView) -> Option<String> {
     None
 }
 
-/// Describes a transaction that has not ended, if any.
+/// Describes the first transaction that is still being completed or is still open in a partition, unless `exemptions`
+/// allows it. Returns `None` if there is none.
 fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     for (_, it) in view.transactions() {
         if it.state.starts_with("Prepare") && !exemptions.may_stay_prepared(&it.transactional_id) {
@@ -67,7 +70,8 @@ fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Optio
     None
 }
 
-/// Describes a producer with unsent records or a consumer with unread ones, if any.
+/// Describes the first running producer with undelivered records, or running consumer with unread ones, unless
+/// `exemptions` allows it. Returns `None` if all clients have caught up.
 fn client_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     for producer in view.writers().filter(|p| p.process == ProcessState::Alive) {
         if producer.waiting > 0 && !exemptions.is_stuck(producer.transactional_id.as_deref()) {
@@ -93,7 +97,8 @@ pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
     Some(format!("group {} is {}", group.id, group.state.name()))
 }
 
-/// Describes a partition that is not assigned to exactly one member of a live group, if any.
+/// Describes the first subscribed partition that is not read by exactly one running member of a consumer group, unless
+/// `exemptions` allows it to be unassigned. Returns `None` if there is none.
 fn assignment_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
     let members = |group: &str| {
         let mine = |c: &&ConsumerView| c.group_id.as_deref() == Some(group) && c.process == ProcessState::Alive;

@@ -8,16 +8,18 @@ use lab_server::group::{Shard, classic::State};
 use super::Fuzz;
 use crate::program::Process;
 
-/// The longest wait for an open transaction, and then for the sessions of its group to expire.
+/// The longest simulated time to wait for each precondition of the deletion: first for a transaction with pending
+/// offsets, then for the group to become empty.
 const MAX_WAIT_MS: u64 = 12_000;
-/// Time for the tool to find the coordinator and send its request.
+/// The simulated time allowed for `kafka-consumer-groups` to find the group coordinator and send its deletion request.
 const TOOL_MS: u64 = 1500;
 
 const DELETIONS: [&str; 2] = ["--delete", "--delete-offsets --topic orders"];
 
 impl Fuzz {
-    /// Deletes a group or its offsets during an open transaction, in half of the worlds that have an application.
-    /// Returns `None` if the run's time limit was reached.
+    /// Injects a fault: deletes a consumer group or its offsets while it has offsets in an open transaction. Applies to
+    /// half of the runs that have a consume-transform-produce application. Returns `None` if the run's time limit was
+    /// reached.
     pub(super) fn delete_pending_offsets(&mut self) -> Option<()> {
         // A separate generator, so that the other faults of a seed stay the same.
         let mut rng = fastrand::Rng::with_seed(self.world.seed() ^ 0xDE_1E);
@@ -42,8 +44,9 @@ impl Fuzz {
         Some(())
     }
 
-    /// Advances in steps of `step_ms` until some group coordinator shard meets `condition`. Returns whether that
-    /// happened within `MAX_WAIT_MS`, or `None` if the run's time limit was reached.
+    /// Runs the simulation in steps of `step_ms` until `condition` holds for the group coordinator state of some
+    /// `__consumer_offsets` partition. Returns whether that happened within `MAX_WAIT_MS`, or `None` if the run's time
+    /// limit was reached.
     fn run_until_shard(&mut self, step_ms: u64, condition: impl Fn(&Shard) -> bool) -> Option<bool> {
         for _ in 0..MAX_WAIT_MS / step_ms {
             let is_met = self.world.nodes.iter().any(|node| match &node.process {

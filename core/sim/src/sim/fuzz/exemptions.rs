@@ -18,14 +18,16 @@ use crate::{
     },
 };
 
-/// Decides on exemptions at one moment of a run, and collects those that applied.
+/// Decides which failures to recover the fuzzer's liveness check must tolerate, because Apache Kafka would not recover
+/// from them either. It is built for one moment of a run, and collects the exemptions that applied.
 pub(super) struct Exemptions<'a> {
     world: &'a World,
     checks: &'a Checks,
     pub(super) applied: BTreeSet<Exemption>,
     /// The partitions in which a transaction is allowed to hang.
     blocked: BTreeSet<TopicPartition>,
-    /// The transactional ids that are allowed to wait for their coordinator.
+    /// The transactional ids whose transaction is allowed to stay prepared forever, so that their producers may keep
+    /// waiting.
     stuck: BTreeSet<String>,
 }
 
@@ -35,7 +37,8 @@ impl<'a> Exemptions<'a> {
         Self { world, checks, applied: BTreeSet::new(), blocked: BTreeSet::new(), stuck: BTreeSet::new() }
     }
 
-    /// Records `exemption` if it `applies`, and returns `applies`.
+    /// Adds `exemption` to the set of exemptions used in this check if `applies` is true. Returns `applies` unchanged,
+    /// so that callers can return the result directly.
     fn grant(&mut self, exemption: Exemption, applies: bool) -> bool {
         if applies {
             self.applied.insert(exemption);
@@ -65,7 +68,8 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::HangingTransaction, applies)
     }
 
-    /// The producers with an open transaction in any replica of the partition.
+    /// Returns the ids of the producers that have an open transaction in any replica of partition `name`. An id may
+    /// appear more than once.
     fn open_producers(&self, name: &TopicPartition) -> impl Iterator<Item = i64> {
         let brokers = self.world.nodes.iter().filter_map(|node| match &node.process {
             Some(Process::Broker(broker)) => Some(broker),
@@ -76,8 +80,9 @@ impl<'a> Exemptions<'a> {
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, _)| id)
     }
 
-    /// Whether the transaction may stay prepared forever. A coordinator that lost the end of its log resends an old
-    /// marker, which is rejected, so the producer keeps waiting (`sim/marker-of-a-lost-past.txt`).
+    /// Whether the liveness check must tolerate this transaction staying in PrepareCommit or PrepareAbort forever. That
+    /// is so if its coordinator may have lost the end of its log: it then resends an old marker, which is rejected
+    /// (`sim/marker-of-a-lost-past.txt`).
     pub(super) fn may_stay_prepared(&mut self, transactional_id: &str) -> bool {
         let applies = self.checks.losses.affects_transactional_id(transactional_id);
         if applies {
@@ -90,7 +95,9 @@ impl<'a> Exemptions<'a> {
         transactional_id.is_some_and(|id| self.stuck.contains(id))
     }
 
-    /// Whether a consumer may stay behind the end of a partition.
+    /// Whether the liveness check must tolerate `consumer` never reaching the end of the partition in `at`, its
+    /// position. That is so if it is blocked by a tolerated hanging or stuck transaction, or may have started from an
+    /// offset of a deleted topic.
     pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
         // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
         let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
@@ -106,9 +113,9 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// Whether the partition may stay unassigned after a static member restarted, which causes no rebalance (KIP-814).
-    /// Until the next rebalance, no member reads the partitions that were added while that member led the group, or
-    /// those that it was revoking (`sim/group-static-cooperative.txt`).
+    /// Whether the liveness check must tolerate partition `name` having no reader in `group`. A static member's restart
+    /// causes no rebalance (KIP-814), so partitions that were added while it led the group, or that it was revoking,
+    /// stay unassigned until the next one (`sim/group-static-cooperative.txt`).
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =
             |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);

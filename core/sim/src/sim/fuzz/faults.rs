@@ -43,12 +43,13 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// The duration of the load burst before and after each fault in a low-traffic world.
+/// The duration of the burst of producer load before a fault in a randomly generated scenario. Low-traffic runs
+/// continue the burst for as long again after the fault.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {
-    /// Injects at least three faults, from a random subset of kinds, while every producer is running. Returns `None` if
-    /// the run's time limit was reached.
+    /// Runs the fuzzer's fault injection phase: puts all producers under load, and injects at least three faults from a
+    /// random subset of fault kinds. Returns `None` if the run's time limit was reached.
     pub(super) fn inject_faults(&mut self) -> Option<()> {
         self.advance_to(FAULTS_FROM)?;
         // Records dominate the cost of a run, and faults affect only those in flight, so most generated worlds are busy
@@ -99,13 +100,14 @@ impl Fuzz {
         }
     }
 
-    /// Advances a random number of events, so that the fault interrupts work in progress. At most instants nothing is
-    /// in flight.
+    /// Runs the simulation for a random number of events, so that the next fault is likely to interrupt work in
+    /// progress; at most instants nothing is in flight. Returns `None` if the run's time limit was reached.
     fn wait_for_traffic(&mut self) -> Option<()> {
         (0..self.rng.u8(..100)).try_for_each(|_| self.advance_to(self.world.next_at().unwrap_or(self.world.now())))
     }
 
-    /// Injects one fault of these kinds, and returns the actions that undo it with their due times.
+    /// Injects one random fault: one of `kinds`, or sometimes a fault in a consumer group member. Returns the actions
+    /// that undo it, each with the time at which to apply it.
     fn inject_random_fault(&mut self, kinds: &[Fault]) -> Vec<(Time, Action)> {
         // Group members also join, leave, crash and pause.
         let has_members = !self.world.scenario().spare.is_empty() || self.has_applications();
@@ -126,7 +128,8 @@ impl Fuzz {
         undoing.into_iter().map(|action| (at, action)).collect()
     }
 
-    /// Injects one fault and returns the actions that undo it, or none if it could not be injected.
+    /// Injects a fault of this `kind` at a random target, and returns the actions that undo it. The list is empty if
+    /// the fault could not be injected or needs no undoing.
     fn inject_fault(&mut self, kind: Fault) -> Vec<Action> {
         let servers = self.servers();
         let node = servers[random::index(&mut self.rng, servers.len())];
@@ -178,7 +181,8 @@ impl Fuzz {
             .collect()
     }
 
-    /// Replays random requests that a node received, both old and recent.
+    /// Injects duplicate requests: delivers a random selection of the requests that `node` has already received to it
+    /// again.
     fn repeat(&mut self, node: NodeId) {
         for _ in 0..self.rng.u8(1..30) {
             let api_key = REPEATED[random::index(&mut self.rng, REPEATED.len())].code();
@@ -187,7 +191,8 @@ impl Fuzz {
         }
     }
 
-    /// Injects a fault into a group member and returns the action that undoes it.
+    /// Kills, stops, pauses or slows down a random consumer, or starts another one. Returns the action that undoes a
+    /// pause or slowdown, and `None` in every other case.
     fn inject_member_fault(&mut self) -> Option<Action> {
         let scenario = self.world.scenario();
         let applications = scenario.applications().map(|application| application.consumer.id);

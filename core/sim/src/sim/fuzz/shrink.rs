@@ -6,35 +6,39 @@ use lab_runtime::{seam::Time, view::Action};
 use super::{Fuzz, Outcome};
 use crate::sim::{Scenario, Session, World};
 
-/// The smallest run found so far that violates the same invariant.
+/// Minimizes a failing fuzzer run by removing actions and scenario options. It holds the smallest run found so far that
+/// still violates the same invariant.
 #[derive(Clone, Debug)]
 pub struct Shrink {
-    /// The invariant's name: the violation message up to the colon.
+    /// The name of the invariant that a reduced run must still violate: the violation message up to its first colon.
     promise: String,
     seed: u64,
     best: FailingRun,
     /// The number of consecutive actions that the next step tries to drop, starting at index `at`.
     width: usize,
     at: usize,
-    /// The index of the next scenario option to drop.
+    /// The index of the comma-separated scenario option that the shrinker will next try to remove.
     option: usize,
-    /// Whether the run has shrunk during this round.
+    /// Whether the current pass over all actions and scenario options has removed anything. If so, another pass
+    /// follows.
     progress: bool,
 }
 
 #[derive(Clone, Debug)]
 struct FailingRun {
     scenario: String,
-    /// The actions applied before healing.
+    /// The faults and other actions that were applied before the fuzzer undid all faults, each with its simulated time.
     actions: Vec<(Time, Action)>,
     /// The time of the violation.
     at: Time,
-    /// All actions up to the violation.
+    /// A replayable session with every action up to the violation, including those that undo faults. It opens one
+    /// second before the violation.
     session: Session,
 }
 
 impl Shrink {
-    /// Starts shrinking a failed run. Returns `None` if the run has no violation or the violation does not reproduce.
+    /// Starts minimizing the failed fuzzer run `outcome`, keeping its first violation. Returns `None` if the run has no
+    /// violation or the violation does not reproduce.
     pub fn new(outcome: &Outcome) -> Option<Self> {
         let promise = invariant_name(outcome.violations.first()?).to_owned();
         let scenario = Scenario::parse(&outcome.scenario).ok()?.name;
@@ -43,7 +47,8 @@ impl Shrink {
         Some(Self { promise, seed: outcome.seed, best, width, at: 0, option: 1, progress: false })
     }
 
-    /// Tries one reduction. Returns `false` when none is left to try.
+    /// Tries to remove some actions or one scenario option from the failing run, and keeps the result if it still
+    /// fails. Call repeatedly until it returns `false`, which means that nothing more can be removed.
     pub fn step(&mut self) -> bool {
         if self.at < self.best.actions.len() {
             let mut actions = self.best.actions.clone();
@@ -82,7 +87,8 @@ impl Shrink {
         is_smaller
     }
 
-    /// The remaining actions, in link syntax.
+    /// Returns the actions of the smallest failing run so far, as (simulated time, action in the text form that session
+    /// links use).
     pub fn actions(&self) -> impl Iterator<Item = (Time, String)> {
         self.best.actions.iter().map(|(at, action)| (*at, crate::sim::print_action(action)))
     }
@@ -91,12 +97,13 @@ impl Shrink {
         &self.best.scenario
     }
 
-    /// The time of the violation.
+    /// Returns the simulated time at which the smallest failing run so far violates the invariant.
     pub fn at(&self) -> Time {
         self.best.at
     }
 
-    /// A link that opens the run one second before the violation.
+    /// Returns a session link that replays the smallest failing run so far, and opens it one second before the
+    /// violation.
     pub fn link(&self) -> String {
         self.best.session.to_link()
     }
@@ -106,7 +113,8 @@ pub(super) fn invariant_name(violation: &str) -> &str {
     violation.split(':').next().unwrap_or_default()
 }
 
-/// Runs these actions, heals the world, and returns the run if it violates the invariant.
+/// Replays `actions` in a new simulation of `scenario`, then undoes all faults and waits for recovery. Returns the run
+/// if it violates the invariant named `promise`, and `None` otherwise.
 fn attempt(scenario: &str, seed: u64, actions: &[(Time, Action)], promise: &str) -> Option<FailingRun> {
     // With endless traffic no world becomes quiescent, whatever else is dropped.
     let scenario = Scenario::parse(scenario).ok().filter(|s| s.traffic.is_empty() && s.loads.is_empty())?;
