@@ -10,11 +10,11 @@ use crate::{model::RecordId, settings::Settings};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Layout {
-    /// All partitions at a glance: a matrix.
+    /// A matrix with a row per broker and a column per partition, for large clusters.
     Fleet,
     /// Nodes and the replicas that they host.
     Brokers,
-    /// Replicas on one axis of offsets.
+    /// The replicas of one partition, stacked and aligned by offset.
     Partitions,
 }
 
@@ -29,7 +29,8 @@ impl Layout {
         }
     }
 
-    /// Zooms in (1) or out (-1), stopping at either end.
+    /// Returns the next more detailed layout (`by` = 1) or the next less detailed one (`by` = -1), in the order Fleet,
+    /// Brokers, Partitions. It stops at either end.
     pub fn zoom(self, by: isize) -> Self {
         let at = Self::ALL.iter().position(|layout| *layout == self).unwrap_or(1);
         Self::ALL[at.saturating_add_signed(by).min(Self::ALL.len() - 1)]
@@ -58,10 +59,11 @@ pub enum Dialog {
     Words,
     Settings,
     Fidelity,
-    /// The branch comparison, shown as a dialog on a phone, where there is no dock.
+    /// The comparison of two timeline branches. It is a dialog only on phones, which lack the panel that normally shows
+    /// it.
     Compare,
     Reset,
-    /// The commands of the lesson's exercise.
+    /// The dialog that lists the commands for the current lesson's exercise.
     Exercise,
     /// The form that moves this broker's replica of the selected partition.
     Move(NodeId),
@@ -69,7 +71,7 @@ pub enum Dialog {
     Slow(NodeId),
 }
 
-/// The subject of the inspector.
+/// The item that the user has selected, whose details the inspector panel shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Selection {
     Partition(TopicPartition),
@@ -81,17 +83,19 @@ pub enum Selection {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ui {
     pub layout: Layout,
-    /// The scene shown on the stage instead of the layout.
+    /// The animated lesson-style view (such as replication or quorum) shown in place of `layout`, if the user chose
+    /// one.
     pub scene: Option<Scene>,
     pub selection: Selection,
-    /// The enlarged partition. It stays enlarged while something else is inspected.
+    /// The partition whose log is drawn large in the cluster diagram. It stays the same while the user selects a node
+    /// or an event.
     pub partition: TopicPartition,
     pub tab: Tab,
     /// Whether broker cards show all of their partitions.
     pub unfolded: bool,
-    /// The frame whose bytes are shown.
+    /// The protocol message whose bytes the inspector's Wire tab shows, identified by its event.
     pub frame: Option<EventId>,
-    /// Whether the Wire tab also covers the stage.
+    /// Whether the inspector's Wire tab, which shows a message's bytes, is expanded over the cluster diagram.
     pub wide: bool,
     pub dock: Option<Dock>,
     pub dialog: Option<Dialog>,
@@ -99,7 +103,8 @@ pub struct Ui {
     /// The bottom sheet that is open on a phone. `sheet_up` is true while it is pulled up.
     pub sheet: Sheet,
     pub sheet_up: bool,
-    /// In a scene lesson: whether the inspector, timeline and console are open over the scene.
+    /// Whether the inspector, timeline and console are open on top of a lesson's animated scene. Applies only to
+    /// lessons that show a scene.
     pub inspecting: bool,
 }
 
@@ -114,16 +119,17 @@ pub enum UiAction {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
-    /// Enlarges a partition. If a partition is currently selected, the selection also moves to this one.
+    /// Makes this the partition that is drawn large in the cluster diagram. If a partition is currently selected, the
+    /// selection also moves to this one.
     Large(TopicPartition),
     Tab(Tab),
     /// Shows all partitions on the broker cards, or the default number.
     Unfold(bool),
-    /// Shows the bytes of a frame.
+    /// Opens the inspector's Wire tab on the bytes of the protocol message with this event id.
     Frame(EventId),
-    /// Expands the Wire tab over the stage, or collapses it.
+    /// Expands the inspector's Wire tab over the cluster diagram (`true`), or collapses it.
     Wide(bool),
-    /// Opens the Why tab for this event.
+    /// Opens the inspector's Why tab, which shows the causes of this event.
     Why(EventId),
     Dock(Option<Dock>),
     Dialog(Option<Dialog>),

@@ -40,7 +40,8 @@ fn ids(ids: impl Iterator<Item = NodeId>) -> String {
     ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Translates an admin command into the equivalent Kafka tool invocation, which prints the cluster's response.
+/// Translates a console command such as `topics create shop` into the equivalent Kafka tool command line (`kafka-topics
+/// --create ...`), which prints the cluster's response. Returns `None` if there is no equivalent.
 pub fn as_tool(line: &str) -> Option<String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -68,7 +69,8 @@ pub fn as_tool(line: &str) -> Option<String> {
     })
 }
 
-/// Parses a command for the cluster in `view`. The error names the problem and the expected input.
+/// Parses a console command such as `kill 1` into an `Action`. `view` is used to resolve client names and list broker
+/// ids. The error is a message for the user that names the problem and the expected input.
 pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -134,7 +136,8 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     }
 }
 
-/// Parses an `admin` command. The caller prefixes an error with the command line.
+/// Parses the words after `admin` in a console command, and rejects a reassignment that names an unknown or duplicate
+/// broker. The caller prefixes an error with the command line.
 fn parse_admin(rest: &[&str], view: &ClusterView) -> Result<Action, String> {
     let command = AdminCommand::parse(rest)?;
     if let AdminCommand::Reassign { replicas, .. } = &command {

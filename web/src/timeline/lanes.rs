@@ -22,15 +22,16 @@ pub struct MarksProps {
     pub story: u64,
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
-    /// The ISR at the playhead, used when no event has changed the ISR.
+    /// The partition's ISR at the current playback position. Its members are drawn for the whole timeline if no event
+    /// changed the ISR.
     pub isr: Isr,
-    /// The leader and leader epoch at the playhead, used when no event has changed the leader.
+    /// The partition's (leader id, leader epoch) at the current playback position, used if no event changed the leader.
     pub leader: (i32, i32),
-    /// The id of the consumer group that gets a lane, and its generation at the playhead.
+    /// The consumer group that gets a row on the timeline, as (group id, generation at the current playback position).
     pub group: Option<(String, i32)>,
-    /// The baseline run that this run is compared with.
+    /// The previous run, if any, whose leader and ISR are drawn under this run's for comparison.
     pub ghost: Option<Rc<Baseline>>,
-    /// Display names of the clients. Nodes are shown by id.
+    /// The display name of each client, by id. Brokers and controllers are labelled with their ids instead.
     pub clients: Vec<(NodeId, String)>,
     pub acts_from: Time,
     pub width: f64,
@@ -50,7 +51,7 @@ impl Isr {
     }
 }
 
-/// Vertical positions of the lanes. There are five with a consumer group, otherwise four.
+/// The y position in pixels of each row of the timeline. `group` is unused if there is no consumer group.
 #[derive(Clone, Copy)]
 struct Rows {
     leader: f64,
@@ -110,7 +111,8 @@ pub fn Marks(props: &MarksProps) -> Html {
     })
 }
 
-/// A user action: its verb and its targets. The same action on several targets at one instant counts as one.
+/// A user action as marked on the timeline: its time, a verb such as "killed", and its targets (`whom`). The same
+/// action on several targets at one instant is one mark.
 #[derive(Clone)]
 struct ActionMark {
     at: Time,
@@ -164,8 +166,8 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
     acts
 }
 
-/// Renders the actions lane: a cross for a fault, a dot for a recovery or a command. Actions with the same verb share a
-/// label when they are too close for separate ones.
+/// Renders the timeline row of user actions: a cross for an injected fault, a dot for a recovery or a command. Nearby
+/// actions with the same verb share a label. `clients` maps client ids to display names.
 fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -> Html {
     let acts = action_marks(events, clients);
     let word = |act: &ActionMark| format!("{} {}", act.verb, act.whom.join(", ")).trim().to_owned();
@@ -211,8 +213,8 @@ fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Renders a value over time as labelled spans, one per change. If `of` is given, that partition's name prefixes each
-/// label that has space for it.
+/// Renders one timeline row at height `y` as labelled bars. Each of `changes` is (start time, label, style) and lasts
+/// until the next one. If `of` is given, labels are prefixed with that partition's name where it fits.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {
@@ -246,7 +248,8 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&
     html! { <>{ for boxes }</> }
 }
 
-/// Renders the leader and ISR of the baseline run as thin lines under those of this run.
+/// Renders the partition's leader and ISR history in the previous run `ghost` as thin lines under the timeline's Leader
+/// and ISR rows, for comparison.
 fn baseline_lines(ghost: &Baseline, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
     let headline = ghost.view.headline().into_iter().find(|h| h.partition.name == *partition);
     let Some(p) = headline.map(|h| h.partition) else { return Html::default() };
@@ -277,8 +280,9 @@ enum Kind {
     None,
 }
 
-/// Returns the leader spans: the controller's decisions, and the unavailable time between a leader's failure and the
-/// next election. Leaders after the first are highlighted.
+/// Returns the partition's leadership history for the timeline, as (start time, label, style), including the
+/// unavailable periods between a leader's failure and the next election. `now` is the current (leader id, leader
+/// epoch), used if no event changed the leader.
 fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<(Time, String, Kind)> {
     let leaders = leaders(events.iter(), partition, now);
     let spans = leaders.iter().enumerate().map(|(i, (at, leader))| {
@@ -295,8 +299,8 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     spans.collect()
 }
 
-/// Returns the time at which the partition was created, as far as the events show. The partition's lanes start at this
-/// time.
+/// Returns the time at which the partition's timeline rows start. This is the first entry of its leadership history
+/// `leading`, or else the topic's creation time, or else zero.
 fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
@@ -304,8 +308,9 @@ fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, St
     leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
-/// Returns the ISR spans. Each ISR is checked against the `min.insync.replicas` in effect at that time: the topic's
-/// value, or else the cluster's.
+/// Returns the partition's ISR history from `since` on, as (start time, label, style) for the timeline. An ISR smaller
+/// than the `min.insync.replicas` in effect at the time is flagged. `now` is the current ISR, which supplies any values
+/// that no event gives.
 fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),
@@ -343,7 +348,8 @@ fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> 
     if first.is_none() && now.replicas == 0 { Vec::new() } else { changes }
 }
 
-/// Renders a group's lane: its generations, and the rebalances between them.
+/// Renders the timeline row of consumer group `id` at height `y`: its generations, and the rebalances between them.
+/// `now` is the current generation, used if no event records one.
 fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
     let mut changes: Vec<(Time, String, Kind)> = Vec::new();
     for event in events {
@@ -378,8 +384,8 @@ fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
     spans(changes, scale, y, None)
 }
 
-/// Renders the clients lane: green for an acknowledged batch, broken orange for a retry, a failed batch or a refused
-/// connection.
+/// Renders the timeline row of client activity at height `y`: a green tick for an acknowledged batch, and a broken
+/// orange tick for a retry, a failed batch or a refused connection.
 fn clients(events: &[Event], scale: &Scale, y: f64) -> Html {
     let (mut good, mut bad) = (String::new(), String::new());
     let (mut last_good, mut last_bad) = (-9.0, -9.0);

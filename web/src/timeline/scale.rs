@@ -2,17 +2,17 @@
 
 use lab_core::{seam::Time, trace::Event};
 
-/// The minimum duration of one slice of the axis, in microseconds.
+/// The minimum duration of a slice, in microseconds. The time axis is divided into slices of equal duration, each with
+/// its own width in pixels.
 const SLICE_US: u64 = 50_000;
-/// An idle period longer than this is folded.
+/// The time without events, in microseconds, above which that period is compressed on the time axis.
 const SILENCE_US: u64 = 1_500_000;
-/// Relative width of a slice in a folded period. `PLAIN` is the width of an ordinary slice, and `MOST_NOTABLE` the
-/// maximum width of a slice with a notable event.
+/// The width of a time slice in a compressed idle period, relative to that of an ordinary slice (`PLAIN`).
 const FOLDED: f64 = 0.1;
 const PLAIN: f64 = 1.0;
 const NOTABLE_SHARE: f64 = 0.35;
 const MOST_NOTABLE: f64 = 14.0;
-/// The longest time span that the axis shows.
+/// The longest time span that the timeline shows at once, in microseconds.
 const LONGEST_US: u64 = 180_000_000;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -20,9 +20,10 @@ pub struct Scale {
     left: f64,
     start: u64,
     slice: u64,
-    /// Start of each slice in pixels, followed by the end of the last.
+    /// The x position in pixels at which each equal-duration slice of the time axis starts, followed by the end of the
+    /// last slice.
     edges: Vec<f64>,
-    /// Start and end of each folded period.
+    /// The start and end time of each idle period that is compressed on the axis.
     pub folds: Vec<(Time, Time)>,
     /// Position and text of each time label under the axis.
     pub ticks: Vec<(f64, String)>,
@@ -34,14 +35,15 @@ pub fn width(text: &str) -> f64 {
 }
 
 impl Scale {
-    /// Returns the label of a fold, such as `35.4 s, ×10`.
+    /// Returns the label of an idle period that the time axis compresses: its duration and the compression factor, such
+    /// as `35.4 s, ×10`.
     pub fn folded((from, to): (Time, Time)) -> String {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Returns the time at which the axis ends. The end advances in steps of half a second, so that the axis does not
-    /// shift on every frame. If the playhead is too far behind the head to fit, this is the end of the window that
-    /// contains the playhead.
+    /// Returns the time at which the timeline's axis ends: `head`, the latest time reached, rounded up to half a second
+    /// so that the axis does not shift on every frame. If the playback position `now` is more than `LONGEST_US` before
+    /// that, returns the end of the window that contains `now`.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {
@@ -50,7 +52,7 @@ impl Scale {
         Time(now.0.max(1).next_multiple_of(LONGEST_US))
     }
 
-    /// Returns the events that lie on the axis.
+    /// Returns the part of `events`, which must be in time order, that falls within the time range shown on the axis.
     pub fn within<'a>(&self, events: &'a [Event]) -> &'a [Event] {
         between(events, self.start, self.start + (self.edges.len() as u64 - 1) * self.slice)
     }
@@ -115,7 +117,8 @@ impl Scale {
         Time(self.start + ((index as f64 + inside) * self.slice as f64) as u64)
     }
 
-    /// Places ticks at whole seconds where they fit, and at tenths where the axis is stretched.
+    /// Returns the (x position, text) of each time label under the axis. Labels go at whole seconds, then at tenths of
+    /// a second, wherever there is space.
     fn find_ticks(&self) -> Vec<(f64, String)> {
         let mut ticks: Vec<(f64, String)> = Vec::new();
         let end = self.start + (self.edges.len() as u64 - 1) * self.slice;
@@ -148,7 +151,8 @@ fn between(events: &[Event], from_us: u64, to_us: u64) -> &[Event] {
     &events[..events.partition_point(|event| event.at.0 <= to_us)]
 }
 
-/// Whether the event repeats for seconds, so that the axis should not stretch for each occurrence.
+/// Whether the event is of a kind that recurs for seconds on end (a producer's batch retry). The time axis is not
+/// stretched around such events.
 pub fn is_repeated(event: &Event) -> bool {
     matches!(event.kind, lab_core::trace::EventKind::BatchRetried { .. })
 }

@@ -62,14 +62,15 @@ fn measure(who: &str, binary: &Path, cluster: &impl Cluster) -> Result<Metrics> 
     Ok(vec![("MB a second", mb_per_s), ("CPU of a GB", cpu_s), ("memory", peak)])
 }
 
-/// Returns the size of the topic's segments in MB.
+/// Returns the total size in MB of the benchmark topic's `.log` segment files under `dir`.
 fn megabytes(dir: &Path) -> f64 {
     let logs = files(dir).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log"));
     let ours = logs.filter(|path| path.parent().is_some_and(|p| p.ends_with(format!("{TOPIC}-0"))));
     ours.filter_map(|path| Some(path.metadata().ok()?.len() as f64 / 1e6)).sum()
 }
 
-/// Whether the cleaner has checkpointed an offset for the topic.
+/// Whether a `cleaner-offset-checkpoint` file under `dir` lists the benchmark topic, which shows that the log cleaner
+/// has compacted it.
 fn checkpoint(dir: &Path) -> bool {
     let noted = |path: &std::path::PathBuf| std::fs::read_to_string(path).is_ok_and(|text| text.contains(TOPIC));
     files(dir).iter().filter(|path| path.ends_with("cleaner-offset-checkpoint")).any(noted)

@@ -7,7 +7,8 @@ use xshell::{Shell, cmd};
 
 use crate::tools::print_status;
 
-/// Compiles a client and returns its path. If compilation fails, prints the reason and returns `None`.
+/// Compiles the librdkafka client `xtask/bench/{name}.c` and returns the executable's path. If compilation fails,
+/// prints a hint to install librdkafka and returns `None`.
 pub fn compiled(name: &str) -> Result<Option<PathBuf>> {
     let source = crate::root().join(format!("xtask/bench/{name}.c"));
     let output = crate::root().join(format!("target/bench-{name}"));

@@ -84,7 +84,7 @@ impl Drop for LabCluster {
     }
 }
 
-/// A cluster whose nodes can be killed.
+/// A running Kafka Lab or Apache Kafka cluster, with the operations that benchmarks need on either.
 pub trait Cluster {
     fn bootstrap(&self) -> String;
     fn pids(&self) -> Result<Vec<u32>>;

@@ -19,7 +19,8 @@ use crate::{
 };
 
 const IDS: usize = 10_000;
-/// Enough ids to cover all 50 partitions of `__transaction_state`.
+/// The number of transactional ids in the baseline measurement: small, but enough to cover all 50 partitions of
+/// `__transaction_state`.
 const FEW: usize = 500;
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Settings for a single-node cluster.
@@ -82,7 +83,7 @@ fn find(stream: &mut std::net::TcpStream) -> Result<()> {
     Ok(())
 }
 
-/// Sends InitProducerId and returns the error code.
+/// Sends InitProducerId for the transactional id `application-{id}`, and returns the response's error code.
 fn init(stream: &mut std::net::TcpStream, id: usize) -> Result<i16> {
     let id = format!("application-{id}");
     let body = [&u16::try_from(id.len())?.to_be_bytes(), id.as_bytes(), &60_000_u32.to_be_bytes()].concat();

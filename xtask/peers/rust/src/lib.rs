@@ -20,7 +20,8 @@ impl<E: Display> From<E> for Failed {
 
 pub type Answer = Result<Value, Failed>;
 
-/// Handles commands until standard input is closed.
+/// Runs a test client: prints `library` and `version`, then reads one JSON command per line until standard input is
+/// closed. `answer` receives each command's name and JSON, and its result is printed as one JSON line.
 pub async fn serve(library: &str, version: &str, answer: impl AsyncFn(&str, &Value) -> Answer) {
     println!("{}", json!({ "library": library, "version": version }));
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
@@ -44,7 +45,7 @@ pub fn count(command: &Value) -> usize {
     command["count"].as_u64().unwrap_or_default() as usize
 }
 
-/// Returns the records to produce.
+/// Returns the `records` array of a JSON `write` command: the records to produce. Empty if the field is missing.
 pub fn records(command: &Value) -> &[Value] {
     command["records"].as_array().map(Vec::as_slice).unwrap_or_default()
 }

@@ -96,7 +96,7 @@ impl Chromium {
         Ok(wanted.filter_map(|it| it["value"].as_f64()).sum::<f64>() * 1000.0)
     }
 
-    /// Returns the pids of the renderer processes.
+    /// Returns the process ids of this browser's renderer processes, which run its tabs.
     pub fn tabs(&self) -> Vec<u32> {
         self.processes("--type=renderer")
     }

@@ -62,7 +62,8 @@ pub fn chromium(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Measures memory and frame time at the highest speed over one simulated hour of the sandbox.
+/// Prints the page's memory use and frame time after 1, 10, 25 and 60 simulated minutes of the Sandbox, played at the
+/// highest speed.
 fn measure_long_run(page: &Chromium) -> Result<()> {
     page.eval(FIRST_SCREEN)?;
     for minutes in [1, 10, 25, 60] {
@@ -94,7 +95,7 @@ const FIRST_SCREEN: &str = "
     await new Promise(requestAnimationFrame);
     return Math.round(performance.now());";
 
-/// Script that advances one simulated minute and leaves the highest speed selected.
+/// JavaScript that selects the highest playback speed and advances the page's simulation by one minute.
 const A_MINUTE: &str = "
     for (let i = 0; i < 4; i++) dispatchEvent(new KeyboardEvent('keydown', {key: ']'}));
     const end = lab.view().at + 60e6;
@@ -106,7 +107,8 @@ const WASM_MIB: &str = r#"
     const script = await import(document.querySelector('script[type=module]').text.match(/from "(.*)"/)[1]);
     return Math.round((await script.default()).memory.buffer.byteLength / 2 ** 20);"#;
 
-/// Script that requests 50 seeds of the first minute and plays until the results arrive.
+/// JavaScript that makes the page compare a changed setting over 50 random seeds while playback continues. It returns
+/// the seconds taken, and the median and p95 time between frames in milliseconds.
 const MANY_SEEDS: &str = "
     const wait = ms => new Promise(r => setTimeout(r, ms));
     const until = async found => { for (let i = 0; i < 4000 && !found(); i++) await wait(50); return found(); };
@@ -133,8 +135,9 @@ const MANY_SEEDS: &str = "
     between.sort((x, y) => x - y);
     return {seconds, between: [.5, .95].map(q => +between[Math.floor(between.length * q)].toFixed(1))};";
 
-/// Script that plays for five seconds. `work` is the time from the start of a frame until the page is idle again: a
-/// message posted in a frame's first callback is delivered after that frame's script, style, layout and paint.
+/// JavaScript that plays the simulation for five seconds and returns the median and p95, in milliseconds, of `between`
+/// (the time between frames) and `work` (a frame's script, style, layout and paint). `work` is timed with a message
+/// posted at the start of the frame, which is delivered once the page is idle.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
     for (let i = 0; i < 200 && !window.lab; i++) await new Promise(r => setTimeout(r, 50));

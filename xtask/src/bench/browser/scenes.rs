@@ -12,7 +12,7 @@ use crate::{
     tools::{self, print_status},
 };
 
-/// Each scene, with a lesson that shows it.
+/// The animated scenes to benchmark, as (scene name, name of a lesson that shows it).
 const SCENES: [(&str, &str); 6] = [
     ("flow", "keys"),
     ("replication", "kill-the-leader"),
