@@ -1,6 +1,7 @@
 //! A platform-independent hash, seed derivation, and Java's string hash, which Kafka uses for placement and ordering.
 
-/// A non-cryptographic hasher that consumes eight bytes at a time. Used to fingerprint runs.
+/// A non-cryptographic hasher that gives the same result on every platform. It fingerprints simulation runs, so that
+/// two runs can be compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Fold(u64);
 
@@ -25,7 +26,8 @@ impl Fold {
     }
 }
 
-/// Derives a child seed from `seed`. `what` distinguishes the children of the same parent seed.
+/// Derives an independent random seed from `seed`, deterministically. `what` is a number that identifies the new seed's
+/// purpose; different values give different seeds.
 pub fn child_seed(seed: u64, what: u64) -> u64 {
     mix(seed ^ mix(what))
 }

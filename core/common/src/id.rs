@@ -61,12 +61,14 @@ impl NodeKind {
     }
 }
 
-/// A connection id, unique within the lifetime of a `Machine`.
+/// Identifies a network connection. It is unique within the lifetime of one `Machine`, the state machine of a node or
+/// client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ConnId(pub u64);
 
 impl ConnId {
-    /// The bit that marks connections opened by the state machine itself.
+    /// The bit that is set in the IDs of connections that a node or client opened, as opposed to those that it
+    /// accepted.
     pub const OUTBOUND: u64 = 1 << 63;
 
     pub const fn is_outbound(self) -> bool {
@@ -83,11 +85,12 @@ pub enum Listener {
     Controller,
 }
 
-/// Correlates a sync request or a background job with its completion.
+/// Identifies an asynchronous operation, such as an fsync or a background job. The completion carries the same token as
+/// the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Token(pub u64);
 
-/// An event id: the node id in the high bits and a counter in the low 40 bits.
+/// Identifies a trace event. The high bits hold the ID of the node that emitted it, and the low 40 bits hold a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EventId(pub u64);
 

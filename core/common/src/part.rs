@@ -13,8 +13,9 @@ impl FileId {
     pub const NONE: Self = Self(u32::MAX);
 }
 
-/// A byte range of a file. `generation` changes whenever the file is truncated. If it has changed by the time the range
-/// is sent, the driver must close the connection rather than send torn batches.
+/// A byte range of a file, to be sent over a connection. `generation` is the file's truncation counter when the range
+/// was created. If the file was truncated since, the I/O driver must close the connection rather than send torn
+/// batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileSlice {
     pub file: FileId,
@@ -23,7 +24,7 @@ pub struct FileSlice {
     pub len: u32,
 }
 
-/// A part of a frame: bytes in memory, or a file range that a native driver can copy directly to the socket.
+/// A piece of an outgoing protocol frame: bytes in memory, or a file range that can be copied directly to the socket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
     Bytes(Bytes),

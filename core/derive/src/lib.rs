@@ -50,8 +50,8 @@ impl Versions {
 
     const NONE: Self = Self { from: 1, to: 0 };
 
-    /// Generates the shortest expression that tests whether the version is in the range, usually one comparison or a
-    /// constant.
+    /// Generates a boolean expression that tests whether `format.version` is in this range. It is reduced to one
+    /// comparison or a constant where possible.
     fn contains(self) -> TokenStream {
         let (from, to) = (self.from, self.to);
         if from > to {
@@ -269,7 +269,8 @@ impl FieldAttributes {
         }
     }
 
-    /// Generates this field's `Format` from the struct's `format`.
+    /// Generates the expression for the `Format` (version and flexibility) with which this field is encoded. It is the
+    /// enclosing struct's `format`, unless the field has its own `flexible` attribute.
     fn format(&self) -> TokenStream {
         match self.flexible {
             None => quote!(format),
@@ -280,7 +281,8 @@ impl FieldAttributes {
         }
     }
 
-    /// Generates the code that decodes the value, which may be null.
+    /// Generates the expression that decodes this field from `reader`. A null is accepted only in the versions in which
+    /// the field is nullable.
     fn read(&self) -> TokenStream {
         let (ty, format, nullable) = (&self.ty, self.format(), self.nullable.contains());
         if self.optional {
@@ -321,7 +323,8 @@ impl FieldAttributes {
         }
     }
 
-    /// Generates the condition under which this is a regular field rather than a tagged one.
+    /// Generates a boolean expression that is true if, in `format.version`, this field is present as a regular field
+    /// rather than a tagged one.
     fn plain(&self) -> TokenStream {
         let (versions, tagged) = (self.versions.contains(), self.tagged.contains());
         match self.tag {

@@ -83,7 +83,8 @@ fn broker_id(flags: &Flags) -> Result<Option<i32>, Stop> {
     }
 }
 
-/// Prefixes an error with `what`, in the format of Kafka's tool.
+/// Rewords a failure in `result` as Kafka's tool does: `what`, such as "Failed to list transactions", then the error
+/// and a hint about debug logging. Any other result is returned unchanged.
 fn with_context<T>(result: Result<T, Stop>, what: &str) -> Result<T, Stop> {
     result.map_err(|stop| match stop {
         Stop::Failed(ToolError { code, text }) => {
@@ -166,7 +167,7 @@ fn partitions(state: &TransactionState) -> impl Iterator<Item = TopicPartition> 
     state.topics.iter().flat_map(|t| t.partitions.iter().map(|p| TopicPartition::new(&t.topic, *p)))
 }
 
-/// Returns the coordinator of a transactional ID and the state that it reports.
+/// Returns the broker ID of the coordinator of the transactional ID `id`, and the transaction state that it reports.
 fn describe_transaction(id: &str, cluster: &mut Cluster<'_, '_>) -> Result<(i32, TransactionState), Stop> {
     let coordinator = coordinator_of_transactions(id, cluster)?;
     let request = DescribeTransactionsRequest { transactional_ids: vec![id.into()] };

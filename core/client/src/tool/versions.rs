@@ -52,7 +52,8 @@ pub(super) fn api_versions_of(to: Destination, cluster: &mut Cluster<'_, '_>) ->
     Ok(answer)
 }
 
-/// Formats the broker's version range for one API, and the newest version that the lab also supports.
+/// Formats one line of `kafka-broker-api-versions`: an API's name and key, the versions that the broker supports
+/// (`theirs`), and the newest that this client can use.
 fn row(theirs: &ApiVersion) -> String {
     let api = ApiKey::from_code(theirs.api_key);
     let range = |from: i16, to: i16| if from == to { from.to_string() } else { format!("{from} to {to}") };

@@ -10,10 +10,11 @@ use super::{Assignment, Member};
 
 pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,
-    /// The potential consumers of each topic. `wanted` is the inverse mapping.
+    /// The IDs of the members that subscribe to each topic. `wanted` is the inverse: the topics of each member.
     takers: BTreeMap<&'a str, Vec<&'a str>>,
     wanted: BTreeMap<&'a str, Vec<&'a str>>,
-    /// The assignment by consumer. Consumers that cannot take part in reassignment are removed while balancing.
+    /// The partitions assigned so far, by member ID. Members whose partitions cannot change are removed temporarily
+    /// during balancing.
     current: BTreeMap<&'a str, Vec<TopicPartition>>,
     owner: BTreeMap<TopicPartition, &'a str>,
     /// The owner of each partition before its current owner claimed it in a newer generation.
@@ -22,7 +23,9 @@ pub(super) struct General<'a> {
 }
 
 impl<'a> General<'a> {
-    /// Computes the assignment. `members` must be in Java's iteration order, and `owned` free of conflicting claims.
+    /// Computes a sticky assignment of `topics` (name to partition count) to members whose subscriptions differ.
+    /// `owned` maps member IDs to their current partitions, and must list no partition twice. `members` must be in
+    /// Java's iteration order, so that ties are broken as in Kafka.
     pub(super) fn assign(
         topics: &'a BTreeMap<String, i32>,
         members: &[&'a Member],
@@ -63,7 +66,7 @@ impl<'a> General<'a> {
         topics.iter().flat_map(|&(t, _)| (0..self.topics[t]).map(move |p| TopicPartition::new(t, p))).collect()
     }
 
-    /// Returns the consumers, least loaded first.
+    /// Returns the member IDs, ordered by the number of partitions assigned to them, fewest first.
     fn by_load(&self) -> Vec<&'a str> {
         let mut consumers: Vec<&str> = self.current.keys().copied().collect();
         consumers.sort_by_key(|c| (self.current[c].len(), *c));
@@ -161,7 +164,8 @@ impl<'a> General<'a> {
         }
     }
 
-    /// Moves `partition`, or another partition of the same topic if that undoes an earlier move.
+    /// Moves `partition` to the member `to`. If another partition of the same topic was moved the opposite way earlier,
+    /// moves that one back instead, to keep the assignment sticky.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
         let partition = self.moves.actual_partition_to_move(partition, from, to);
@@ -175,15 +179,16 @@ impl<'a> General<'a> {
     }
 }
 
-/// The balance score: the sum of the size differences between all pairs of consumers. Lower is better.
+/// Returns the imbalance of an assignment: the sum, over all pairs of members, of the difference in their partition
+/// counts. Lower is better.
 fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     let sizes: Vec<usize> = current.values().map(Vec::len).collect();
     let pairs = sizes.iter().enumerate().flat_map(|(i, a)| sizes[i + 1..].iter().map(move |b| a.abs_diff(*b)));
     pairs.sum()
 }
 
-/// Returns each partition's previous owner, from the claims of generations older than the newest
-/// (`prepopulateCurrentAssignments`).
+/// Returns the ID of each partition's previous owner: the member with the newest claim among those whose generation is
+/// older than the group's newest (`prepopulateCurrentAssignments`).
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();

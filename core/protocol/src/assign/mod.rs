@@ -42,7 +42,7 @@ pub struct Member {
     pub instance_id: Option<String>,
     pub topics: Vec<String>,
     pub owned: Vec<TopicPartition>,
-    /// The generation in which the member claims to have owned `owned`.
+    /// The group generation in which the member was assigned the partitions in `owned`, or `None` if it reported none.
     pub generation: Option<i32>,
 }
 
@@ -78,7 +78,8 @@ impl Assignor {
         }
     }
 
-    /// Builds the subscription of a member that has owned `owned` since `generation`.
+    /// Builds the subscription that a member sends in JoinGroup for this assignor. It lists the subscribed `topics` and
+    /// the partitions `owned` since `generation`.
     pub fn subscription(
         self,
         topics: &[String],
@@ -99,7 +100,8 @@ impl Assignor {
         subscription
     }
 
-    /// Decodes a subscription built by [`Self::subscription`] or by a Java client.
+    /// Builds the group leader's description of member `id` from its JoinGroup subscription, including the partitions
+    /// that it already owns. The subscription may come from [`Self::subscription`] or from a Java client.
     pub fn member(self, id: &str, instance_id: Option<&str>, subscription: &ConsumerProtocolSubscription) -> Member {
         let (owned, generation) = if self == Self::Sticky {
             subscription.user_data.as_ref().and_then(read_sticky_user_data).unwrap_or_default()
@@ -148,7 +150,8 @@ pub fn flat(topics: &[TopicPartitions]) -> Vec<TopicPartition> {
 
 const PLAIN: Format = Format { version: 0, flexible: false };
 
-/// Encodes `StickyAssignor`'s user data, version 1.
+/// Encodes a member's previous assignment (`owned`) and its generation as the subscription user data of
+/// `StickyAssignor`, version 1.
 fn sticky_user_data(owned: &[TopicPartition], generation: i32) -> bytes::Bytes {
     let mut writer = Writer::new();
     let written = by_topic(owned).write(&mut writer, PLAIN);

@@ -28,7 +28,7 @@ pub(super) const FLAGS: &str = "topic topic-id if-exists exclude-internal topics
                                 unavailable-partitions under-min-isr-partitions at-min-isr-partitions \
                                 partition-size-limit-per-response";
 
-/// The flags that select partitions.
+/// The flags that make `--describe` print only partitions in a certain state, such as under-replicated ones.
 const FILTERS: [&str; 4] =
     ["under-replicated-partitions", "unavailable-partitions", "under-min-isr-partitions", "at-min-isr-partitions"];
 

@@ -72,7 +72,8 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     print(&rows, out)
 }
 
-/// Returns the partitions that the flags select.
+/// Returns the partitions to search for hanging transactions: the one named by `--topic` and `--partition`, or else all
+/// of that topic or of all topics. In the latter cases, `broker` restricts them to those with a replica on it.
 fn partitions_to_search(
     flags: &Flags,
     broker: Option<i32>,
@@ -99,7 +100,8 @@ fn partitions_to_search(
     Ok(all)
 }
 
-/// Returns, for each producer in `open`, the partitions to which its coordinator will still write a marker.
+/// Returns, by producer ID, the partitions to which a coordinator will still write a transaction marker for the
+/// producers in `open`. An open transaction in any other partition is hanging.
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,
