@@ -14,13 +14,14 @@ pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude",
 /// the native package.
 pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
 
-/// Returns `cargo build` in the `checked` profile. It selects an example to enable the features of the tests'
-/// dependencies; otherwise `cargo test` would compile core again.
+/// Returns the `cargo build` command for the workspace's `checked` profile. It also builds an example, which enables
+/// the features of the dev-dependencies, so that a later `cargo test` need not compile the core crates again.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo build --profile checked {HOST...} --example schemas").envs([PAGE]).quiet()
 }
 
-/// Returns `cargo test` in the `checked` profile, which reports all failures in one run.
+/// Returns the `cargo test` command for the workspace's `checked` profile. It passes `--no-fail-fast`, so that one run
+/// reports all failures.
 pub fn test_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}").envs([PAGE]).quiet()
 }

@@ -48,7 +48,8 @@ use crate::{
 use report::Report;
 use worker::{BothServed, Worker};
 
-/// Configuration of both nodes: small, fast, and without background work that could change state during a round.
+/// The broker settings for both the Apache Kafka and the Kafka Lab node under comparison. They keep the nodes small and
+/// fast, and turn off background work that could change state between requests.
 const CONFIG: [(&str, &str); 10] = [
     ("transaction.state.log.replication.factor", "3"),
     ("transaction.state.log.min.isr", "2"),
@@ -140,7 +141,8 @@ pub fn compare(args: &[String]) -> Result<()> {
     Ok(())
 }
 
-/// Starts one node of each implementation and waits until both listen.
+/// Starts a one-node Apache Kafka cluster from the jars in `libs` and a one-node Kafka Lab cluster from `binary`, and
+/// waits until both listen.
 fn start_pair(libs: &Path, binary: &Path) -> Result<(Peer, LabCluster)> {
     let kafka = Peer::up_with(libs, 1, &CONFIG)?;
     let ours = LabCluster::up_with(binary, 1, &CONFIG)?;

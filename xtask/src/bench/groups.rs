@@ -25,7 +25,8 @@ use crate::{
 };
 
 const NODES: usize = 3;
-/// Kafka Lab presets this setting, so the benchmark also applies it to Apache Kafka.
+/// Broker settings for both clusters. Kafka Lab disables the initial rebalance delay by default, so Apache Kafka must
+/// too for a fair comparison.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
 /// Number of groups that lose a member at the same time. The median is reported.
 const GROUPS: usize = 5;
@@ -53,7 +54,8 @@ pub fn groups(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The measurements, all in seconds.
+/// The results of the consumer group benchmark, in seconds: the failover time after a member's crash (`silence`), and a
+/// rebalance's duration (`seconds`) and broker CPU time (`cpu`). `None` means that the measurement was skipped.
 #[derive(Default)]
 struct Metrics {
     silence: Option<f64>,
@@ -115,7 +117,8 @@ impl Reader {
     }
 }
 
-/// Measures the median time from a member's crash until another member reads a record from its partitions.
+/// Returns the median seconds from a consumer's crash until another member of its group reads from its partitions, or
+/// `None` if kcat is not installed. `who` names the cluster in the printed result.
 fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64>> {
     if tools::which("kcat").is_none() {
         print_status("kcat not found: skipping the consumer failover benchmark");
@@ -176,8 +179,9 @@ fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64
     Ok(Some(silences[GROUPS / 2]))
 }
 
-/// Measures a rebalance in which one member joins 100 others. Returns its mean duration and the broker CPU time beyond
-/// that of the stable group, both in seconds.
+/// Measures a rebalance in which one consumer joins a group of 100. Returns (mean duration, broker CPU time beyond that
+/// of the stable group), in seconds. `members` is the client program to run, `pids` are the brokers' processes, and
+/// `who` names the cluster in the output.
 fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &[u32]) -> Result<(f64, f64)> {
     let partitions = MEMBERS + 2 * REBALANCES;
     create_topic(binary, bootstrap, "many", partitions, 3)?;

@@ -34,7 +34,8 @@ pub fn partitions(binary: &Path) -> Result<()> {
     compare(binary, 1000)
 }
 
-/// Runs the benchmark with larger partition counts. It takes half an hour, mostly for Apache Kafka.
+/// Runs the partition count benchmark with 10,000 partitions on both implementations, and with 50,000 on Kafka Lab
+/// alone. It takes half an hour, mostly for Apache Kafka.
 pub fn large(binary: &Path) -> Result<()> {
     measure("kafka-lab", binary, &mut LabCluster::up(binary, 1)?, 1, LAB_ONLY_PARTITIONS)?;
     compare(binary, 10_000)
@@ -126,7 +127,8 @@ fn run_topics_command(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<
     Ok(())
 }
 
-/// Waits until exactly `partitions` partitions exist, each with a leader and all replicas in sync.
+/// Polls the broker at `address` until it reports `factor` brokers and exactly `partitions` non-internal partitions,
+/// each with a leader and all replicas in sync.
 fn wait_for_partitions(address: &str, partitions: usize, factor: usize) -> Result<()> {
     let done = lab::poll(TIMEOUT, || {
         let told = metadata(address).ok()?;
@@ -162,7 +164,8 @@ fn timed_metadata(address: &str) -> Result<f64> {
     Ok(begun.elapsed().as_secs_f64())
 }
 
-/// Sends Metadata v1 and summarizes all non-internal topics.
+/// Sends a Metadata v1 request for all topics to the broker at `address`. Returns the number of brokers, of
+/// non-internal partitions, and of those that are fully in sync.
 fn metadata(address: &str) -> Result<MetadataSummary> {
     let bytes = call(&mut connect(address)?, 3, 1, &[0xff; 4])?;
     let mut answer = ResponseReader(&bytes);

@@ -13,15 +13,16 @@ use crate::{
     tools,
 };
 
-/// Kafka Lab presets this setting, so the benchmark also applies it to Apache Kafka.
+/// Broker settings for Apache Kafka. Kafka Lab disables the initial rebalance delay by default, so Apache Kafka must
+/// too for a fair comparison.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
 const RUNS: usize = 5;
 /// Shell command that produces and consumes one record. `$0` is the bootstrap address.
 const ROUND_TRIP: &str =
     "echo coffee | kcat -b $0 -t orders -P && kcat -b $0 -q -c 1 -X auto.offset.reset=earliest -G billing orders";
 
-/// Starts one broker with a topic, then writes a record with kcat and reads it in a group. Apache Kafka's time includes
-/// formatting its storage.
+/// Benchmarks the time from starting a one-broker cluster until a consumer group has read its first record, on Kafka
+/// Lab and Apache Kafka. Apache Kafka's time includes formatting its storage.
 pub fn startup(binary: &Path) -> Result<()> {
     tools::which("kcat").context("this benchmark needs kcat")?;
     let ours = measure("kafka-lab dev", || {
@@ -41,8 +42,8 @@ pub fn startup(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Produces and consumes one record. Returns the seconds from `began` until the topic existed, the seconds until the
-/// record was read, and the resident memory in MiB.
+/// Produces and consumes one record on a cluster that was started at `began` and has just become ready. Returns
+/// [seconds from `began` until this call, seconds until the record was read, resident memory of `pids` in MiB].
 fn first_record(began: Instant, bootstrap: &str, pids: &[u32]) -> Result<[f64; 3]> {
     let ready = began.elapsed().as_secs_f64();
     let output = Command::new("sh").args(["-c", ROUND_TRIP, bootstrap]).output()?;

@@ -15,8 +15,8 @@ const PARTITIONS: usize = 6;
 const RUNS: usize = 5;
 const RECORDS: u32 = 3_000_000;
 
-/// Runs `kafka-lab perf` with 100-byte records and `acks=all`, and measures the Java client's latency right after the
-/// produce load.
+/// Benchmarks throughput, CPU, latency and memory on a cluster of `nodes` nodes, for Kafka Lab and, if available,
+/// Apache Kafka. The load is `kafka-lab perf` with 100-byte records and `acks=all`.
 pub fn throughput(binary: &Path, nodes: usize) -> Result<()> {
     let libs = peer::jars()?;
     let ours = {

@@ -14,7 +14,7 @@ use crate::peer::{self, Peer};
 
 const NODES: usize = 3;
 const PARTITIONS: usize = 6;
-/// Records per transaction.
+/// The transaction sizes to benchmark, in records per transaction.
 const RECORDS: [u32; 3] = [1, 10, 1000];
 const SECONDS: u32 = 10;
 

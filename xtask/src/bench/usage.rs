@@ -24,7 +24,7 @@ pub fn median(values: &[f64]) -> f64 {
     sorted[sorted.len() / 2]
 }
 
-/// Named measurements.
+/// A benchmark's results, as (metric name, value) pairs.
 pub type Metrics = Vec<(&'static str, f64)>;
 
 pub fn print_ratios(of: &str, ours: &Metrics, theirs: &Metrics) {

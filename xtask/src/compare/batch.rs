@@ -7,11 +7,12 @@ use super::{
     value::Value,
 };
 
-/// A batch to encode. Fields that are `None` are computed as a client would compute them.
+/// The specification of a test record batch, in which any field may be deliberately invalid. Fields that are `None` are
+/// computed as a client would compute them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Batch {
     pub base_offset: i64,
-    /// Added to the correct length.
+    /// The amount added to the batch's length field to corrupt it. Zero gives the correct length.
     pub length_off_by: i32,
     pub leader_epoch: i32,
     pub magic: i8,
@@ -50,7 +51,7 @@ pub struct Record {
 pub enum Blob {
     Null,
     Of(&'static str),
-    /// Declares this length but contains no bytes.
+    /// A corrupt value: this length is encoded, but no bytes follow it.
     Claims(i64),
 }
 
@@ -61,7 +62,7 @@ pub enum Damage {
     Prepend(Vec<u8>),
     /// Appends a second copy of the bytes.
     Twice,
-    /// Flips a bit. Holds the position in thousandths of the length, and the bit index.
+    /// Flips one bit, given as (byte position in thousandths of the data's length, bit index in that byte).
     Flip(usize, u8),
 }
 
@@ -143,7 +144,8 @@ impl Batch {
         out
     }
 
-    /// Returns slightly simpler batches, as candidates for shrinking.
+    /// Returns copies of this batch that each have one record or corruption removed, or one field reset to normal. They
+    /// are the candidates for minimizing a failing test case.
     pub fn simpler(&self) -> Vec<Self> {
         let mut all = Vec::new();
         let mut offer = |change: &dyn Fn(&mut Self)| {
@@ -274,8 +276,9 @@ fn damage(bytes: &mut Vec<u8>, all: &[Damage]) {
     }
 }
 
-/// Describes the records of a response as a consumer sees them, one string per batch. The size and checksum of a
-/// compressed batch are left out because they depend on the compressor.
+/// Converts the record batches in a response into an array with one description string per batch, so that two brokers'
+/// responses can be compared. The checksum's value and the size of a compressed batch are left out because they depend
+/// on the compressor.
 pub fn describe(mut bytes: &[u8]) -> Value {
     let mut batches = Vec::new();
     while !bytes.is_empty() {

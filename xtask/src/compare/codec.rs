@@ -62,7 +62,8 @@ pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Decompresses as much as possible. Returns `None` if the data is unreadable.
+/// Decompresses `packed` with `codec`. If a gzip, LZ4 or zstd stream breaks off, returns the bytes decoded so far.
+/// Returns `None` for an unknown codec, invalid Snappy data or an invalid zstd header.
 pub fn decompress(codec: Codec, packed: &[u8]) -> Option<Vec<u8>> {
     let mut plain = Vec::new();
     match codec {

@@ -16,7 +16,8 @@ pub struct Difference {
 }
 
 impl Difference {
-    /// Returns the kind of the difference: its path without the bracketed keys.
+    /// Returns the field path without array keys, such as `topics.partitions.errorCode`, so that differences in the
+    /// same field can be grouped.
     pub fn kind(&self) -> String {
         let mut kind = String::new();
         let mut depth = 0;
@@ -111,7 +112,9 @@ impl Diff<'_> {
     }
 }
 
-/// Returns the key of each element: its first field that is neither an error nor a list.
+/// Returns an identifying key for each item of a response array, so that Kafka's and Kafka Lab's items can be paired
+/// regardless of order. The key is the item's first identifying field, such as a name or index; error, boolean and
+/// nested fields are skipped.
 fn keys(element: &Kind, items: &[Value]) -> Vec<String> {
     let Kind::Struct(fields) = element else { return vec![String::new(); items.len()] };
     let naming = |field: &Field| {

@@ -8,7 +8,8 @@ use super::{
     value::Value,
 };
 
-/// Encodes the frame without its length prefix.
+/// Encodes `request`, header and body, without the length prefix. `names` replaces the request's placeholder names and
+/// ids with the target cluster's real ones.
 pub fn frame(api: &Api, request: &Request, correlation_id: i32, names: &Names) -> Vec<u8> {
     let version = request.version;
     let flexible = api.request.flexible.contains(version);

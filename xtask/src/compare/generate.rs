@@ -12,8 +12,8 @@ use super::{
     value::Value,
 };
 
-/// The topics of a round, in the order in which their ids are assigned symbols. Requests also name a topic `u`, which
-/// is never created.
+/// The short names of the topics created for each comparison run. A topic's index here determines the placeholder that
+/// stands for its id. Requests also name a topic `u`, which is never created.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 pub struct Generator<'a> {
@@ -78,7 +78,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Whether the field is a list that is empty in most requests.
+    /// Whether `field` is an array that should be empty in most generated requests, such as a manual replica assignment
+    /// or a state filter.
     fn seldom_listed(&self, field: &Field) -> bool {
         matches!(
             (self.api.name(), field.name.as_str()),
@@ -235,7 +236,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Makes interdependent fields of a struct consistent, most of the time.
+    /// Adjusts the randomly generated `values` of one request struct so that related fields agree, such as a config's
+    /// key and value. It occasionally leaves them inconsistent, to test error handling.
     fn make_consistent(&mut self, fields: &[Field], values: &mut [Value]) {
         let at = |name: &str| fields.iter().position(|field| field.name == name);
         // Match the value to the configuration key.
@@ -289,7 +291,8 @@ impl Generator<'_> {
     }
 }
 
-/// Replaces `config`, which is a configuration entry or a bare key, with a random one for this resource type.
+/// Replaces `config`, a configuration entry or a bare key, with a random one for `resource_type`, which is Kafka's
+/// `ConfigResource.Type` id (2 for a topic).
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {
