@@ -27,9 +27,9 @@ use crate::metadata::{configs::Layers, image::MetadataImage};
 
 #[derive(Clone, Debug)]
 pub(super) struct LogCleaner {
-    /// The compacted partitions, which are the only ones scanned.
+    /// The partitions of compacted topics. Only these are considered for cleaning.
     compacted: BTreeSet<PartitionKey>,
-    /// The scan of all compacted logs for the dirtiest.
+    /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
     /// The log to clean once its flush completes.
@@ -97,7 +97,8 @@ impl LogCleaner {
         if self.running.is_some() { Time::MAX } else { self.walk.next }
     }
 
-    /// Resumes cleaning if the cleaner was waiting for this log's flush.
+    /// Tells the log cleaner that the log of partition `key` has been synced to disk. If the cleaner was waiting for
+    /// that, its next scan starts at `now`.
     pub(super) fn flushed(&mut self, key: PartitionKey, now: Time) {
         if self.awaited == Some(key) {
             (self.awaited, self.walk.next) = (None, now);
@@ -106,7 +107,8 @@ impl LogCleaner {
 }
 
 impl ReplicaManager {
-    /// Scans for the dirtiest log and starts cleaning it (`LogCleanerManager.grabFilthiestCompactedLog`).
+    /// Continues the periodic scan of the compacted logs, if it is due. When the scan is complete, starts compacting
+    /// the log with the highest dirty ratio (`LogCleanerManager.grabFilthiestCompactedLog`).
     pub(super) fn tick_cleaner(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         self.cleaner.update_backoff(image, &self.config, now);
@@ -127,7 +129,8 @@ impl ReplicaManager {
         }
     }
 
-    /// The time between two retention checks of a log, whether the cleaner or the retention task runs them.
+    /// Returns the time between two retention checks of a log. This is the log cleaner's backoff for a compacted log if
+    /// the cleaner is enabled, and otherwise `log.retention.check.interval.ms`.
     pub fn retention_check_interval_ms(&self, is_compacted: bool) -> u64 {
         match is_compacted && self.config.log_cleaner_enable {
             true => self.cleaner.backoff_ms,
@@ -166,7 +169,8 @@ impl ReplicaManager {
         self.continue_cleaning(ctx, Running { key, cleaning, job: None, syncs: BTreeSet::new(), cause });
     }
 
-    /// Runs the next step of a cleaning.
+    /// Advances the log compaction `running` by one step: submits a background job, starts syncing the new files, or
+    /// finishes.
     fn continue_cleaning(&mut self, ctx: &mut Ctx, mut running: Running) {
         let Some(partition) = self.partitions.get_mut(&running.key) else { return };
         match running.cleaning.step(&mut partition.log, ctx.disk) {
@@ -189,7 +193,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Handles the result of a cleaning job.
+    /// Handles the result of the log cleaner's background job `token`, and continues or aborts the compaction. Does
+    /// nothing if the running compaction is not waiting for that job.
     pub fn job_done(&mut self, ctx: &mut Ctx, token: Token, result: JobResult) {
         let Some(mut running) = self.cleaner.running.take_if(|running| running.job == Some(token)) else { return };
         let Some(partition) = self.partitions.get(&running.key) else { return };
@@ -205,7 +210,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Handles the sync result for a file of the cleaned segment.
+    /// Handles the result of the disk sync `token` for a file written by the log cleaner. The compaction continues once
+    /// all its pending syncs have succeeded, and is aborted if one fails.
     pub(super) fn cleaner_synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(mut running) = self.cleaner.running.take_if(|running| running.syncs.remove(&token)) else { return };
         if let Err(error) = result {
@@ -241,8 +247,8 @@ impl ReplicaManager {
         self.cleaner.walk.next = ctx.now.mono;
     }
 
-    /// Aborts a cleaning and removes its files. A transient error such as a full disk loses nothing, so the partition
-    /// stays online.
+    /// Aborts a log compaction that failed with `error`, and removes its temporary files. The partition is taken
+    /// offline, unless the error is transient (such as a full disk) and the removal succeeds.
     fn cleaning_failed(&mut self, ctx: &mut Ctx, mut running: Running, error: &DiskError) {
         let partition = self.partitions.get(&running.key);
         let undone = partition.map_or(Ok(()), |partition| running.cleaning.abort(&partition.log, ctx.disk));
@@ -268,7 +274,7 @@ impl ReplicaManager {
         (self.cleaner.walk.next, self.cleaner.is_closed) = (Time::MAX, true);
     }
 
-    /// Writes `cleaner-offset-checkpoint`: the cleaned offset of every log that has been cleaned.
+    /// Writes the `cleaner-offset-checkpoint` file, which records the offset up to which each log has been compacted.
     pub(super) fn checkpoint_cleaned(&self, disk: &mut dyn Disk) -> DiskResult<()> {
         let kept = self.checkpointed.cleaned.iter().map(|(name, &offset)| (name, offset));
         let live = self.partitions.values().filter_map(|p| Some((&p.name, p.log.cleaned_to()?)));

@@ -69,7 +69,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Advances the leader's log start offset, and returns the offset that every replica must reach
+    /// Advances the leader's log start offset to `offset`, or to the high watermark if `offset` is -1. Returns the log
+    /// start offset that every live replica must reach before the DeleteRecords request completes
     /// (`Partition.deleteRecordsOnLeader`).
     fn move_log_start(
         &mut self,
@@ -112,7 +113,8 @@ impl ReplicaManager {
         Ok(leadership.low_watermark(partition.log.log_start_offset(), is_alive))
     }
 
-    /// Completes the delayed deletions on this partition that are ready.
+    /// Updates the delayed DeleteRecords requests that wait for the replicas of partition `key` to advance their log
+    /// start offsets. Responds to those that have no partition left to wait for.
     pub(super) fn try_complete_deletions(&mut self, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_deletions() {
             return;
@@ -130,7 +132,8 @@ impl ReplicaManager {
             .extend(done.into_iter().map(|parked| CompletedResponse::DeleteRecords(parked.reply, parked.response)));
     }
 
-    /// Fails an expired deletion: the leader has deleted the records, but some replica has not confirmed.
+    /// Responds to a delayed DeleteRecords request that has timed out. Each partition for which some replica has not
+    /// yet advanced its log start offset gets `REQUEST_TIMED_OUT`, although the leader has deleted the records.
     pub(super) fn deletion_timed_out(&mut self, mut parked: ParkedDeletion) {
         for waiting in &parked.waiting {
             part_of(&mut parked.response, waiting).error_code = ErrorCode::RequestTimedOut.code();

@@ -17,10 +17,9 @@ const STRAY_SUFFIX: &str = "-stray";
 /// The longest file name on common file systems.
 const NAME_MAX: usize = 255;
 
-/// Directories that no checkpoint file lists, or that share their topic id and partition with another directory.
-///
-/// Such a directory is either a replica created just before a crash or a copy made by an operator, and only the metadata
-/// log can tell which. It is opened if the controller assigns exactly that partition, and is otherwise left untouched.
+/// Partition directories that were not opened at startup, because no checkpoint file lists them or another directory
+/// has the same topic id and partition. Each is either a replica created just before a crash or an operator's copy. It
+/// is opened only if the controller assigns exactly that partition to this broker.
 #[derive(Clone, Debug)]
 pub(super) struct Deferred {
     pub dirs: BTreeMap<String, PartitionKey>,
@@ -29,7 +28,8 @@ pub(super) struct Deferred {
 }
 
 impl Deferred {
-    /// Whether a log may still need recovery, in which case this shutdown must not be marked as clean.
+    /// Whether any directory is still unopened after an unclean shutdown. Its log may need recovery, so the next
+    /// shutdown must not be marked as clean.
     pub(super) fn awaits_recovery(&self) -> bool {
         !self.clean_shutdown && !self.dirs.is_empty()
     }
@@ -43,7 +43,8 @@ pub(super) fn replica_of(disk: &dyn Disk, dir: &str) -> Option<(TopicPartition, 
     Some((name, checkpoint::read_partition_metadata(disk, dir)?))
 }
 
-/// Whether the name is `TOPIC-N.ID-delete`. The id is 32 hex digits, or base64 if release 0.2.0 or earlier wrote it.
+/// Whether the directory name `dir` marks a replica that is being deleted: `TOPIC-N.ID-delete`. The id is 32 hex
+/// digits, or base64 if release 0.2.0 or earlier wrote it.
 pub(super) fn is_deleted(dir: &str) -> bool {
     let Some((name, id)) = dir.strip_suffix(DELETE_SUFFIX).and_then(|rest| rest.rsplit_once('.')) else { return false };
     let is_hex = id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -58,7 +59,8 @@ pub(super) fn delete(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid)
     let _ = disk.remove(&path);
 }
 
-/// Frees the directory name of a new replica. Files found there are kept in `TOPIC-N.ID-stray`, as Kafka keeps them.
+/// Makes the directory name `TOPIC-N` available for a new replica. If a non-empty directory has that name, it is
+/// renamed to `TOPIC-N.ID-stray` rather than deleted, as in Kafka.
 pub(super) fn move_aside(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {
     let dir = name.to_string();
     if disk.list(&dir)?.is_empty() {
@@ -71,7 +73,8 @@ pub(super) fn move_aside(disk: &mut dyn Disk, name: &TopicPartition, topic_id: U
     disk.rename(&dir, &with_suffix(name, id, STRAY_SUFFIX))
 }
 
-/// Parses `TOPIC-N`, exactly as a broker would write it.
+/// Parses a directory name of the form `TOPIC-N`. Returns `None` unless it is exactly the name that a broker would give
+/// a partition's directory.
 fn partition_of(dir: &str) -> Option<TopicPartition> {
     let (topic, partition) = dir.rsplit_once('-')?;
     let name = TopicPartition::new(topic, partition.parse().ok()?);

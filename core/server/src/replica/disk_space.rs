@@ -17,15 +17,17 @@ const PROBE_INTERVAL_MS: u64 = 1000;
 /// The minimum free space at which the disk no longer counts as full. With less, leadership would move back and forth
 /// with every small write.
 const PROBE_MIN_BYTES: usize = 1 << 20;
-/// How long the handover waits for in-sync followers to fetch records that were acknowledged with `acks=1`.
+/// How long a broker with a full disk waits before it asks the controller to move its leaderships. The wait lets
+/// in-sync followers fetch records that were acknowledged with `acks=1`.
 const DRAIN_MAX_MS: u64 = 2000;
 
-/// The state of a broker whose disk is full. It exists from the first write that fails for lack of space until a probe
-/// succeeds.
+/// The state of a broker whose disk is full. It exists from the first write that fails for lack of space until a
+/// periodic test write succeeds.
 #[derive(Clone, Debug)]
 pub(super) struct FullDisk {
     since: Time,
-    /// The size of the probe: at least that of the largest failed write.
+    /// The size of the test write that must succeed before the disk no longer counts as full. It is at least that of
+    /// the largest failed write.
     needed_bytes: usize,
     pub next_probe: Time,
     /// Whether the in-sync followers have all records, or the wait for them has timed out.
@@ -33,7 +35,8 @@ pub(super) struct FullDisk {
 }
 
 impl ReplicaManager {
-    /// Records that a write of `bytes` failed. Errors other than a full disk are ignored.
+    /// Marks the disk as full if `error` is `DiskError::Full`, and otherwise does nothing. `bytes` is the size of the
+    /// failed write; at least that much must be free before the mark is cleared.
     pub(super) fn write_failed(&mut self, ctx: &mut Ctx, error: &DiskError, bytes: usize) {
         if *error != DiskError::Full {
             return;
@@ -47,8 +50,9 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// Advances the leadership handover and probes for free space. `metadata_is_full` is set if the broker's metadata
-    /// log, which is on the same disk, cannot be written.
+    /// While the disk is full, checks whether followers have caught up so that leaderships can move, and periodically
+    /// tests for free space. `metadata_is_full` means that the metadata log, which is on the same disk, cannot be
+    /// written.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);
@@ -69,7 +73,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether the controller should remove this broker from every ISR that has another member.
+    /// Whether this broker's disk is full and it is ready to give up its leaderships. The controller should then remove
+    /// it from every ISR that has another member.
     pub(crate) fn wants_handover(&self) -> bool {
         self.full_disk.as_ref().is_some_and(|full| full.drained)
     }

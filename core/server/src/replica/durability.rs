@@ -13,7 +13,7 @@ use lab_storage::{
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
-/// The flushes in progress.
+/// The partition logs that are being synced to disk, and the partition that each pending sync belongs to.
 #[derive(Clone, Debug, Default)]
 pub struct Flushes {
     tokens: BTreeMap<Token, PartitionKey>,
@@ -28,11 +28,9 @@ struct PendingFlush {
 }
 
 impl ReplicaManager {
-    /// Writes `replication-offset-checkpoint`, by default every 5 s. A stale checkpoint after a crash is safe, because
-    /// a low high watermark catches up with the first fetches.
-    ///
-    /// The file is synced only if `durable` is set, as on a clean shutdown, so that a slow disk blocks nothing. Kafka
-    /// syncs it on a scheduler thread instead. Its contents can be recomputed if a power loss corrupts it.
+    /// Writes the partitions' high watermarks to `replication-offset-checkpoint`, if any has changed. With `durable`,
+    /// as on a clean shutdown, the file is always written and is made durable. Periodic writes skip the sync so that a
+    /// slow disk blocks nothing, which is safe because a stale high watermark catches up with the first fetches.
     pub(super) fn checkpoint_high_watermarks(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         // As in Kafka, the file lists all partitions, so rewrite it only if one of them changed.
         if !self.high_watermarks_changed && !durable {
@@ -44,7 +42,8 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes the recovery point and log start offset checkpoints.
+    /// Writes the recovery point and log start offset checkpoint files, if a log has changed or `durable` is set. The
+    /// recovery point file is always written durably, the other only if `durable` is set.
     pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         if !self.logs_changed && !durable {
             return Ok(());
@@ -61,7 +60,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes a checkpoint with the live partitions' current values. Unclaimed logs keep the values read at startup.
+    /// Writes the offset checkpoint file `path`, with the offset that `live` returns for each hosted partition. `kept`
+    /// holds the offsets read at startup for logs that the metadata has not yet assigned to this broker; they are
+    /// written unchanged.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
@@ -116,7 +117,8 @@ impl ReplicaManager {
         self.flushes.tokens.contains_key(&token)
     }
 
-    /// Handles a completed sync.
+    /// Handles the result of the disk sync `token`, which belongs to a log flush or to the log cleaner. Once all syncs
+    /// of a flush are done, advances the log's recovery point, or takes the partition offline if one failed.
     pub fn synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(key) = self.flushes.tokens.remove(&token) else { return self.cleaner_synced(ctx, token, result) };
         let Some(open) = self.flushes.open.get_mut(&key) else { return };

@@ -38,11 +38,12 @@ use crate::metadata::image::MetadataImage;
 /// The first Fetch version that carries the consumer's rack (KIP-392).
 const RACK_SINCE: i16 = 11;
 
-/// The maximum delay of a fetch whose offset is beyond what it may read. Kafka responds immediately and the consumer
-/// retries immediately, which would stop simulated time on a link without latency.
+/// The longest time that a fetch is delayed if its offset is beyond its read limit, such as the high watermark. Kafka
+/// responds immediately, but the consumer's immediate retries would stop simulated time on a link without latency.
 const AHEAD_WAIT_MS: u64 = 10;
 
-/// A fetch request with its topics and session resolved.
+/// A Fetch request that is ready to execute: its topics have been looked up, and its partitions merged with those of
+/// its fetch session.
 #[derive(Clone, Debug)]
 pub struct FetchPlan {
     /// Set if the request comes from a follower.
@@ -57,7 +58,7 @@ pub struct FetchPlan {
     pub version: i16,
     pub partitions: Vec<PlannedPartition>,
     pub session: SessionContext,
-    /// Sorted indexes of the partitions that had records to read when the fetch began to wait.
+    /// The sorted indexes into `partitions` of those that already had records to read when the fetch was delayed.
     pub behind: Vec<usize>,
 }
 
@@ -89,7 +90,8 @@ pub struct PlannedPartition {
 }
 
 impl PlannedPartition {
-    /// Whether the partition fails before its log is looked up (`KafkaApis.handleFetchRequest`).
+    /// Whether the partition was rejected up front, because its topic or partition is unknown or the client is not
+    /// authorized to read it (`KafkaApis.handleFetchRequest`).
     pub fn is_erroneous(&self) -> bool {
         use ErrorCode::{TopicAuthorizationFailed, UnknownTopicId, UnknownTopicOrPartition};
         matches!(self.key, Err(UnknownTopicId | UnknownTopicOrPartition | TopicAuthorizationFailed))
@@ -97,7 +99,8 @@ impl PlannedPartition {
 }
 
 impl FetchPlan {
-    /// Returns the resolved partitions that the fetch can wait on, each with its index in the plan.
+    /// Returns the key of each requested partition that exists, with its index in `partitions`. A delayed fetch watches
+    /// these for changes.
     pub fn keys(&self) -> impl Iterator<Item = (PartitionKey, usize)> {
         self.partitions.iter().enumerate().filter_map(|(at, p)| Some((p.key.ok()?, at)))
     }
@@ -109,14 +112,16 @@ struct PartitionRead {
     bytes: usize,
     /// Whether to respond immediately, because of an error or a diverging epoch.
     urgent: bool,
-    /// Whether the fetcher is caught up, so that only a change to the partition can produce more.
+    /// Whether the fetcher has read all that it may, so that its fetch session can skip this partition until the
+    /// partition changes.
     is_level: bool,
     /// The fetch offset compared with the end of what the fetcher may read. `Equal` if `urgent` is set.
     position: Ordering,
 }
 
 impl ReplicaManager {
-    /// Resolves a fetch request's session and the partitions to read.
+    /// Finds or creates the fetch session (KIP-227) for `request`, sent by `asker`. Returns the session's context and
+    /// the partitions to read, or the error for the whole request.
     pub fn new_fetch_context(
         &mut self,
         request: FetchRequest,
@@ -134,7 +139,8 @@ impl ReplicaManager {
         self.apply_caught_up_times();
     }
 
-    /// Reactivates a partition in all fetch sessions after its log, high watermark or metadata may have changed.
+    /// Makes every fetch session that was skipping partition `key` as idle read it again, including in a fetch that is
+    /// currently delayed. Called when the partition's log, high watermark or metadata may have changed.
     pub(super) fn wake(&mut self, key: PartitionKey) {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
@@ -180,7 +186,8 @@ impl ReplicaManager {
         self.purgatory.park_fetch(ParkedFetch { reply, deadline, plan });
     }
 
-    /// Reads again and completes a delayed fetch. The follower's state was already updated when the fetch arrived.
+    /// Responds to a delayed fetch with the records that are available now. Does not update follower progress, which
+    /// was recorded when the fetch arrived.
     pub(super) fn complete_parked_fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedFetch) {
         // Partitions may have been added while the fetch waited.
         parked.plan.partitions.sort_by_key(|planned| planned.order);
@@ -319,8 +326,9 @@ impl ReplicaManager {
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Whether the partition may become idle in its session. It stays active while a follower's fetch could still
-    /// expand the ISR or complete a DeleteRecords request.
+    /// Whether the fetch session may skip this fully read partition until it changes. Always true for a consumer
+    /// (`replica` is `None`). False for a follower while its fetch could still expand the ISR or complete a
+    /// DeleteRecords request.
     fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();
@@ -328,7 +336,8 @@ impl ReplicaManager {
             && partition.leadership().is_some_and(|leadership| leadership.is_at_log_end(replica.id, replica.epoch, end))
     }
 
-    /// Asserts that the idle partitions, which responses omit, have nothing to report.
+    /// Asserts that the partitions which the fetch session skips as idle have no new records, offsets or errors to
+    /// report.
     #[cfg(debug_assertions)]
     fn assert_idle_unchanged(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) {
         for planned in self.sessions.idle_partitions(plan.session.id) {
@@ -341,8 +350,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns the partition if this fetcher may read it here. Followers must fetch from the leader; a consumer whose
-    /// Fetch version carries a rack may read from any replica (KIP-392, `FetchParams.fetchOnlyLeader`).
+    /// Returns the local replica of the `planned` partition, or an error if this fetch may not read it on this broker.
+    /// Followers must fetch from the leader, but a consumer using Fetch v11 or later may read from any replica
+    /// (KIP-392, `FetchParams.fetchOnlyLeader`).
     fn readable(
         &self,
         image: &MetadataImage,
@@ -444,8 +454,9 @@ fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
     }
 }
 
-/// Returns the diverging epoch and its end offset if the fetcher's log has diverged from this one (KIP-595's
-/// truncation, applied to partitions since KAFKA-9837).
+/// Checks whether the fetcher's log has diverged from this replica's (KIP-595, KAFKA-9837). If so, returns the last
+/// leader epoch that they can share and its end offset here, or `OFFSET_OUT_OF_RANGE` if there is none. Returns `None`
+/// if the logs agree or the request has no last fetched epoch.
 fn diverging(partition: &Partition, planned: &PlannedPartition) -> Option<Result<(i32, i64), ErrorCode>> {
     if bug!(DivergenceUnnoticed) {
         return None;

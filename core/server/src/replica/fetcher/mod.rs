@@ -45,18 +45,21 @@ struct Followed {
     delayed_until: Time,
     /// The current step of an offset reset, if the fetch offset is out of range on the leader.
     lost: Option<OffsetResetStep>,
-    /// The time of the first failure in the current run of possibly transient failures.
+    /// When this partition's fetches began to fail with errors that may be transient, or `None` if they are not
+    /// failing.
     failing_since: Option<Time>,
 }
 
-/// The steps of resetting an out-of-range fetch offset (`AbstractFetcherThread.fetchOffsetAndTruncate`).
+/// The step that a follower has reached in resetting an out-of-range fetch offset. It first queries the leader's latest
+/// offset and then, if needed, its earliest (`AbstractFetcherThread.fetchOffsetAndTruncate`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OffsetResetStep {
     AsksLatest,
     AsksEarliest,
 }
 
-/// The request in flight; there is at most one.
+/// The request that a replica fetcher has in flight to its leader: a Fetch, or a ListOffsets to reset one partition's
+/// fetch offset. There is at most one at a time.
 #[derive(Clone, Debug)]
 pub(crate) enum FetcherRequest {
     Fetch,
@@ -174,8 +177,7 @@ impl Fetcher {
         Some(first.max(self.resumes_at()))
     }
 
-    /// Pauses all fetches from this leader for `backoff_ms`. Kafka backs off after any error, whereas this fetcher
-    /// reopens a lost connection sooner.
+    /// Pauses all fetches from this leader until `backoff_ms` after `now`.
     fn back_off(&mut self, now: Time, backoff_ms: u64) {
         self.not_before = now.plus_ms(backoff_ms);
     }
@@ -197,7 +199,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Marks the partition's fetch parameters as possibly changed.
+    /// Marks the fetch offset or epoch of the followed partition `key` as possibly changed, so that the next
+    /// incremental Fetch request sends it if it has.
     pub(super) fn mark_fetch_changed(&mut self, key: PartitionKey) {
         for fetcher in self.fetchers.values_mut().filter(|f| f.followed.contains_key(&key)) {
             fetcher.changed.insert(key);
@@ -251,7 +254,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Reconnects without backoff after a broker's registration changed, since its address may be new.
+    /// Handles a change in the registration of broker `id`, whose address may be new. If the fetcher for that broker is
+    /// disconnected, it reconnects without waiting for its backoff.
     pub fn broker_changed(&mut self, ctx: &mut Ctx, id: NodeId) {
         if let Some(fetcher) = self.fetchers.get_mut(&id)
             && !fetcher.network.is_connected(id)

@@ -48,7 +48,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Builds a Fetch request for the followed partitions. An incremental request lists only the changes.
+    /// Builds the next Fetch request for the partitions followed from `leader`, or returns `None` if none can be
+    /// fetched now. Within an established fetch session, the request lists only the partitions that changed.
     fn fetch_request(&mut self, now: Time, leader: NodeId) -> Option<FetchRequest> {
         let config = &self.config;
         let fetcher = self.fetchers.get_mut(&leader)?;

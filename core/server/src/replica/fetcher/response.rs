@@ -88,7 +88,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Processes the fetch response for one partition (`AbstractFetcherThread.processFetchRequest`).
+    /// Applies the `leader`'s fetch response `data` for one partition: appends records, truncates, or handles the
+    /// error. `asked` is the fetch position that was sent, and the response is ignored if the partition has changed
+    /// since (`AbstractFetcherThread.processFetchRequest`).
     fn process_partition_data(
         &mut self,
         ctx: &mut Ctx,
@@ -172,8 +174,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Truncates the records that diverge from the leader's log (`AbstractFetcherThread.getOffsetTruncationState`).
-    /// Interleaved epochs may take several rounds.
+    /// Truncates this follower's log where it diverges from the leader's. `leader_epoch` and `leader_end` are the
+    /// diverging epoch in the fetch response and its end offset on the leader. It may take several fetches to reach the
+    /// common prefix (`AbstractFetcherThread.getOffsetTruncationState`).
     fn truncate_to_leader(&mut self, ctx: &mut Ctx, key: PartitionKey, leader_epoch: i32, leader_end: i64) {
         let partition = self.partitions.get_mut(&key).expect("its caller found it");
         let end = partition.log.log_end_offset();

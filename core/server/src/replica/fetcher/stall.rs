@@ -8,11 +8,13 @@ use lab_storage::log::AppendError;
 
 use crate::replica::{PartitionKey, manager::ReplicaManager};
 
-/// The time after which errors that are normal during a leader change are reported as a stall.
+/// How long a follower's fetches may fail with errors that are normal during a leader change before the failure is
+/// logged.
 const TRANSIENT_MAX_MS: u64 = 5000;
 
 impl ReplicaManager {
-    /// Reports a failed fetch and backs off.
+    /// Logs that fetching partition `key` from `leader` failed for the reason `why`, and pauses that partition for
+    /// `replica.fetch.backoff.ms`.
     pub(super) fn fetch_failed(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, why: String) {
         self.note_stall(ctx, leader, key, why);
         self.delay(ctx, leader, key);
@@ -41,16 +43,17 @@ impl ReplicaManager {
         self.delay(ctx, leader, key);
     }
 
-    /// Reports a failure of a whole response, under the first partition that is fetched from `leader`.
+    /// Logs that a whole response from `leader` failed for the reason `why`. The event needs a partition, so it names
+    /// the first one that is fetched from that leader.
     pub(super) fn response_failed(&self, ctx: &mut Ctx, leader: NodeId, why: String) {
         if let Some(&key) = self.fetchers.get(&leader).and_then(|fetcher| fetcher.followed.keys().next()) {
             self.note_stall(ctx, leader, key, why);
         }
     }
 
-    /// Reports a stall if successful fetches from `fetch_offset` keep failing to advance the log although the leader
-    /// has more records. A single such fetch is normal, because the size limit can cut a batch short, but a batch with
-    /// a corrupt length looks the same.
+    /// Checks whether a successful fetch from `fetch_offset` advanced this follower's log. If fetches keep making no
+    /// progress although the leader has more records, logs a failure and backs off. One such fetch is tolerated,
+    /// because the size limit can cut a batch short.
     pub(super) fn check_progress(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, fetch_offset: i64) {
         let is_stuck = self.partitions.get(&key).is_some_and(|p| p.log.log_end_offset() == fetch_offset && p.lag() > 0);
         if !is_stuck {
@@ -62,7 +65,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Records a failure that may be transient. Returns whether such failures have lasted too long.
+    /// Records a possibly transient failure to fetch partition `key` from `leader`. Returns whether its fetches have
+    /// now been failing for `TRANSIENT_MAX_MS` or longer.
     fn keeps_failing(&mut self, ctx: &Ctx, leader: NodeId, key: PartitionKey) -> bool {
         let now = ctx.now.mono;
         let followed = self.fetchers.get_mut(&leader).and_then(|fetcher| fetcher.followed.get_mut(&key));
