@@ -172,8 +172,9 @@ pub(super) fn is_internal(topic: &str) -> bool {
     matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
 }
 
-/// Validates and deduplicates the requested topics. If any topic ID is given, names are ignored
-/// (`KafkaApis.handleTopicMetadataRequest`). `Err` rejects the whole request.
+/// Validates the topics of a Metadata request and removes duplicates. If any topic ID is given, names are ignored
+/// (`KafkaApis.handleTopicMetadataRequest`). `Err` rejects the whole request, and returns the topics so that each can
+/// be listed with the error.
 fn requested_topics(
     topics: Vec<MetadataRequestTopic>,
     version: i16,

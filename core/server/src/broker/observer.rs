@@ -28,7 +28,8 @@ use crate::{
 pub(super) struct MetadataLoader {
     /// Quorum epoch of the last batch replayed.
     epoch: i32,
-    /// Whether metadata changes are published to the replica manager.
+    /// Whether replayed metadata is passed on to the replica manager and the coordinators. False at startup, until the
+    /// broker has replayed its own registration.
     publishing: bool,
     bytes_since_snapshot: u64,
     /// Set if a metadata record could not be replayed, which indicates a bug or corruption.
@@ -59,7 +60,8 @@ impl Component for ObserverComponent {
     }
 }
 
-/// The parts of the metadata that replayed records changed.
+/// The partitions, brokers and configs that a run of metadata records changed. The broker uses it to update only the
+/// affected replicas and coordinators.
 #[derive(Debug, Default)]
 pub(super) struct Delta {
     partitions: BTreeSet<PartitionKey>,

@@ -36,15 +36,16 @@ use crate::{
 /// The first version that identifies topics by ID.
 const BY_ID_SINCE: i16 = 13;
 
-/// A Produce request that is waiting for a validation job. `opened` holds the topic and partition index of each batch,
-/// in the job's order.
+/// A Produce request that is waiting for a background job to validate its records. For each batch in the job, `opened`
+/// holds its position in `plan`, as (index of the topic, index in that topic's partition list).
 #[derive(Clone, Debug)]
 pub struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
-/// The batches to validate in a background job before they are appended, and their positions in the request.
+/// The batches of a Produce request that a background job must validate before they are appended. `jobs` holds each
+/// batch with its topic's validation rules, and `opened` holds its (topic, partition) position in the request.
 #[derive(Default)]
 struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -105,7 +106,8 @@ impl Api for ProduceRequest {
 }
 
 impl Broker {
-    /// Collects the batches that need a background job, and rejects partitions that this broker does not lead.
+    /// Returns the batches of a Produce request that are too expensive to validate inline and so need a background job.
+    /// Also marks the partitions in `topics` that this broker does not lead as rejected.
     fn collect_validation_jobs(&self, ctx: &mut Ctx, topics: &mut [PlannedTopic]) -> ValidationJobs {
         let ValidationJobs { mut jobs, mut opened } = ValidationJobs::default();
         for (topic_index, topic) in topics.iter_mut().enumerate() {
@@ -246,8 +248,9 @@ struct Merged {
 }
 
 impl Merged {
-    /// Adds one partition. `checked` is its batch, or the error from the request-level checks. `refused` is an error
-    /// that Kafka would raise later, in the replica manager.
+    /// Adds one partition of a Produce request; `planned` is (partition index, key if the topic is known). `checked` is
+    /// its batch, or the error from the request-level checks. `refused` is an error that Kafka would raise later, in
+    /// the replica manager, such as invalid `acks`.
     fn add(
         &mut self,
         name: &str,

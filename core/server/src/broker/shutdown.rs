@@ -81,7 +81,7 @@ impl Broker {
         }
     }
 
-    /// Whether the logs are being closed or are already closed.
+    /// Whether shutdown has reached the point where the logs are being flushed and closed, or are already closed.
     pub(super) fn is_closing(&self) -> bool {
         matches!(self.shutdown, Some(Shutdown::Flushing { .. } | Shutdown::Done))
     }

@@ -17,7 +17,8 @@ const PUSH_INTERVAL_MS: i32 = 300_000;
 const MAX_BYTES: i32 = 1 << 20;
 /// The accepted compression types: zstd, lz4, gzip and snappy. Uncompressed data is always accepted.
 const COMPRESSION_TYPES: [i8; 4] = [4, 3, 1, 2];
-/// The checksum of an empty subscription whose push interval is `PUSH_INTERVAL_MS`.
+/// The checksum of a telemetry subscription that has no metrics and a push interval of `PUSH_INTERVAL_MS`. Each
+/// client's subscription ID is derived from it.
 const EMPTY_SUBSCRIPTION_CHECKSUM: u32 = 0xd4c7_5bde;
 
 impl Api for GetTelemetrySubscriptionsRequest {

@@ -64,9 +64,10 @@ pub(super) struct Transactions {
     pub markers: MarkerChannel,
     /// Verifies with the transaction coordinator that a partition belongs to a transaction.
     pub verifier: Verifier,
-    /// WriteTxnMarkers requests in progress on this broker.
+    /// The WriteTxnMarkers requests in progress on this broker, by the connection on which each arrived.
     pub marking: BTreeMap<ConnId, PendingMarkers>,
-    /// AddPartitionsToTxn requests in progress.
+    /// The AddPartitionsToTxn requests that are waiting for the coordinator, by a sequence number taken from
+    /// `last_adding`.
     pub adding: BTreeMap<u64, PendingAddPartitions>,
     pub last_adding: u64,
 }

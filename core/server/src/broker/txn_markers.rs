@@ -34,12 +34,13 @@ pub struct MarkerChannel {
     channel: BrokerChannel<LeaderMarkers>,
     /// Markers whose partition leaders have yet to be looked up.
     unaddressed: Vec<Markers>,
-    /// Markers to retry at `retry_at`.
+    /// Transaction markers that could not be delivered and are sent again at `retry_at`.
     later: Vec<Markers>,
     retry_at: Time,
 }
 
-/// Markers for the partitions that one broker leads.
+/// A transaction's commit or abort markers for the partitions that one broker leads, with the epoch of the coordinator
+/// that sends them.
 #[derive(Clone, Debug)]
 struct LeaderMarkers {
     markers: Markers,
@@ -78,8 +79,8 @@ impl MarkerChannel {
 }
 
 impl Broker {
-    /// Sends pending markers and handles the responses. Returns whether the coordinator was notified of any completed
-    /// marker.
+    /// Sends the pending commit and abort markers to the partition leaders and handles their responses. Returns `true`
+    /// if it reported any marker as written to the transaction coordinator, which may then have more work.
     pub(super) fn drive_markers(&mut self, ctx: &mut Ctx) -> bool {
         let now = ctx.now.mono;
         if !self.transactions.markers.later.is_empty() && self.transactions.markers.retry_at <= now {
@@ -97,8 +98,9 @@ impl Broker {
         learned
     }
 
-    /// Queues markers by partition leader. A deleted partition needs no marker and counts as completed. Returns whether
-    /// any partition was completed that way.
+    /// Queues a transaction's commit or abort markers for the leader of each partition, or for a retry if there is no
+    /// leader. Deleted partitions need no marker and are reported to the coordinator as done; returns `true` if there
+    /// were any.
     fn route_markers(&mut self, ctx: &mut Ctx, markers: Markers) -> bool {
         let Some(coordinator_epoch) = self.transactions.coordinator.epoch(&self.image, &markers.transactional_id)
         else {
@@ -183,7 +185,7 @@ fn request(all: &[LeaderMarkers]) -> WriteTxnMarkersRequest {
     WriteTxnMarkersRequest { markers: all.iter().map(marker).collect() }
 }
 
-/// Returns the error codes by producer ID and partition.
+/// Returns the error codes of a WriteTxnMarkers response, by (producer ID, partition).
 fn errors(response: WriteTxnMarkersResponse) -> BTreeMap<(i64, TopicPartition), ErrorCode> {
     let mut errors = BTreeMap::new();
     for marker in response.markers {

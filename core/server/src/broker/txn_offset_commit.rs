@@ -62,9 +62,9 @@ impl Guarded for TxnOffsetCommitRequest {
     }
 }
 
-/// Normalizes the topics as Kafka's response does (`KafkaApis.handleTxnOffsetCommitRequest`). A topic without
-/// partitions is kept only if it is unknown. If any topic or partition is unknown, repeated topics are merged and
-/// unknown partitions come first.
+/// Rearranges the topics of a TxnOffsetCommit request so that the response lists them as Kafka's does
+/// (`KafkaApis.handleTxnOffsetCommitRequest`). A topic without partitions is kept only if it is unknown. If any topic
+/// or partition is unknown, repeated topics are merged and unknown partitions come first.
 fn normalize_topics(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
     request.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
     let is_there = |topic: &TxnOffsetCommitRequestTopic| {
@@ -101,9 +101,10 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
 }
 
 impl Broker {
-    /// Returns the verification guard and the group's offsets partition if the commit must be verified, or `None`
-    /// otherwise. As for any batch, only the transaction's first write to the partition is verified
-    /// ([`Self::verify_produce`]).
+    /// Decides whether a transactional offset commit must first be verified with the transaction coordinator. If so,
+    /// returns (verification guard, the group's `__consumer_offsets` partition), where the guard is a token that the
+    /// later append must present. As in [`Self::verify_produce`], only the transaction's first write to the partition
+    /// is verified.
     fn verify_offsets(
         &mut self,
         group_id: &str,
@@ -139,8 +140,9 @@ impl Broker {
         })
     }
 
-    /// Resumes a commit after the transaction coordinator has confirmed or denied that the group's partition is in the
-    /// transaction.
+    /// Resumes a TxnOffsetCommit request after checking that the group's `__consumer_offsets` partition is in the
+    /// transaction. `verified` holds either the verification guard, a token that permits the append, or the error to
+    /// send to the client.
     pub(super) fn offset_commit_verified(
         &mut self,
         ctx: &mut Ctx,

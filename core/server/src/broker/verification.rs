@@ -49,12 +49,14 @@ pub enum SupportedOperation {
     ImplicitPartitions,
 }
 
-/// The request to resume when the coordinator responds.
+/// A write request that is suspended until the transaction coordinator confirms that its partitions are in the
+/// transaction.
 #[derive(Clone, Debug)]
 pub enum PendingWrite {
-    /// A Produce request and its retry count.
+    /// A Produce request, and the number of times that its verification has been retried.
     Produce(ProducePlan, u32),
-    /// A TxnOffsetCommit request and its verification guard.
+    /// A TxnOffsetCommit request, with its response handle and the verification guard, a token that its append must
+    /// present.
     OffsetCommit(Reply, Box<TxnOffsetCommitRequest>, u64),
 }
 
@@ -95,7 +97,8 @@ impl Verifier {
 type Errors = BTreeMap<TopicPartition, ErrorCode>;
 
 impl Broker {
-    /// Verifies each partition that the transaction has not yet written to, then appends the request's batches.
+    /// Appends a Produce request's batches, first checking with the transaction coordinator any partition that the
+    /// transaction has not yet written to. `retries` is the number of times that this check has already been retried.
     pub(super) fn verify_produce(&mut self, ctx: &mut Ctx, mut plan: ProducePlan, retries: u32) {
         let Some(transactional_id) = plan.transactional_id.clone() else { return self.append_records(ctx, plan) };
         let supports = match plan.version {
@@ -130,8 +133,9 @@ impl Broker {
         self.verify(ctx, Verification { transactional_id, producer, supports, partitions, then });
     }
 
-    /// Whether verification is required. Clients that rely on the broker to add partitions need it regardless of the
-    /// config.
+    /// Whether a transaction's first write to a partition must be checked with the transaction coordinator. True if the
+    /// broker config enables verification, or if `supports` shows that the client relies on the broker to add
+    /// partitions.
     pub(super) fn requires_verification(&self, supports: SupportedOperation) -> bool {
         supports == SupportedOperation::ImplicitPartitions || self.image.verifies_transactions(&self.config)
     }
@@ -274,7 +278,8 @@ fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
     newest
 }
 
-/// Builds a request with one entry per transactional ID.
+/// Builds the AddPartitionsToTxn request that asks a coordinator to verify or add the partitions in `items`. It has one
+/// entry per transactional ID, for the newest producer epoch.
 fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
     let transactions = newest(items).into_iter().map(|(transactional_id, producer)| {
         let of_it = items.iter().filter(|item| item.transactional_id == transactional_id && item.producer == producer);
@@ -302,7 +307,8 @@ fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
     AddPartitionsToTxnRequest { transactions: transactions.collect(), ..Default::default() }
 }
 
-/// Returns the partition errors by transactional ID, or the top-level error.
+/// Decodes a coordinator's AddPartitionsToTxn response into each partition's error code, by transactional ID. Returns
+/// `Err` if the whole request failed or no response arrived.
 fn read(answer: &BrokerResponse<Verification>) -> Result<BTreeMap<String, Errors>, ErrorCode> {
     let response = answer.read::<AddPartitionsToTxnRequest>().ok_or(ErrorCode::NetworkException)?;
     match ErrorCode::from_code(response.error_code) {

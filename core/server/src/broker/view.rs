@@ -18,8 +18,8 @@ impl Broker {
         }
     }
 
-    /// Returns the state without the parts that are only displayed or need disk reads: records, clients and delayed
-    /// requests.
+    /// Returns a cheaper version of `view` that needs no disk reads. It omits the replicas' records, the client
+    /// connections and the delayed requests.
     pub fn brief_view(&self, now: Now) -> BrokerView {
         BrokerView {
             groups: self.groups.views(self.config.node_id),
@@ -29,7 +29,8 @@ impl Broker {
         }
     }
 
-    /// Returns only the broker's liveness and health, in constant time.
+    /// Returns a minimal view of the broker in constant time: its epoch, fencing, metadata offset, known controller and
+    /// storage error.
     pub fn bare_view(&self) -> BrokerView {
         BrokerView {
             broker_epoch: self.lifecycle.broker_epoch,

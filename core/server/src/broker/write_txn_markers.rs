@@ -40,11 +40,12 @@ const TV_UNKNOWN: i8 = -1;
 pub struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
-    /// The indexes in `parts` of the markers passed to the replica manager, in order.
+    /// For each marker that was passed to the replica manager, its index in `parts`. The replica manager returns its
+    /// results in the same order.
     produced: Vec<usize>,
 }
 
-/// One marker in one partition.
+/// The write of one producer's commit or abort marker to one partition, and its result.
 #[derive(Clone, Debug)]
 struct Part {
     producer_id: i64,
@@ -143,7 +144,8 @@ fn planned(now_ms: i64, key: PartitionKey, name: &str, end: EndMarker, transacti
 }
 
 impl Broker {
-    /// Records the replica manager's result for each marker.
+    /// Records the results of appending the markers of the WriteTxnMarkers request on `conn`, and responds if all are
+    /// complete. The replica manager reports them as a Produce `response`.
     pub(super) fn markers_written(&mut self, ctx: &mut Ctx, conn: ConnId, response: &ProduceResponse) {
         let Some(marking) = self.transactions.marking.get_mut(&conn) else { return };
         let errors = response.responses.iter().flat_map(|topic| &topic.partition_responses).map(|part| part.error_code);
@@ -153,8 +155,9 @@ impl Broker {
         self.maybe_complete_markers(ctx, conn);
     }
 
-    /// Records the group coordinator's result for a marker. Coordinator errors become NOT_LEADER_OR_FOLLOWER, because
-    /// the transaction coordinator knows only about partition leaders.
+    /// Records the group coordinator's `result` for a marker in `__consumer_offsets`; `part` identifies the
+    /// WriteTxnMarkers request and the marker in it. Coordinator errors become NOT_LEADER_OR_FOLLOWER, because the
+    /// transaction coordinator knows only about partition leaders.
     pub(super) fn group_marker_written(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
         let error = match result {
             Ok(()) => ErrorCode::None,
@@ -181,7 +184,7 @@ impl Broker {
     }
 }
 
-/// Builds the response, grouped by producer and topic.
+/// Builds a WriteTxnMarkers response from the result of each marker write, grouped by producer and topic.
 fn response(parts: Vec<Part>) -> WriteTxnMarkersResponse {
     let mut markers: Vec<WritableTxnMarkerResult> = Vec::new();
     for Part { producer_id, partition: TopicPartition { topic, partition }, error } in parts {
