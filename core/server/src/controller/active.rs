@@ -29,10 +29,10 @@ pub(super) struct Active {
     pub(super) epoch: i32,
     /// The committed metadata plus this leader's uncommitted records.
     pub(super) image: MetadataImage,
-    /// The partition index of `image`.
+    /// Lookup tables derived from `image`, such as the partitions of each broker.
     pub(super) index: Index,
     pub(super) sessions: Sessions,
-    /// Deferred responses, in offset order.
+    /// The responses that wait for their metadata records to be committed, in offset order.
     waiting: VecDeque<DeferredResponse>,
     timers: Timers,
 }
@@ -166,7 +166,8 @@ impl Controller {
         active.waiting.push_back(DeferredResponse { offset, to, answer, not_controller });
     }
 
-    /// Runs `decide` on the active state. Returns `None` if this is not the active controller.
+    /// Calls the closure `decide` with the active controller's state and returns its result, or `None` if this
+    /// controller is not active. `asker` is the (principal, API) to authorize, or `None` for an internal task.
     fn decide<T>(
         &mut self,
         ctx: &Ctx<'_>,
@@ -188,7 +189,8 @@ impl Controller {
         }))
     }
 
-    /// Appends a decision's records, and traces the decision as the cause of later events.
+    /// Applies the metadata records in `decided` to the active controller's state, appends them to the metadata log and
+    /// traces them. Fails if this node is no longer the quorum leader.
     ///
     /// An internal operation may need several batches. If a crash leaves only the first batches, the next leader
     /// recomputes the rest (Kafka: `QuorumController.appendRecords`, non-atomic results).
@@ -275,7 +277,8 @@ impl Controller {
         ctx.out.because(timer);
     }
 
-    /// Runs an internal task and appends its records.
+    /// Runs one of the controller's own tasks, such as leader balancing, and appends the metadata records that `task`
+    /// adds to the batch. Does nothing unless this controller is active.
     fn run(&mut self, ctx: &mut Ctx<'_>, task: impl FnOnce(&State<'_>, &mut Batch)) {
         let decided = self.decide(ctx, None, |state| {
             let mut batch = Batch::default();

@@ -91,7 +91,8 @@ fn alter(
     })
 }
 
-/// Returns the proposed ISR. Before version 3 it has no broker epochs.
+/// Returns the ISR that an AlterPartition request proposes, with each member's broker epoch. Before version 3 the
+/// request has no epochs, so they are -1.
 fn members(data: &PartitionData, version: i16) -> Vec<BrokerState> {
     if version >= 3 {
         return data.new_isr_with_epochs.clone();
@@ -99,7 +100,8 @@ fn members(data: &PartitionData, version: i16) -> Vec<BrokerState> {
     data.new_isr.iter().map(|&broker_id| BrokerState { broker_id, broker_epoch: -1 }).collect()
 }
 
-/// Validates a proposed ISR change (Kafka: `ReplicationControlManager.validateAlterPartitionData`).
+/// Validates an ISR change: `broker` is the requesting leader, and `asked` is the ISR that it proposes for `partition`
+/// (Kafka: `ReplicationControlManager.validateAlterPartitionData`).
 fn check(
     broker: NodeId,
     partition: &PartitionRegistration,

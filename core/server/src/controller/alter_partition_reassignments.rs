@@ -57,7 +57,8 @@ impl Command for AlterPartitionReassignmentsRequest {
     }
 }
 
-/// Builds a response entry for each partition, in request order.
+/// Builds the per-partition results of an AlterPartitionReassignments response, in request order. `answer` returns the
+/// error code and message for each partition.
 fn topic_responses(
     request: &AlterPartitionReassignmentsRequest,
     mut answer: impl FnMut(&ReassignableTopic, &ReassignablePartition) -> ApiError,
@@ -114,9 +115,9 @@ fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(
     error(ErrorCode::InvalidReplicationFactor, format!("The replication factor is changed from {from} to {to}"))
 }
 
-/// Cancels a reassignment and returns the reason to show in the trace (Kafka: `cancelPartitionReassignment`). If no
-/// original replica is in sync, the first one becomes the ISR. That can lose records, so it requires unclean leader
-/// election to be enabled.
+/// Sets up `change` to cancel the partition's reassignment, and returns a description for the event log (Kafka:
+/// `cancelPartitionReassignment`). If no original replica is in sync, the first one becomes the ISR. That can lose
+/// records, so it requires unclean leader election to be enabled.
 fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> Result<String, ApiError> {
     if !change.partition.is_reassigning() {
         return Err((ErrorCode::NoReassignmentInProgress, None));
@@ -142,8 +143,9 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Starts or changes a reassignment and returns the reason to show in the trace (Kafka: `changePartitionReassignment`).
-/// The lists of adding and removing replicas are each replaced only if the new list is not empty.
+/// Sets up `change` to reassign the partition to the replicas in `target`, and returns a description for the event log
+/// (Kafka: `changePartitionReassignment`). The lists of adding and removing replicas are each replaced only if the new
+/// list is not empty.
 fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

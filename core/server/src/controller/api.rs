@@ -20,7 +20,8 @@ use crate::metadata::{
     registration::BrokerRegistration,
 };
 
-/// The inputs to a decision, including the committed metadata and this leader's uncommitted records.
+/// The active controller's state, as passed to a request handler or periodic task. Its `image` includes this leader's
+/// uncommitted records.
 pub(super) struct State<'a> {
     pub config: &'a NodeConfig,
     pub image: &'a MetadataImage,
@@ -28,7 +29,7 @@ pub(super) struct State<'a> {
     pub sessions: &'a mut Sessions,
     pub rng: &'a mut fastrand::Rng,
     pub now: Time,
-    /// The base offset of this decision's batch.
+    /// The offset in the metadata log at which the handler's first record will be appended.
     pub next_offset: i64,
     /// The trace event that delivered the request.
     pub cause: Option<EventId>,
@@ -37,7 +38,8 @@ pub(super) struct State<'a> {
     pub loggers: &'a mut Loggers,
 }
 
-/// The records to append, and the response to send once they are committed.
+/// The result of a controller request handler: the metadata records to append, and the response to send once they are
+/// committed.
 pub(super) struct Decision<T> {
     pub batch: Batch,
     pub response: T,
@@ -62,8 +64,8 @@ pub(super) trait Command: Request {
         Some(Resource::Cluster)
     }
 
-    /// Computes the records and the response. It modifies only broker sessions; all other changes happen when the
-    /// records are applied.
+    /// Handles the request: returns the metadata records to append and the response to send once they are committed. It
+    /// changes no metadata itself, only in-memory state such as broker sessions.
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response>;
 
     /// The request's timeout. Requests that only brokers send have none.
@@ -75,7 +77,7 @@ pub(super) trait Command: Request {
     fn refuse(&self, error: ErrorCode) -> Self::Response;
 }
 
-/// An error for one element of a request.
+/// The error code and optional error message for one element of a request, such as a topic.
 pub(super) type ApiError = (ErrorCode, Option<String>);
 
 pub(super) fn error<T>(code: ErrorCode, message: impl Into<String>) -> Result<T, ApiError> {

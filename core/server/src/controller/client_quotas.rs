@@ -32,7 +32,8 @@ const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
 ];
 const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// The (type, name) pairs of a requested quota entity, one per type, in the order of Kafka's maps.
+/// A client quota entity as a request gives it: (entity type, name) pairs, where a `None` name means the type's
+/// default. There is one pair per type, in the order in which Kafka's maps iterate.
 type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {
@@ -73,7 +74,8 @@ impl Command for AlterClientQuotasRequest {
     }
 }
 
-/// Normalizes a requested entity. If a type appears twice, the last one wins.
+/// Converts a request's quota entity to (entity type, name) pairs in a fixed order, so that entities can be compared.
+/// If a type appears twice, the last one wins.
 fn normalize_entity(entity: &[EntityData]) -> RequestedEntity {
     let rank = |name: &str| EntityType::from_name(name).map_or((1, None), |kind| (0, Some(kind)));
     let parts: BTreeMap<_, _> =
@@ -99,7 +101,8 @@ fn response_entry(asked: RequestedEntity, result: Result<(), ApiError>) -> Respo
     ResponseEntryData { error_code: error.code(), error_message, entity: asked.into_iter().map(part).collect() }
 }
 
-/// Returns the records for one entry, which is applied entirely or not at all.
+/// Validates the quota changes `ops` for the entity `asked`, and returns the metadata records that apply them. One
+/// invalid change rejects them all.
 fn alter(asked: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiError> {
     let entity = entity(asked)?;
     let keys = keys_of(&entity)?;
@@ -163,8 +166,8 @@ fn is_address(text: &str) -> bool {
     bare.parse::<IpAddr>().is_ok() || text == "localhost"
 }
 
-/// Validates a quota key and its value (Kafka: `ClientQuotaControlManager.validateQuotaKeyValue`). NaN is accepted, as
-/// in Kafka.
+/// Checks that `key` is among the allowed quota `keys`, and that `value` is positive and fits the key's type (Kafka:
+/// `ClientQuotaControlManager.validateQuotaKeyValue`). NaN is accepted, as in Kafka.
 fn check(keys: &[(&str, Kind)], key: &str, value: f64) -> Result<(), ApiError> {
     let refuse = |why: String| error(ErrorCode::InvalidRequest, why);
     let Some((_, kind)) = keys.iter().find(|(known, _)| *known == key) else {

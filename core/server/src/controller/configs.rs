@@ -39,7 +39,7 @@ const LOGGER: i8 = 8;
 const MAX_VALUE_SIZE: usize = i16::MAX as usize;
 
 impl Command for IncrementalAlterConfigsRequest {
-    /// Each resource is authorized separately.
+    /// Returns `None`, because each config resource in the request is authorized separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -54,7 +54,7 @@ impl Command for IncrementalAlterConfigsRequest {
 }
 
 impl Command for AlterConfigsRequest {
-    /// Each resource is authorized separately.
+    /// Returns `None`, because each config resource in the request is authorized separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -102,8 +102,9 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether the first invalid key has an unknown operation. That fails the whole request, whereas other invalid keys
-/// fail only their resource. Keys are checked in Java `HashMap` order, as in Kafka.
+/// Whether `change` fails the whole request by using a config operation other than SET, DELETE, APPEND or SUBTRACT. As
+/// in Kafka, keys are checked in Java `HashMap` order, and an earlier APPEND or SUBTRACT on a non-list key fails only
+/// this resource instead.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -138,11 +139,12 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
     Ok(batch)
 }
 
-/// The new value of each key. `None` deletes it.
+/// The changes to one resource's configuration, as a map from config key to new value. `None` deletes the key.
 type Changes = BTreeMap<String, Option<String>>;
 
-/// Returns the new value of each key that needs a record. Unchanged keys are omitted, except for a broker, because the
-/// record makes it reload its files (KAFKA-14136).
+/// Returns the config keys that `change` modifies, with their new values. If `whole` is set (AlterConfigs), keys that
+/// the request omits are deleted. Unchanged keys are left out, except for a broker, because rewriting a key makes it
+/// reload its files (KAFKA-14136).
 fn changed(
     resource: &ConfigResource,
     change: &ResourceChange,
@@ -271,7 +273,8 @@ fn check_broker_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Returns the parsed value of every key in the scope. Unset keys inherit the broker's value.
+/// Returns the effective value of every config key in `scope` (such as topic or group), or an error if one is invalid.
+/// `all` holds the explicitly set values, and `inherited` supplies the broker's value for the other keys.
 fn values_of(
     scope: Scope,
     all: &BTreeMap<String, String>,
@@ -359,7 +362,7 @@ fn push(batch: &mut Batch, resource: &ConfigResource, key: &str, value: Option<S
     }
 }
 
-/// Validates a new topic's configuration and returns its records.
+/// Validates the configs of a topic that is being created, and returns the metadata records that set them.
 pub(super) fn of_new_topic(topic: &CreatableTopic, state: &State<'_>) -> Result<Batch, ApiError> {
     let nulls: Vec<&str> = topic.configs.iter().filter(|c| c.value.is_none()).map(|c| c.name.as_str()).collect();
     if !nulls.is_empty() {

@@ -20,7 +20,7 @@ use super::{
 use crate::metadata::registration::PartitionRegistration;
 
 impl Command for CreatePartitionsRequest {
-    /// Each topic is authorized separately.
+    /// Returns `None`, because each topic in the request is authorized separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -50,8 +50,8 @@ impl Command for CreatePartitionsRequest {
         Decision { batch, response: CreatePartitionsResponse { results, ..Default::default() } }
     }
 
-    /// No timeout applies if every topic is a duplicate, because Kafka then does not call the controller
-    /// (`ControllerApis.createPartitions`).
+    /// Returns the request's timeout, or `i32::MAX` if every topic is listed more than once. Kafka rejects such a
+    /// request without calling the controller, so it cannot time out (`ControllerApis.createPartitions`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);

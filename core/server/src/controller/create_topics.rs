@@ -33,8 +33,8 @@ use crate::metadata::{
 const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Command for CreateTopicsRequest {
-    /// Returns `None`, because a principal without Create on the cluster may still have it on individual topics
-    /// (`ControllerApis.createTopics`).
+    /// Returns `None`, so that topics are authorized one by one. A principal without the Create permission on the
+    /// cluster may still have it on individual topics (`ControllerApis.createTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -84,8 +84,8 @@ impl Command for CreateTopicsRequest {
         Decision { batch, response }
     }
 
-    /// No timeout applies if every topic is rejected up front, because Kafka then does not call the controller
-    /// (`ControllerApis.createTopics`).
+    /// Returns the request's timeout, or `i32::MAX` if every topic is a duplicate or is the metadata topic. Kafka
+    /// rejects such a request without calling the controller, so it cannot time out (`ControllerApis.createTopics`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
@@ -109,8 +109,8 @@ fn failed(name: &str, error: ErrorCode, error_message: Option<String>) -> Creata
     }
 }
 
-/// Rejects a request that creates too many partitions in total. The 32-bit sum can overflow, as in Kafka
-/// (`ReplicationControlManager.validateTotalNumberOfPartitions`).
+/// Rejects a CreateTopics request that creates too many partitions in total; `default` is the count for a topic that
+/// gives none. The 32-bit sum can overflow, as in Kafka (`ReplicationControlManager.validateTotalNumberOfPartitions`).
 fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i32) -> Result<(), ApiError> {
     let partitions = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
         (0, -1) => default,
@@ -231,8 +231,9 @@ fn assigned(topic: &CreatableTopic, state: &State<'_>) -> Result<Partitions, Api
     Ok(partitions)
 }
 
-/// Returns the new topic's effective configs, using the controller's own configuration for the broker defaults. Values
-/// are returned as given (Kafka: `KafkaConfigSchema.resolveEffectiveTopicConfigs`).
+/// Returns a new topic's effective configs, for the CreateTopics response. Keys that the request sets keep their text
+/// unparsed, and the others take the broker defaults as this controller sees them (Kafka:
+/// `KafkaConfigSchema.resolveEffectiveTopicConfigs`).
 fn effective_configs(topic: &CreatableTopic, state: &State<'_>) -> Vec<CreatableTopicConfigs> {
     let describe = |key: &ConfigKey| {
         let asked = topic.configs.iter().rev().find(|c| c.name == key.name).and_then(|c| c.value.clone());

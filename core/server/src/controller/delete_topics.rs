@@ -20,8 +20,8 @@ use super::{
 use crate::metadata::image::TopicImage;
 
 impl Command for DeleteTopicsRequest {
-    /// Returns `None`, because a principal without Delete on the cluster may still have it on individual topics
-    /// (`ControllerApis.deleteTopics`).
+    /// Returns `None`, so that topics are authorized one by one. A principal without the Delete permission on the
+    /// cluster may still have it on individual topics (`ControllerApis.deleteTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }

@@ -144,7 +144,7 @@ pub struct Controller {
     config: Arc<NodeConfig>,
     rng: fastrand::Rng,
     raft: Raft,
-    /// The bootstrap records of a new cluster.
+    /// The initial metadata records, which the first active controller of a new cluster appends to the metadata log.
     bootstrap: Arc<Vec<MetadataRecord>>,
     /// The committed metadata.
     committed: MetadataImage,
@@ -379,8 +379,8 @@ impl Controller {
         Some(())
     }
 
-    /// Decodes and runs a broker's request, and reports to the driver which broker the connection belongs to. Returns
-    /// `None` if the request is malformed.
+    /// Decodes and handles a request that a broker sent. `broker_id` extracts the sender's id, which is reported to the
+    /// I/O driver as the connection's peer. Returns `None` if the request is malformed.
     fn read_from_broker<R: Command>(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -394,7 +394,8 @@ impl Controller {
         Some(())
     }
 
-    /// Responds immediately, from this controller's local state.
+    /// Decodes a request and responds immediately with the result of `response`, without writing to the metadata log.
+    /// Returns `None` if the request is malformed.
     fn respond_locally<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
