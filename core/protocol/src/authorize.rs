@@ -22,7 +22,7 @@ pub enum Operation {
     IdempotentWrite = 12,
 }
 
-/// Kafka's `ResourceType`.
+/// The type of resource to which an ACL applies (Kafka: `ResourceType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ResourceType {
     Topic,
@@ -87,7 +87,8 @@ impl Resource<'_> {
     }
 }
 
-/// Whether `principal` is authorized to call `api` on `resource`.
+/// Whether `principal` is authorized to call `api` on `resource`. If `acls` is `None`, there is no authorizer and
+/// everything is allowed.
 ///
 /// # Panics
 /// If `api` does not apply to this type of resource.
@@ -96,14 +97,15 @@ pub fn may(acls: Option<&[Acl]>, principal: &str, api: ApiKey, resource: Resourc
     is_allowed(acls, principal, operation, resource)
 }
 
-/// Returns the operations that `principal` may perform on `resource`, as a bit field (KIP-430).
+/// Returns the operations that `principal` may perform on `resource`, as a bit field in which bit N stands for the
+/// `Operation` with code N (KIP-430). If `acls` is `None`, all supported operations are allowed.
 pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Resource<'_>) -> i32 {
     let allowed = resource.operations().iter().filter(|&&op| is_allowed(acls, principal, op, resource));
     allowed.fold(0, |bits, &operation| bits | 1 << operation as i8)
 }
 
-/// Whether `principal` may perform the operation on `resource` (`Authorizer.authorize`). This is the extension point
-/// for a real authorizer.
+/// Whether an ACL grants `principal` access to this type of resource, or `acls` is `None` (`Authorizer.authorize`). The
+/// operation is ignored for now; this is the extension point for a real authorizer.
 pub fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))

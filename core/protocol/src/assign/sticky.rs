@@ -58,8 +58,9 @@ struct Claims {
 }
 
 impl Claims {
-    /// Resolves conflicting ownership claims by generation. With `eager`, the claim processed later wins instead,
-    /// because Java reads the earlier claim's generation from a field that eager members leave unset.
+    /// Determines which member owns each partition, from the partitions that the members report. If two report the same
+    /// one, the newer generation wins. With `eager` (the non-cooperative assignor), the member processed later wins
+    /// instead, because Java reads the earlier member's generation from a field that is unset.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
@@ -97,16 +98,17 @@ impl Claims {
     }
 }
 
-/// Assignment for identical subscriptions: every member gets the minimum quota, and some get one more
-/// (`ConstrainedAssignmentBuilder`).
+/// Builds a sticky assignment for members with identical subscriptions (`ConstrainedAssignmentBuilder`). Every member
+/// gets the partition count divided by the member count, rounded down, and some get one more.
 struct Constrained {
     min_quota: usize,
     max_quota: usize,
-    /// The number of members that should end up above the minimum quota. `over_min` counts those that already are.
+    /// The number of members that must get one partition more than `min_quota`, because the partitions do not divide
+    /// evenly. `over_min` counts those chosen so far.
     over_min_expected: usize,
     over_min: usize,
     assignment: Assignment,
-    /// Partitions revoked from members that were over their quota.
+    /// Partitions taken from members that owned more than their share, each with that member's ID.
     revoked: BTreeMap<TopicPartition, String>,
     under_min: Vec<String>,
     exactly_min: VecDeque<String>,

@@ -18,14 +18,14 @@ impl Field {
         (self.get)(config)
     }
 
-    /// Sets the field from a validated `value`. In an unsigned 64-bit field, Kafka's -1 for "never" becomes the longest
-    /// possible time. A narrower field is left unchanged if it cannot hold the value.
+    /// Sets this key's field in `config` from `value`, which must already be validated. In a `u64` field, Kafka's -1
+    /// for "never" becomes `i64::MAX`. A narrower field is left unchanged if it cannot hold the value.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
 }
 
-/// The topic keys that partitions or the controller implement.
+/// The topic config keys that have an effect in Kafka Lab, because partitions or the controller implement them.
 pub const TOPIC_ACTED_ON: &[&str] = &[
     "cleanup.policy",
     "compression.gzip.level",
@@ -52,7 +52,8 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "unclean.leader.election.enable",
 ];
 
-/// The keys that a node reads together at startup to determine its addresses, roles and directories.
+/// The broker config keys that determine a node's ID, addresses, roles and directories. They are read together, and
+/// only at startup.
 pub const NODE_ACTED_ON: &[&str] = &[
     "advertised.listeners",
     "broker.id",
@@ -68,19 +69,20 @@ pub const NODE_ACTED_ON: &[&str] = &[
     "process.roles",
 ];
 
-/// Connection limits, which a server reads from its configuration layers.
+/// The broker config keys that limit connections. A server looks them up by name, because they have no `NodeConfig`
+/// field.
 pub(crate) const CONNECTION_LIMITS: &[&str] =
     &["max.connection.creation.rate", "max.connections", "max.connections.per.ip", "max.connections.per.ip.overrides"];
 
-/// The keys that also take effect with the prefix `listener.name.NAME.`.
+/// The broker config keys that can also be set for a single listener, with the prefix `listener.name.NAME.`.
 pub const LISTENER_ACTED_ON: &[&str] = &["max.connection.creation.rate", "max.connections"];
 
 pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// Parses a validated number. A number that does not fit `T` becomes `i64::MAX`, or `otherwise` if that does not fit
-/// either.
+/// Parses a validated config value into the integer type `T`. A number outside the range of `T`, such as -1 for an
+/// unsigned type, becomes `i64::MAX`. If `T` cannot hold that either, returns `otherwise`.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
     // A negative time means "never".
@@ -234,8 +236,8 @@ impl NodeConfig {
     }
 }
 
-/// Returns Kafka's default for the field of key `name`, in the field's unit. If the setting has keys in several units,
-/// the default comes from the coarsest one.
+/// Returns Kafka's default for the broker key `name` as text, in that key's unit. A key without a default of its own,
+/// such as `log.retention.ms`, takes that of the matching topic key. Panics if `name` is not a broker key.
 pub fn default_of_field(name: &str) -> String {
     let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {

@@ -74,7 +74,8 @@ pub enum Update {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Synonym {
     pub name: &'static str,
-    /// The factor that converts the synonym's unit to the key's.
+    /// The factor by which the synonym's value is multiplied to get the main key's unit, such as 3,600,000 from hours
+    /// to milliseconds.
     pub times: i64,
 }
 
@@ -91,7 +92,8 @@ pub struct ConfigKey {
     pub update: Update,
     /// Whether Kafka hides the key from its documentation and listings.
     pub internal: bool,
-    /// The synonyms in order of precedence. A broker key's list includes the key itself.
+    /// The broker keys that can supply this key's value, in order of precedence. A broker key's list includes the key
+    /// itself.
     pub synonyms: Vec<Synonym>,
     /// Kafka Lab's one-sentence description of the key.
     pub documentation: &'static str,
@@ -189,7 +191,7 @@ fn table() -> &'static [Vec<ConfigKey>; 5] {
     TABLE.get_or_init(|| read(include_str!("keys.txt"), include_str!("docs.txt")))
 }
 
-/// Parses the embedded key and documentation tables.
+/// Parses the contents of `keys.txt` and `docs.txt` into one list of config keys per `Scope`, each sorted by name.
 ///
 /// # Panics
 /// If either is malformed.

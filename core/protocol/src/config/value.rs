@@ -3,7 +3,7 @@
 
 use super::table::{self, ConfigKey, Kind, Scope};
 
-/// A key's constraint in addition to its type.
+/// A constraint on a config key's value beyond its type, such as a range or a set of allowed words.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Limit {
     Any,
@@ -16,7 +16,8 @@ pub enum Limit {
         words: &'static str,
         any_case: bool,
     },
-    /// A list whose items must be among `words`. If `words` is `None`, any item is allowed.
+    /// A list whose items must be among the comma-separated `words`, or may be anything if `words` is `None`. `empty`
+    /// says whether an empty list is allowed.
     List {
         words: Option<&'static str>,
         empty: bool,
@@ -31,7 +32,8 @@ pub enum Limit {
 }
 
 impl Limit {
-    /// Parses a constraint from `keys.txt`.
+    /// Parses the constraint column of `keys.txt`, such as `0..1` or `one of a,b`. Unrecognized text means no
+    /// constraint.
     pub(super) fn parse(text: &'static str) -> Self {
         let list = |text: &'static str, empty| Self::List { words: text.strip_prefix(" of "), empty };
         if let Some(words) = text.strip_prefix("one of ") {
@@ -66,17 +68,19 @@ fn is_class(name: &str) -> bool {
         && table::keys(Scope::Broker).iter().any(|key| key.kind == Kind::Class && key.default == Some(name))
 }
 
-/// Formats the error message for an invalid config value (Kafka: `ConfigException`).
+/// Formats Kafka's error message for an invalid `value` of the config key `name`, with `why` as the reason (Kafka:
+/// `ConfigException`).
 pub fn invalid(value: &str, name: &str, why: impl std::fmt::Display) -> String {
     format!("Invalid value {value} for configuration {name}: {why}")
 }
 
-/// Trims like Java's `String.trim`.
+/// Removes leading and trailing spaces and ASCII control characters up to U+0020, like Java's `String.trim`.
 pub fn trim(text: &str) -> &str {
     text.trim_matches(|c: char| c <= ' ')
 }
 
-/// Splits a list, dropping whitespace around commas and keeping empty items (Kafka: `COMMA_WITH_WHITESPACE`).
+/// Splits a comma-separated config value into its items. Whitespace around commas is dropped, and empty items are kept
+/// (Kafka: `COMMA_WITH_WHITESPACE`).
 pub fn items(value: &str) -> Vec<&str> {
     let value = trim(value);
     if value.is_empty() {
@@ -223,7 +227,7 @@ impl ConfigKey {
         Ok(items.join(","))
     }
 
-    /// Describes the valid values, for users.
+    /// Describes this key's valid values for users, such as "true or false" or "a whole number from 1 to 9, or -1".
     pub fn allowed(&self) -> String {
         let of = |words: &str| words.replace(',', ", ");
         match (&self.limit, self.kind) {
