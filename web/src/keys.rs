@@ -14,7 +14,7 @@ use crate::{
     ui::{Dialog, Dock, Layout, Tab, UiAction, UiHandle},
 };
 
-/// The shortcuts and their descriptions, for the help dialog.
+/// The keyboard shortcuts as (keys, description) pairs, for the help dialog.
 pub const KEYS: [(&str, &str); 23] = [
     ("Space", "play or pause; a focused button is pressed with Enter"),
     ("→ ←", "next, previous event"),
@@ -124,7 +124,8 @@ fn toggle(ui: &UiHandle, dock: Dock) {
     ui.dispatch(UiAction::Dock(if ui.dock == Some(dock) { None } else { Some(dock) }));
 }
 
-/// Applies `action` to the focused broker, controller or consumer.
+/// Performs an action on the broker, controller or consumer that has the keyboard focus (`target`). `action` chooses it
+/// from the node's id and process state. Shows an error if no node is focused.
 fn on_node(target: Option<&Element>, snapshot: &Snapshot, lab: &Lab, action: fn(NodeId, ProcessState) -> Action) {
     let group = target.and_then(|target| target.closest("[data-node]").ok().flatten());
     let id = group.and_then(|group| group.get_attribute("data-node")).and_then(|id| id.parse().ok()).map(NodeId);

@@ -10,7 +10,8 @@ const INTERVAL_MS: u64 = 1000;
 
 pub(super) struct Autosave {
     address: String,
-    /// The session that was last stored under `address`, in link form.
+    /// The Sandbox session (scenario, seed and actions) that was last saved under `address`, encoded as in a share
+    /// link.
     session: String,
     checked_at: Time,
 }
@@ -20,8 +21,8 @@ impl Autosave {
         Self { address: address.into(), session, checked_at: Time::ZERO }
     }
 
-    /// Stores the session if it has changed. Stores nothing unless `is_sandbox` is set; it is false during a lesson, an
-    /// interview or a hidden fault.
+    /// Saves the Sandbox session if it has changed. Does nothing during a lesson, an interview or the "Find the fault"
+    /// exercise (`is_sandbox` is false).
     pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
         let now = backend.now();
         if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {

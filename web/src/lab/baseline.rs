@@ -9,14 +9,16 @@ use lab_core::{seam::Time, trace::Event, view::ClusterView};
 
 use crate::backend::Backend;
 
-/// The longest that a rerun may block the page.
+/// The maximum wall-clock time for which a rerun with another setting may block the page. A longer rerun continues
+/// during playback.
 pub(super) const MAX_BLOCKING_MS: f64 = 300.0;
-/// The baseline run advances in increments of this length.
+/// The simulated time, in microseconds, by which the baseline (comparison) run is advanced at once.
 const STRETCH_US: u64 = 1_000_000;
 
-/// The baseline run that the current run is a variation of.
+/// The original run that the current run repeats with a changed setting. The charts and the timeline draw it for
+/// comparison.
 pub struct Baseline {
-    /// The baseline's branch index and number of actions.
+    /// Identifies the baseline run, as (index of its timeline branch, number of actions on that branch).
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
@@ -32,18 +34,21 @@ impl PartialEq for Baseline {
 }
 
 impl Baseline {
-    /// The baseline's visible events, oldest first, up to slightly beyond the current time.
+    /// Returns the baseline run's events, oldest first, up to slightly beyond the current time. Background events such
+    /// as heartbeats are omitted.
     pub fn events(&self) -> Ref<'_, Vec<Event>> {
         self.events.borrow()
     }
 }
 
-/// The part of the baseline run that has been computed so far.
+/// A cache of the baseline run (the original that the current run repeats with a changed setting), as far as it has
+/// been simulated.
 #[derive(Default)]
 pub(super) struct BaselineCache(Option<Rc<Baseline>>);
 
 impl BaselineCache {
-    /// Returns the baseline run, advanced to slightly beyond the current time.
+    /// Returns the baseline run, simulated to slightly beyond the current time, or `None` if the current run is not a
+    /// rerun. While `is_fast_forwarding`, returns the cached value without advancing it.
     pub fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
         let now = backend.now();
         let run = backend.original()?;

@@ -25,7 +25,7 @@ use crate::{
 impl Lab {
     // Playback.
 
-    /// Advances playback by one animation frame.
+    /// Advances playback by one animation frame. `elapsed_ms` is the wall-clock time since the previous frame.
     pub fn tick(&self, elapsed_ms: f64) {
         // An animation frame that was requested before a pause can fire after it.
         if !self.read(|state| state.playback.is_playing()) {
@@ -37,13 +37,14 @@ impl Lab {
         }
     }
 
-    /// Sets the scene that paces playback: time slows down while one of its messages is in flight. `None` restores the
-    /// Sandbox's pacing.
+    /// Sets the lesson diagram (`scene`) that controls the playback pace: time slows down while a message that it draws
+    /// is in flight. `None` restores the Sandbox's pacing.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
         self.0.state.borrow_mut().playback.set_scene(scene);
     }
 
-    /// Sends a line to a Kafka tool. Time advances until the tool finishes, even if playback was paused.
+    /// Runs `line` as a Kafka CLI tool command, or sends it as input to the running tool. Simulated time advances until
+    /// the tool finishes, even if playback was paused.
     pub fn type_line(&self, line: &str) -> Result<(), String> {
         self.act(&Action::Type { line: line.into() })?;
         self.change(|state| state.playback.wait_for_tool(&mut state.backend));
@@ -95,7 +96,7 @@ impl Lab {
         self.change(|state| state.playback.set_speed(speed));
     }
 
-    /// Selects the next faster (1) or slower (-1) speed.
+    /// Changes the playback speed to the next faster preset if `by` is 1, or the next slower one if it is -1.
     pub fn shift_speed(&self, by: isize) {
         self.change(|state| state.playback.shift_speed(by));
     }
@@ -130,7 +131,8 @@ impl Lab {
         })
     }
 
-    /// Fast-forwards towards the target for at most `most_ms` of wall-clock time. Returns whether there was a target.
+    /// Continues a fast-forward to its target time or condition, for at most `most_ms` of wall-clock time. Returns
+    /// `false` if no fast-forward was in progress.
     fn fast_forward(&self, most_ms: f64) -> bool {
         let has_target = self.read(|state| state.playback.is_fast_forwarding());
         if has_target {
@@ -152,7 +154,8 @@ impl Lab {
         self.run_beside(|backend| backend.rebuild(text))
     }
 
-    /// Returns the current branch's name, which lists how it differs from the first run.
+    /// Returns the name of the timeline branch on screen. For a rerun, the name lists how it differs from the first
+    /// run.
     pub fn shown_run(&self) -> String {
         let branches = self.0.state.borrow().backend.branches();
         branches.into_iter().find(|branch| branch.current).map(|branch| branch.name).unwrap_or_default()
@@ -170,7 +173,8 @@ impl Lab {
         Ok(())
     }
 
-    /// Returns the current session in link form if it can be rerun with this setting.
+    /// Checks that the current run can be rerun with `setting` (`KEY=VALUE`). Returns its session encoded as in a share
+    /// link, or the reason why it cannot be rerun.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         check_setting(setting)?;
         self.0.state.borrow().backend.can_vary(setting)
@@ -199,8 +203,8 @@ impl Lab {
         });
     }
 
-    /// Handles the primary button: starts the step's action, unless the learner has to perform it, and plays until the
-    /// step's goal is met.
+    /// Starts the current lesson step and plays until its goal is met. The step's script runs only in an `Observe`
+    /// step; otherwise the learner has to act.
     pub(crate) fn run_step(&self) {
         self.start_step(|kind| *kind == StepKind::Observe);
     }
@@ -220,13 +224,14 @@ impl Lab {
         });
     }
 
-    /// Runs the semicolon-separated script lines of an offered action, and resumes playback.
+    /// Handles one of a lesson step's action buttons: runs its script, `lines`, whose commands are separated by
+    /// semicolons. Also resumes playback.
     pub(crate) fn take_offer(&self, lines: &str) {
         self.change_course(|course| course.queue_offer(lines));
         self.start_step(|_| false);
     }
 
-    /// Handles a button on a scene: performs the action and resumes playback to show its effect.
+    /// Handles a button in the lesson's diagram: performs `action` and resumes playback to show its effect.
     pub(crate) fn act_on_scene(&self, action: &Action) {
         // Resume first. On a paused cluster the action would complete its step immediately, and nothing would pause
         // playback again.
@@ -238,7 +243,8 @@ impl Lab {
         }
     }
 
-    /// Returns the cluster to the start of the current step, discarding what happened since.
+    /// Rewinds the cluster to the start of the current lesson step and pauses, so that the learner can try the step
+    /// again on a new branch.
     pub(crate) fn replay_step(&self) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
@@ -251,7 +257,8 @@ impl Lab {
         });
     }
 
-    /// Plays a run of the what-if comparison on the scene, from the lesson's start.
+    /// Plays one run of the lesson's what-if comparison in place of the learner's cluster, from the lesson's start.
+    /// `run` is its index, and `session` is its recording.
     pub(crate) fn watch(&self, run: usize, session: &Session) {
         self.back_to_my_run();
         let Some(lesson) = self.lesson() else { return };
@@ -265,7 +272,7 @@ impl Lab {
         }
     }
 
-    /// Returns from a what-if run to the learner's own cluster.
+    /// Restores the learner's own cluster if a run of the lesson's what-if comparison is being shown in its place.
     fn stop_watching(&self) {
         let what_if = self.0.state.borrow_mut().what_if.take();
         if let Some(what_if) = what_if {
@@ -279,12 +286,13 @@ impl Lab {
 
     // Questions.
 
-    /// Edits the answer to the question on screen, unless it is locked in.
+    /// Applies `change` to the learner's unfinished answer to the question on screen. Does nothing once the answer is
+    /// locked in.
     pub fn draft(&self, change: impl FnOnce(&mut Draft)) {
         self.change_course(|course| course.edit_draft(change));
     }
 
-    /// Pauses the simulation and asks a question about the cluster's current state.
+    /// Pauses the simulation and shows the lesson's question named `quiz`, computed for the cluster's current state.
     pub fn ask(&self, quiz: &str) {
         // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
         self.back_to_my_run();
@@ -318,7 +326,8 @@ impl Lab {
         });
     }
 
-    /// Demonstrates the answer to the current question by playing its actions on a separate branch.
+    /// Shows the answer to the current quiz question by playing the actions that it asks about on a separate timeline
+    /// branch.
     pub fn show_me(&self) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
@@ -332,7 +341,8 @@ impl Lab {
         });
     }
 
-    /// Returns from a demonstrated answer or a what-if run to the learner's own run.
+    /// Returns to the learner's own run if the page is showing another one: the demonstration of a quiz answer, or a
+    /// what-if comparison run.
     pub fn back_to_my_run(&self) {
         self.stop_watching();
         let back = self.0.state.borrow_mut().course.as_mut().and_then(Course::end_demonstration);
@@ -344,7 +354,8 @@ impl Lab {
 
     // Interviews.
 
-    /// Downloads the questions of the chosen modules, then starts the interview.
+    /// Downloads the questions of the course modules chosen in `wish`, then starts a practice interview. `has_clock`
+    /// enables its countdown.
     pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
         let lab = self.clone();
         spawn_local(async move {
@@ -362,7 +373,7 @@ impl Lab {
         });
     }
 
-    /// Changes the interview and stores it.
+    /// Applies `edit` to the current interview, if there is one, and saves it to storage.
     fn edit_interview(&self, edit: impl FnOnce(&mut Interview)) {
         self.change(|state| {
             if let Some(interview) = &mut state.interview {
@@ -410,7 +421,8 @@ impl Lab {
 
     // Hidden faults.
 
-    /// Replaces the hidden fault with a new one and resumes playback.
+    /// Injects a random hidden fault for the "Find the fault" exercise, removing any previous one, and resumes
+    /// playback.
     pub fn break_something(&self) {
         self.try_change(|state| {
             if let Some(mystery) = state.mystery.take() {
@@ -425,7 +437,8 @@ impl Lab {
         });
     }
 
-    /// Submits the user's guess, and pauses if it reveals the fault.
+    /// Submits the user's guess that `broker` has the hidden `fault`. Pauses playback if the fault is now revealed,
+    /// which happens after a correct guess or a second wrong one.
     pub fn name_fault(&self, broker: NodeId, fault: Fault) {
         self.change(|state| {
             if state.mystery.as_mut().is_none_or(|mystery| mystery.guess(broker, fault)) {

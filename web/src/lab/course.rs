@@ -30,17 +30,19 @@ pub struct Course {
     /// The index of the first event that counts towards the lesson's goals.
     from: u64,
     branch: usize,
-    /// While an answer is demonstrated on its own branch: the branch and time to return to.
+    /// The (branch index, time) of the learner's own run to return to. Set only while a quiz answer is being
+    /// demonstrated on a separate branch.
     pub(super) back_to: Option<(usize, Time)>,
-    /// The demonstration branch and the evidence observed on it.
+    /// While a quiz answer is being demonstrated: the index of its timeline branch, and the facts observed there. They
+    /// do not count towards the lesson's goals.
     aside: Option<(usize, Evidence)>,
     /// The number of questions asked, which gives each its own seed.
     pub(super) count: u64,
     /// The progress last saved to storage; `None` if the lesson only supplies an interview question.
     remembered: Option<LessonProgress>,
-    /// The number of actions taken when all goals were met.
+    /// The number of actions that the learner had taken when all goals were first met, or `None` until then.
     passed_with: Option<usize>,
-    /// The position last saved to storage.
+    /// The learner's position in the lesson, as last saved to storage.
     left: SavedPosition,
     pub(super) stepper: Stepper,
 }
@@ -56,10 +58,10 @@ pub struct CourseView {
     pub steps: usize,
     pub goals: Vec<GoalState>,
     pub passed: bool,
-    /// The number of actions that the learner took to pass, and the lesson's par (the minimum needed).
+    /// (actions that the learner took to pass, minimum actions needed), or `None` until the lesson is passed.
     pub acts: Option<(usize, usize)>,
     pub asked: Option<ActiveQuestion>,
-    /// The lesson's questions, once all goals are met.
+    /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
     pub questions: Vec<Offered>,
     /// The partition that the step is about.
     pub about: Option<TopicPartition>,
@@ -77,8 +79,8 @@ impl Course {
         Self::resume(lesson, backend, backend.view(), start)
     }
 
-    /// Resumes a lesson at a saved position. `backend` is the cluster at that position, and `begin` is its view at the
-    /// start of the lesson.
+    /// Resumes a lesson at the saved position `left`. `backend` is the cluster at that position, and `begin` is its
+    /// view at the start of the lesson.
     pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: SavedPosition) -> Self {
         let progress = Progress::begin(&lesson, &begin);
         let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
@@ -116,7 +118,8 @@ impl Course {
         }
     }
 
-    /// Saves the position for the next page load. A demonstrated answer is not saved.
+    /// Saves the learner's position in the lesson for the next page load. Does nothing while a demonstrated answer or a
+    /// rerun with a changed setting is on screen.
     pub(super) fn save_position(&mut self, backend: &Backend) {
         if backend.original().is_some() {
             // A run with a changed setting is not saved either.
@@ -140,7 +143,8 @@ impl Course {
         }
     }
 
-    /// Creates the state for one interview question, without tracking progress in its lesson.
+    /// Creates a `Course` that only asks the lesson's question named `quiz`, for an interview. It does not save
+    /// progress in the lesson.
     pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
         course.ask_by_name(backend, quiz);
@@ -151,7 +155,8 @@ impl Course {
         &self.lesson
     }
 
-    /// Returns the variables and the evidence that a condition is evaluated against.
+    /// Returns the lesson's variables and the facts observed so far, which are needed to evaluate a condition such as
+    /// `until EXPRESSION`.
     pub fn goal_context(&self) -> (Variables, Evidence) {
         (self.progress.variables(&self.lesson), self.progress.evidence.clone())
     }
@@ -162,12 +167,14 @@ impl Course {
         self.predict(backend);
     }
 
-    /// Notes that the learner has stepped to another event, which a goal may require.
+    /// Counts one use of the previous or next event control, because a lesson goal may require the learner to step
+    /// through events.
     pub fn note_event_step(&mut self) {
         self.progress.evidence.learner.stepped += 1;
     }
 
-    /// Ends the demonstration of an answer, if there is one. Returns the branch and time to return to.
+    /// Ends the demonstration of a quiz answer. Returns the (branch index, time) of the learner's own run, or `None` if
+    /// no demonstration was in progress.
     pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
         self.back_to.take()
     }
@@ -183,7 +190,8 @@ impl Course {
         }
     }
 
-    /// Asks the current step's prediction question, if it has one.
+    /// Clears the question on screen, then asks the current step's question if it is a prediction step that the learner
+    /// has not answered yet.
     fn predict(&mut self, backend: &Backend) {
         self.asked = None;
         let lesson = self.lesson.clone();
@@ -196,7 +204,8 @@ impl Course {
         }
     }
 
-    /// Processes the events since the last call.
+    /// Updates the lesson's progress from the cluster's events since the last call, and checks that the question on
+    /// screen still applies. `playing` is whether playback is running.
     pub fn observe(&mut self, backend: &Backend, view: &ClusterView, playing: bool) {
         if self.back_to.is_some() {
             return self.observe_demonstration(backend, view);
@@ -206,8 +215,8 @@ impl Course {
         self.revalidate_question(backend, playing);
     }
 
-    /// Processes the events of a demonstration branch. They do not count towards goals, but lost and duplicated records
-    /// are marked as in the learner's run.
+    /// Processes the events of the branch on which a quiz answer is being demonstrated. They do not count towards
+    /// goals, but lost and duplicated records are marked as in the learner's run.
     fn observe_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         self.aside.take_if(|(of, _)| *of != branch);
@@ -304,8 +313,8 @@ impl PendingLesson {
     }
 }
 
-/// Returns the number of events before the current branch's earliest fork. A learner can rewind to before the lesson's
-/// start and act there.
+/// Returns the number of events before the earliest fork in the current timeline branch's ancestry, or `u64::MAX` for
+/// the root branch. That fork can precede the lesson's start if the learner rewound and acted there.
 fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));

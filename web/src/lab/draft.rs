@@ -6,20 +6,22 @@ use lab_lessons::{Kind, Reply, quiz::Question};
 pub struct Draft {
     /// Indexes of the chosen options. For an ordering question, all options in the learner's order.
     pub chosen: Vec<usize>,
-    /// A number or free text.
+    /// The text that the learner has typed, for a numeric or free-text question.
     pub typed: String,
     /// Whether the free text has been submitted and the key points are shown next to it.
     pub told: bool,
 }
 
 impl Draft {
-    /// Creates an empty draft. An ordering question starts with the order as listed.
+    /// Creates an empty answer to `question`. For an ordering question, it starts with the options in their listed
+    /// order.
     pub(super) fn new(question: &Question) -> Self {
         let chosen = if question.kind == Kind::Order { (0..question.options.len()).collect() } else { Vec::new() };
         Self { chosen, ..Self::default() }
     }
 
-    /// Returns the answer if the draft is complete.
+    /// Returns the learner's input as an answer to a question of the given `kind`, or `None` if the input is
+    /// incomplete.
     pub fn reply(&self, kind: Kind) -> Option<Reply> {
         match kind {
             Kind::Number => self.typed.trim().parse().ok().map(Reply::Number),
@@ -29,7 +31,8 @@ impl Draft {
         }
     }
 
-    /// Toggles an option if `several` is set, and otherwise makes it the only choice.
+    /// Selects the answer option with index `option`. If the question allows `several` choices, toggles it; otherwise
+    /// it replaces the previous choice.
     pub fn choose(&mut self, option: usize, several: bool) {
         match (several, self.chosen.iter().position(|chosen| *chosen == option)) {
             (true, Some(at)) => {
@@ -40,7 +43,8 @@ impl Draft {
         }
     }
 
-    /// Moves the item at `place` one position earlier or later.
+    /// Moves the option at index `place` of an ordering answer by one position: towards the end if `later` is set,
+    /// otherwise towards the start.
     pub fn shift(&mut self, place: usize, later: bool) {
         let other = if later { place.checked_add(1) } else { place.checked_sub(1) };
         if let Some(other) = other.filter(|other| *other < self.chosen.len()) {

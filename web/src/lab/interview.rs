@@ -40,9 +40,9 @@ pub struct InterviewView {
 #[derive(Clone, PartialEq)]
 pub enum Place {
     Choosing,
-    /// An open question, by its ID in `asked.md`.
+    /// An open-ended question that the learner scores against a model answer. Holds its ID in `asked.md`.
     Open(String),
-    /// A question from a lesson.
+    /// A lesson's quiz question, whose answer is computed from a simulated cluster.
     Asking {
         /// The name of the lesson's module. It is shown instead of the question's concept, which would give the answer
         /// away.
@@ -53,7 +53,8 @@ pub enum Place {
         sure: Option<bool>,
         /// Whether the answer is being demonstrated on the cluster.
         showing: bool,
-        /// The scene and its partition, if the cluster is on screen.
+        /// The kind of diagram to show beside the question and the partition to show in it, or `None` if the cluster is
+        /// not shown.
         scene: Option<(Scene, Option<TopicPartition>)>,
     },
     /// The current question could not be opened.
@@ -62,7 +63,8 @@ pub enum Place {
 }
 
 impl Interview {
-    /// Downloads the questions of the chosen modules and selects from them. Returns `None` if there are none.
+    /// Creates an interview by downloading the questions of the modules chosen in `wish` and selecting from them.
+    /// `has_clock` starts a countdown. Returns `None` if there are no questions.
     pub async fn select(wish: InterviewOptions, has_clock: bool) -> Option<Self> {
         let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
         library::fetch(wanted.map(|entry| entry.name)).await;
@@ -88,7 +90,8 @@ impl Interview {
         Self { sitting, is_kept: true, ..Self::default() }
     }
 
-    /// Creates an interview of only the question `LESSON/NAME` and its follow-up.
+    /// Creates an interview that consists of one question and its follow-up. `path` names the question as
+    /// `LESSON/NAME`.
     pub fn of_question(path: &str) -> Result<Self, String> {
         let (lesson, quiz) = path.split_once('/').ok_or("the address must have the form #question=LESSON/NAME")?;
         let lesson = lab_lessons::lesson(lesson)?;
@@ -100,8 +103,8 @@ impl Interview {
         Ok(Self { sitting, ..Self::default() })
     }
 
-    /// Saves the interview and opens its current question. For a computed question, returns the cluster and the
-    /// `Course` that asks the question; otherwise returns `None`.
+    /// Saves the interview and opens its current question. If the question is computed from a simulation, returns that
+    /// cluster and the `Course` that asks it. Returns `None` for an open-ended question or on failure.
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
         (self.sure, self.trouble) = (None, None);
         self.save();
@@ -116,8 +119,8 @@ impl Interview {
         opened.map_err(|why| self.trouble = Some(why)).ok()
     }
 
-    /// Moves on from the current question. An unanswered question scores zero, and an unanswered follow-up is not
-    /// counted.
+    /// Moves to the current question's follow-up if it has one and `wants_follow_up` is set, and otherwise to the next
+    /// question. An unanswered question scores zero, and an unanswered follow-up is not counted.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
         if self.sitting.outcome().is_none() && !self.sitting.second {
             let computed = || computed_outcome(&self.sitting, course?);
@@ -129,7 +132,7 @@ impl Interview {
         self.sitting.advance(wants_follow_up);
     }
 
-    /// Goes to the result page. The remaining questions are not counted.
+    /// Ends the interview early and goes to its result page. The remaining questions are not counted.
     pub fn end(&mut self) {
         self.schedule_review();
         (self.sitting.at, self.sitting.second) = (self.sitting.rounds.len(), false);
@@ -141,7 +144,7 @@ impl Interview {
         }
     }
 
-    /// Submits the answer to an open question, which reveals the model answer.
+    /// Records `given` as the learner's answer to the current open-ended question, which reveals the model answer.
     pub fn reveal_model_answer(&mut self, given: String) {
         if let Some(model) = self.model_answer() {
             self.sitting.record(Outcome { given, ..open_outcome(model, self.sitting.second) });
@@ -160,7 +163,7 @@ impl Interview {
         self.sitting.clock = self.sitting.clock.map(|clock| clock.toggled(js_sys::Date::now()));
     }
 
-    /// Switches between the setup form and the previous result.
+    /// Shows the interview setup form if `is_shown` is set, and otherwise the previous interview's result.
     pub fn show_setup(&mut self, is_shown: bool) {
         (self.is_choosing, self.trouble) = (is_shown, None);
     }
@@ -207,7 +210,8 @@ impl Interview {
         self.sure.is_some()
     }
 
-    /// Records the answer to a computed question.
+    /// Records the learner's answer to the current simulation-based question. `given` is the answer's text, and `right`
+    /// is whether it is correct.
     pub fn answered(&mut self, course: &Course, given: String, right: bool) {
         let (Some(item), Some(outcome)) = (self.sitting.item(), computed_outcome(&self.sitting, course)) else {
             return;
@@ -221,14 +225,14 @@ impl Interview {
         self.save();
     }
 
-    /// Returns the model answer of the current question, or `None` if it is not an open question.
+    /// Returns the model answer of the current question, or `None` unless it is an open-ended (self-scored) question.
     fn model_answer(&self) -> Option<&'static ModelAnswer> {
         let Turn::Open { open } = self.sitting.turn()? else { return None };
         answers::get(open)
     }
 
-    /// Schedules the current open question for review. Called when the learner leaves the question, because its key
-    /// points can be ticked until then.
+    /// Adds the result of the current open-ended question to the spaced-repetition history. Called when the learner
+    /// leaves the question, because its key points can be ticked until then.
     fn schedule_review(&self) {
         let outcome = self.sitting.outcome().filter(|outcome| !outcome.is_follow_up);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
@@ -245,7 +249,8 @@ impl Interview {
     }
 }
 
-/// Returns the initial outcome of an open question or its follow-up, with no key point ticked.
+/// Returns the initial result of an open-ended question, or of its follow-up if `is_follow_up` is set. No key point of
+/// the model answer is marked as covered yet.
 fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     let (question, expected, points) = match is_follow_up {
         true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),
@@ -261,7 +266,8 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     }
 }
 
-/// Returns the initial outcome of the current computed question, marked as not answered correctly.
+/// Returns the initial result of the current simulation-based question: its text and correct options, with no point
+/// scored. Returns `None` if no such question is on screen.
 fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
     let question = course.asked.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();

@@ -57,13 +57,14 @@ impl Listeners {
         }
     }
 
-    /// Returns `halt`, the reason that the simulation halted, unless this halt has already been reported.
+    /// Filters out repeated reports of a simulation halt. Returns `halt`, the reason for the halt, only if the
+    /// simulation was not already halted at the previous call.
     pub fn new_halt(&self, halt: Option<String>) -> Option<String> {
         let was_halted = self.was_halted.replace(halt.is_some());
         halt.filter(|_| !was_halted)
     }
 
-    /// Allows the current halt to be reported again.
+    /// Clears the record that the simulation's halt was reported, so that the user is notified of it again.
     pub fn reset_halt(&self) {
         self.was_halted.set(false);
     }

@@ -67,15 +67,18 @@ pub struct Snapshot {
     pub view: Rc<ClusterView>,
     pub now: Time,
     pub head: Time,
-    /// The left end of the timeline: the opening time, or earlier if the user has stepped back further.
+    /// The time at the left end of the timeline: when the cluster finished starting up, or earlier if the user has
+    /// stepped back further.
     pub from: Time,
-    /// Actions before this time are hidden, because they set up an incident.
+    /// The page hides actions before this time, because they set up the incident that the learner has to diagnose. Zero
+    /// outside an incident lesson.
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// The speed multiplier of a scene while none of its messages is in flight.
+    /// The playback speed of a lesson's diagram, relative to real time, while none of its messages is in flight.
     pub waiting_speed: f64,
-    /// The index of the what-if run that is shown instead of the learner's cluster, if any.
+    /// The index of the what-if run (a rerun of the lesson for comparison) that is shown instead of the learner's
+    /// cluster, if any.
     pub watching: Option<usize>,
     pub background: bool,
     /// The version of the event history, for change detection. Read the events through [`Lab::story`].
@@ -83,7 +86,8 @@ pub struct Snapshot {
     /// The number of visible events up to the current time, and the total number of visible events.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
-    /// The baseline run that the current run is a variation of.
+    /// The baseline run, drawn for comparison: the same seed before a setting was changed. `None` unless the current
+    /// run is such a rerun.
     pub ghost: Option<Rc<Baseline>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
@@ -91,7 +95,8 @@ pub struct Snapshot {
     pub no_rewind: Option<String>,
     /// The reason why the cluster's processes cannot be stopped or killed, if they cannot.
     pub no_faults: Option<String>,
-    /// Counts steps and seeks, so that listeners can distinguish them from playback.
+    /// A counter that increases whenever the playback position jumps, as on a step or a seek. Listeners use it to
+    /// distinguish jumps from normal playback.
     pub jumps: u64,
     /// Descriptions of the requests made while paused, which take effect once time advances.
     pub waits: Vec<String>,
@@ -101,11 +106,11 @@ pub struct Snapshot {
     pub idle: bool,
     /// Whether the user has produced a record.
     pub produced: bool,
-    /// The current lesson.
+    /// The state of the current lesson, or `None` outside a lesson.
     pub course: Option<Rc<CourseView>>,
-    /// The current interview.
+    /// The state of the current practice interview, or `None` outside an interview.
     pub interview: Option<Rc<InterviewView>>,
-    /// The hidden fault that the user has to identify.
+    /// The injected fault that the user has to identify in the "Find the fault" exercise, if one has been injected.
     pub mystery: Option<Mystery>,
 }
 
@@ -120,7 +125,7 @@ struct State {
     course: Option<Course>,
     pending_lesson: PendingLesson,
     what_if: Option<WhatIf>,
-    /// The current interview. Its questions are asked through `course`.
+    /// The current practice interview, if any. The state of a question about a cluster is held in `course`.
     interview: Option<Interview>,
     mystery: Option<Mystery>,
     autosave: Option<Autosave>,
@@ -143,7 +148,8 @@ impl State {
         }
     }
 
-    /// Brings every feature up to date with the backend. Returns the cluster view, with any hidden fault masked.
+    /// Updates playback, the timeline, the lesson and the autosave from the cluster's current state. Returns the
+    /// cluster view, masked so that it does not reveal a fault that the user still has to identify.
     fn update(&mut self) -> ClusterView {
         self.playback.stop_if_halted(&self.backend);
         self.timeline.update(&self.backend, |event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
@@ -200,7 +206,7 @@ impl State {
         }
     }
 
-    /// Returns all branches, with client ids in their names replaced by client names.
+    /// Returns all branches of the simulation's timeline, with client ids in their names replaced by client names.
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
         let mut branches = self.backend.branches();
         let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
@@ -240,13 +246,14 @@ impl State {
         result
     }
 
-    /// The speed multiplier of the lesson's current step.
+    /// Returns the playback speed multiplier that the current lesson step sets, or 1 outside a lesson or while a
+    /// what-if run is shown.
     fn step_speed(&self) -> f64 {
         let step = self.course.as_ref().filter(|_| self.what_if.is_none()).map(Course::scene_step);
         f64::from(step.map_or(1, |step| step.speed))
     }
 
-    /// Performs the current step's actions that are due.
+    /// Performs the queued script actions of the current lesson step, up to the next wait that has not ended.
     fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
         while let Some(action) =
@@ -257,7 +264,8 @@ impl State {
         Ok(())
     }
 
-    /// Feeds new events to the lesson, and pauses at the end of a step.
+    /// Feeds new events to the current lesson, and pauses playback when the step's goal is met. While paused, also
+    /// saves the learner's position.
     fn follow_lesson(&mut self, view: &ClusterView) {
         let is_flying = self.playback.scene_flight(&mut self.backend).is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };
@@ -270,7 +278,8 @@ impl State {
         }
     }
 
-    /// Starts the pending lesson if its live cluster is ready.
+    /// Starts the lesson that is waiting for a live cluster, once that cluster is ready. Returns an error if the
+    /// lesson's setup failed.
     fn begin_live_lesson(&mut self) -> Result<(), String> {
         if let Some(course) = self.pending_lesson.try_begin(&self.backend)? {
             self.course = Some(course);
@@ -278,7 +287,8 @@ impl State {
         Ok(())
     }
 
-    /// Shows the interview's current question, with its cluster if it has one.
+    /// Opens the interview's current question. If the question is computed from a simulation, that simulation replaces
+    /// the cluster on screen.
     fn open_interview_turn(&mut self) {
         let Some(interview) = &mut self.interview else { return };
         self.course = None;
@@ -294,7 +304,7 @@ impl State {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Notification {
     pub text: String,
-    /// Whether it reports a rejection or an error.
+    /// Whether the notification reports a rejected action or an error, rather than information.
     pub is_trouble: bool,
     /// A link for the user to copy.
     pub link: Option<String>,
@@ -377,7 +387,7 @@ impl Lab {
         self.change(change).unwrap_or_else(|why| self.notify_error(why));
     }
 
-    /// Publishes a new snapshot, for a live cluster whose clock has advanced.
+    /// Publishes a new snapshot so that the page re-renders. Used for a live cluster, whose clock advances by itself.
     pub(crate) fn redraw(&self) {
         self.publish();
     }
@@ -414,7 +424,7 @@ impl Lab {
 
     // Actions.
 
-    /// Performs an action, or returns why it was rejected.
+    /// Performs a user action on the cluster, such as killing a broker. The error is the reason why it was rejected.
     pub fn act(&self, action: &Action) -> Result<(), String> {
         self.change(|state| state.act(action))
     }
@@ -442,7 +452,7 @@ impl Lab {
         self.0.state.borrow().backend.share()
     }
 
-    /// The text of the simulated scenario.
+    /// Returns the scenario text that defines the simulated cluster, or `None` for a live cluster.
     pub fn scenario(&self) -> Option<String> {
         self.0.state.borrow().backend.scenario()
     }

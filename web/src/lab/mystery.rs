@@ -49,14 +49,14 @@ impl Fault {
     }
 }
 
-/// The hidden fault, the time of its injection, and the user's answers.
+/// The state of the "Find the fault" exercise: the hidden fault, the time of its injection, and the user's guesses.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Mystery {
     pub broker: NodeId,
     pub fault: Fault,
     pub at: Time,
     pub named: Option<(NodeId, Fault)>,
-    /// The first answer, if it was wrong. The user gets a second try.
+    /// The user's first guess as (broker, fault), if it was wrong. The user gets a second try.
     pub missed: Option<(NodeId, Fault)>,
 }
 
@@ -108,7 +108,8 @@ impl Mystery {
         self.named.is_none() && event.at == self.at && event.kind.is_action()
     }
 
-    /// Hides the faulty links and the paused state, which an outside observer could not see.
+    /// Removes the hidden fault's direct traces from `view`: the broker's link faults and its paused state, which an
+    /// outside observer could not see. Does nothing once the fault is revealed.
     pub(super) fn mask(&self, view: &mut ClusterView) {
         if self.named.is_some() {
             return;

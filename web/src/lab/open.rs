@@ -92,7 +92,8 @@ impl Lab {
         }
     }
 
-    /// Opens one question of a lesson, as in an interview.
+    /// Opens the quiz question at `path` (`LESSON/NAME`) as a one-question interview. On failure, returns the `sandbox`
+    /// cluster with an error message.
     fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
         let lab = Self::new(sandbox);
         let trouble = Interview::of_question(path).map(|interview| lab.start_interview(interview)).err();
@@ -100,7 +101,8 @@ impl Lab {
         (lab, trouble.map(says))
     }
 
-    /// Resumes a lesson at its saved position, unless the lesson has changed since.
+    /// Resumes the named lesson at the learner's saved position. Returns `None` if there is no such position or the
+    /// lesson has changed since it was saved.
     fn resume(name: &str) -> Option<Self> {
         let (left, lesson) = (SavedPosition::load(name)?, lab_lessons::lesson(name).ok()?);
         let (sim, begin) = Sim::resume(&lesson, &left.session)?;

@@ -17,15 +17,17 @@ use crate::backend::{Backend, StandInNote};
 /// The question on screen and the learner's answer so far.
 #[derive(Clone, PartialEq)]
 pub struct ActiveQuestion {
-    /// The name of its template.
+    /// The name of the lesson's quiz template from which the question was computed.
     pub name: String,
     /// The question, or the reason why it cannot be asked now.
     pub question: Result<Question, QuestionDelay>,
     pub draft: Draft,
     pub locked: bool,
-    /// The follow-up to a correct answer, which asks for the deciding event.
+    /// The follow-up question after a correct answer, which asks which event decided the outcome. `None` until it has
+    /// been computed, or if there is none.
     pub cause: Option<Question>,
-    /// The stand-in cluster, if the question was not computed on the cluster on screen.
+    /// A description of the simulated cluster on which the question was computed, if one stood in for the live cluster
+    /// on screen.
     pub instead: Option<StandInNote>,
     /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
@@ -41,8 +43,8 @@ pub struct QuestionDelay {
     pub why: String,
     /// Whether the question can now be asked again.
     pub over: bool,
-    /// The state to restore when playback pauses: the question's text, the texts of the chosen options, and the draft.
-    /// Set only during playback.
+    /// While playback suspends the question: (question text, texts of the chosen options, unfinished answer). Used to
+    /// restore the learner's answer when playback pauses.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
@@ -53,12 +55,12 @@ impl QuestionDelay {
     }
 }
 
-/// A question that the learner can select.
+/// An entry in the list of a lesson's quiz questions from which the learner can select.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Offered {
     pub name: String,
     pub concept: String,
-    /// The precondition that is not met yet.
+    /// A description of the unmet precondition that prevents asking the question now, or `None` if it can be asked.
     pub not_now: Option<String>,
 }
 
@@ -89,7 +91,7 @@ impl Course {
         backend.seed().unwrap_or_default().wrapping_mul(31).wrapping_add(self.count)
     }
 
-    /// Computes a question about the cluster as it is now.
+    /// Computes a question from `template` for the cluster's current state, and makes it the question on screen.
     pub(super) fn ask(&mut self, backend: &Backend, template: &Template) {
         self.count += 1;
         let facts = self.progress.variables(&self.lesson);
@@ -119,8 +121,8 @@ impl Course {
         });
     }
 
-    /// Advances the cluster to the state that the current question describes, by running the actions of its premise.
-    /// Does nothing if it has no premise.
+    /// Advances the cluster to the situation that the current question's text assumes (its premise), by running the
+    /// actions that set it up. Does nothing if the question has no premise.
     pub(super) fn play_premise(&mut self, backend: &mut Backend) -> Result<(), String> {
         let Some(asked) = &mut self.asked else { return Ok(()) };
         if let Some(premise) = asked.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
@@ -131,7 +133,8 @@ impl Course {
         Ok(())
     }
 
-    /// Withdraws an unanswered question that no longer matches the cluster on screen, and suspends it during playback.
+    /// Checks that the unanswered question on screen still applies. Withdraws it if the cluster has changed, suspends
+    /// it while `playing`, and recomputes it when playback pauses.
     pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
         let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
         match &mut asked.question {
@@ -199,14 +202,16 @@ impl Course {
         true
     }
 
-    /// Edits the answer to the question on screen, unless it is locked in.
+    /// Applies `edit` to the learner's unfinished answer to the question on screen. Does nothing once the answer is
+    /// locked in.
     pub(super) fn edit_draft(&mut self, edit: impl FnOnce(&mut Draft)) {
         if let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked) {
             edit(&mut asked.draft);
         }
     }
 
-    /// Locks in the draft if it is complete. Returns the answer's text and whether it is correct.
+    /// Submits the learner's answer as final. Returns (answer text, whether it is correct), or `None` if the answer is
+    /// incomplete or already submitted.
     pub(super) fn lock_in(&mut self) -> Option<(String, bool)> {
         let asked = self.asked.as_mut().filter(|asked| !asked.locked)?;
         let question = asked.question.as_ref().ok()?;
@@ -222,7 +227,7 @@ impl Course {
         Some((text, right))
     }
 
-    /// Computes the follow-up to a correct answer, which asks for the deciding event.
+    /// After a correct answer, computes the follow-up question that asks which event decided the outcome.
     pub(super) fn find_cause(&mut self, backend: &Backend) {
         let seed = self.seed(backend);
         let facts = self.progress.variables(&self.lesson);
@@ -236,8 +241,8 @@ impl Course {
         }
     }
 
-    /// Forks at the point where the question was asked and performs its actions on the new branch. Returns whether
-    /// there was a question to demonstrate.
+    /// Shows the current question's answer by forking the timeline where it was asked and performing the actions that
+    /// it asks about. Returns `false` if there is no question.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.asked else { return Ok(false) };
         let here = (current(backend), backend.now());
@@ -252,7 +257,8 @@ impl Course {
     }
 }
 
-/// Returns the partition that a question's text mentions, so that the cluster diagram can enlarge it.
+/// Returns the partition whose name appears in the question text `stem`, if any, so that the cluster diagram can
+/// enlarge it.
 fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     let names = backend.view().headline().into_iter().map(|headline| headline.partition.name);
     names.into_iter().find(|name| {
@@ -260,7 +266,7 @@ fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     })
 }
 
-/// Performs a question's actions, fast-forwarding through the waits between them.
+/// Performs the actions that reveal a question's answer, running the simulation through the delay before each one.
 fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
     for (after_ms, action) in &reveal.actions {
         run_until(backend, backend.now().plus_ms(*after_ms));

@@ -3,21 +3,23 @@
 use lab_core::recording::{Recording, ReplayError};
 use serde::Serialize;
 
-/// The result of a replay.
+/// The result of replaying a real node's recorded inputs in the browser.
 #[derive(Serialize)]
 pub struct Outcome {
     pub node: i32,
     pub program: &'static str,
-    /// 16 hexadecimal digits, as `kafka-lab replay` prints them. If the replay diverged, the hash at that point.
+    /// The replay's hash as 16 hexadecimal digits, as `kafka-lab replay` prints it. If the replay diverged from the
+    /// recording, this is the hash at that point.
     pub hash: String,
     pub inputs: u64,
     /// Whether every input had its recorded outcome.
     pub matches: bool,
-    /// A description of the divergence.
+    /// A description of how the replay diverged from the recording, or `None` if it matched.
     pub why: Option<String>,
 }
 
-/// Replays a base64 recording. Returns an error if the input is not a recording or is corrupt.
+/// Replays a real node's base64-encoded recording and reports whether it behaves identically. Returns an error if the
+/// input is not a recording or is corrupt.
 pub fn replay(base64: &str) -> Result<Outcome, String> {
     let window = web_sys::window().ok_or("there is no window")?;
     // `atob` returns one character per byte.

@@ -20,7 +20,8 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    /// Records an action that the backend has accepted.
+    /// Records a user action that the backend has accepted. If it needs simulated time to take effect, as a produce
+    /// does, it is added to the pending requests.
     pub fn note(&mut self, backend: &Backend, action: &Action) {
         self.has_produced |= matches!(action, Action::Produce { .. });
         // A live cluster runs in real time, so no request waits for playback.
@@ -39,7 +40,8 @@ impl Requests {
         self.has_produced
     }
 
-    /// Returns the requests made at `now` that take effect once time advances.
+    /// Returns descriptions of the user's requests that were made at `now` and take effect only once simulated time
+    /// advances.
     pub fn pending(&self, now: Time) -> Vec<String> {
         if self.pending_at == now { self.pending.clone() } else { Vec::new() }
     }
