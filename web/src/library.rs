@@ -16,12 +16,12 @@ use yew::prelude::*;
 
 use crate::memory::Memory;
 
-/// The id of the element that maps lessons to file names.
+/// The id of the HTML element whose JSON content maps lesson names to the files to download.
 const NAMES: &str = "lessons";
-/// The key of the model answers in the page's list of files.
+/// The key under which the page's list of downloadable files names the model answers for interview questions.
 const ANSWERS: &str = "asked.md";
 
-/// The contents of a lesson's file.
+/// A lesson's downloaded JSON file: the source text of its definition, prose, quiz and optional exercise.
 #[derive(Deserialize)]
 struct File {
     lesson: String,
@@ -30,7 +30,7 @@ struct File {
     exercise: Option<String>,
 }
 
-/// Returns the lessons that a URL needs and that are not loaded yet.
+/// Returns the names of the lessons that the URL fragment `address` needs and that have not been downloaded yet.
 pub fn missing(address: &str) -> Vec<&'static str> {
     let address = address.trim_start_matches('#');
     let about = ["lesson=", "live&lesson=", "question="].iter().find_map(|begin| address.strip_prefix(begin));
@@ -68,7 +68,8 @@ pub(crate) async fn fetch_answers() {
     }
 }
 
-/// The model answers: `None` while they are downloading, and empty if the download failed.
+/// Downloads and returns the model answers for interview questions. Returns `None` during the download, and an empty
+/// slice if it failed.
 #[hook]
 pub(crate) fn use_answers() -> Option<&'static [Answer]> {
     let is_settled = use_state_eq(|| !answers::all().is_empty());
@@ -82,7 +83,8 @@ pub(crate) fn use_answers() -> Option<&'static [Answer]> {
     is_settled.then(answers::all)
 }
 
-/// Downloads the JSON file that the page lists under this name.
+/// Downloads and parses the JSON file listed as `name` in the page's HTML. Returns `None` if it is not listed or cannot
+/// be fetched or parsed.
 pub(crate) async fn download<T: DeserializeOwned>(name: &str) -> Option<T> {
     file(files().get(name)?).await
 }

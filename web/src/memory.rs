@@ -43,12 +43,12 @@ pub struct Memory {
     /// Stored entries that could not be read. They stay in storage and in saved files, so that they can be repaired.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unreadable: Vec<Unreadable>,
-    /// Fields of a newer release, written back unchanged.
+    /// JSON fields that this release does not know, such as those of a newer one. They are written back unchanged.
     #[serde(flatten)]
     unknown: Object,
 }
 
-/// An entry that could not be read, as it was stored.
+/// An entry of the learner's stored progress that could not be parsed or was invalid, with its original text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Unreadable {
     /// The entry's JSON path, such as `lessons.keys` or `answers[3]`.
@@ -79,21 +79,21 @@ pub struct Answer {
     pub sure: bool,
 }
 
-/// The saved position in a lesson.
+/// The learner's saved position in a lesson, from which the lesson resumes on the next visit.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SavedPosition {
     /// The time at which the position was saved, in milliseconds since the Unix epoch.
     pub at_ms: f64,
     pub lesson: String,
-    /// The session, including all its actions, in link form.
+    /// The simulation's session (scenario, seed and all actions), encoded as in a share link.
     pub session: String,
     pub step: usize,
     /// The name of the current step. Positions saved by release 0.2.0 have only its index.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_name: Option<String>,
     pub stepped: i64,
-    /// For each question answered: the answer, and whether it was right.
+    /// The learner's answers by question name, each as (answer text, whether it was correct).
     pub answers: BTreeMap<String, (String, bool)>,
     /// Whether all goals were ever met. It is never reset.
     pub passed: bool,
@@ -229,7 +229,8 @@ impl Memory {
     }
 }
 
-/// Whether another tab's storage event changed the position in the lesson or interview at this address.
+/// Whether another tab changed the learner's saved position in the lesson or interview at the URL fragment `address`.
+/// `changed` is the browser's storage event.
 pub fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {

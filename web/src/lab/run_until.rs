@@ -17,7 +17,8 @@ use crate::backend::Backend;
 const CHECK_INTERVAL_MS: u64 = 10;
 /// The maximum simulated time to wait for a condition.
 const MAX_WAIT_MS: u64 = 120_000;
-/// The wall-clock budget per animation frame. Smooth animation does not matter while fast-forwarding.
+/// The wall-clock time that fast-forwarding may use per animation frame. It exceeds a normal frame, because smooth
+/// animation does not matter then.
 pub(super) const FRAME_MS: f64 = 30.0;
 /// The wall-clock budget per frame while a long shared session is replayed. It is larger because frequent rendering
 /// would take most of the time.
@@ -35,7 +36,7 @@ pub(super) struct RunTarget {
 pub(super) enum RunOutcome {
     /// The wall-clock budget ran out, or the simulation halted.
     Unfinished,
-    /// The target was reached, or the condition timed out.
+    /// The fast-forward has ended: `Ok` if the target was reached, or an error message if the condition timed out.
     Finished(Result<(), String>),
 }
 
@@ -44,7 +45,8 @@ impl RunTarget {
         Self { condition: None, variables: Variables::default(), evidence: Evidence::default(), last: time }
     }
 
-    /// Parses `until EXPRESSION` or `wait 5s`. Returns `None` if the condition already holds.
+    /// Parses `until EXPRESSION` or `wait 5s` into a fast-forward target. The expression can use the variables of the
+    /// current lesson, `course`. Returns `None` if the condition already holds.
     pub fn parse(line: &str, backend: &Backend, course: Option<&Course>) -> Result<Option<Self>, String> {
         let (variables, mut evidence) = match course {
             Some(course) => course.goal_context(),

@@ -21,14 +21,15 @@ thread_local! {
 /// Page state that belongs to one cluster and outlives the components that show it.
 #[derive(Default)]
 pub(crate) struct Workspace {
-    /// The address at which a Sandbox run started. Lessons, interviews and live clusters have none.
+    /// The URL fragment with which this Sandbox run started, such as `scenario=groups`; the run is saved under it.
+    /// `None` for lessons, interviews and live clusters.
     pub address: Option<String>,
-    /// The time that a shared link points to.
+    /// The simulated time that the shared link points to, if this run was opened from one.
     pub shared_at: Option<Time>,
     pub panels: Option<(Layout, Option<Dock>)>,
     pub is_guide_open: Option<bool>,
     pub console: Screen,
-    /// Edits in the Build dialog that have not been applied.
+    /// The scenario text as edited in the Build dialog, if the edits have not been applied yet.
     pub draft: Option<String>,
 }
 
@@ -42,7 +43,8 @@ impl Lab {
         self.0.state.borrow().backend.world().is_some_and(|world| world.scenario().name == SANDBOX)
     }
 
-    /// Leaves this cluster and starts `address` from its beginning, discarding any earlier run of it.
+    /// Navigates to the URL fragment `address` and starts its Sandbox run from the beginning, discarding any saved run
+    /// for it.
     pub(crate) fn restart_at(&self, address: &str) {
         self.0.state.borrow_mut().autosave = None;
         CURRENT.take();
@@ -75,7 +77,8 @@ impl Lab {
         (lab, message)
     }
 
-    /// Resumes a run from memory, or else from session storage, or else from its beginning.
+    /// Resumes the Sandbox run that started at the URL fragment `address`: from memory, or else from session storage,
+    /// or else from its beginning. Returns the cluster and an optional warning for the user.
     fn resume_run(address: &str) -> Result<(Self, Option<String>), String> {
         let in_memory = CURRENT.with_borrow(Clone::clone);
         let in_memory = in_memory.filter(|lab| lab.workspace().address.as_deref() == Some(address));
@@ -105,7 +108,7 @@ impl Lab {
         Ok((Self::of_run(sim, address), warning))
     }
 
-    /// Wraps a simulation whose changes are stored under `address`.
+    /// Creates a `Lab` for a Sandbox simulation, which is saved automatically under the URL fragment `address`.
     fn of_run(sim: Sim, address: &str) -> Self {
         let (session, unreached) = (sim.link(), sim.unreached());
         let lab = Self::new(Backend::Sim(Box::new(sim)));

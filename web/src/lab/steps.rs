@@ -8,29 +8,30 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::course::Course;
 use crate::backend::Backend;
 
-/// The minimum and maximum simulated time that playback continues after a step's goal is met. The maximum applies while
-/// messages are in flight.
+/// The (minimum, maximum) simulated time that playback continues after a lesson step's goal is met. The maximum applies
+/// while messages are in flight.
 const SETTLE_MS: (u64, u64) = (30, 200);
 
-/// The learner's progress through the steps.
+/// The learner's progress through a lesson's steps, and the execution state of the current step's script.
 #[derive(Default)]
 pub(super) struct Stepper {
     /// The number of steps that have been completed. Rewinding does not lower it.
     completed: usize,
     /// Whether the current step's action has been started.
     has_started: bool,
-    /// The remaining script lines of the current step's action. If the first is a wait, `wait_until` is its end time.
+    /// The script lines of the current lesson step that have not run yet. If the first is a timed wait, `wait_until` is
+    /// its end time.
     queue: VecDeque<String>,
     wait_until: Option<Time>,
     /// The time at which the current step's goal was met.
     met_at: Option<Time>,
-    /// When each step was first opened.
+    /// The simulated time at which each lesson step was first opened, by step index. Replaying a step rewinds to it.
     starts: BTreeMap<usize, Time>,
 }
 
 impl Stepper {
-    /// Resumes at `step`. Unless `is_fresh` is set, the step's action may already have been performed, so its start
-    /// time is left unknown.
+    /// Creates the state for a lesson resumed at index `step`. If `is_fresh`, the step starts at `now`; otherwise its
+    /// action may already have been performed, so its start time is left unknown.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -47,25 +48,27 @@ impl Stepper {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StepPhase {
-    /// The step is waiting for the primary button, an action in the scene, or an answer.
+    /// The lesson step has not started. It is waiting for the learner to press the primary button, act in the diagram,
+    /// or answer a question.
     Ready,
     Started,
     Done,
 }
 
-/// The state of the current step that the lesson frame renders.
+/// The data needed to render the current lesson step: its diagram, its highlights, its buttons and its phase.
 #[derive(Clone, PartialEq)]
 pub(crate) struct StepView {
     pub scene: Scene,
     pub highlights: Vec<Part>,
-    /// The verbs that have buttons on the scene.
+    /// The commands, such as `kill` and `start`, that get a button in the lesson's diagram.
     pub verbs: Vec<&'static str>,
-    /// The nodes that the step's expected action targets. The scene shows buttons only on nodes of the same kinds.
+    /// The nodes on which the lesson step expects the learner to act. The diagram shows buttons only on nodes of the
+    /// same kinds.
     pub targets: Vec<NodeId>,
-    /// The label and lines of each button in the pane.
+    /// (label, script) for each action button in the lesson's text pane.
     pub offers: Vec<(String, String)>,
-    /// Whether the learner may choose the scene and use all its buttons. True in an incident and in a lesson without
-    /// scenes.
+    /// Whether the learner may switch between diagrams and use all their buttons. True in an incident, and in a lesson
+    /// whose steps specify no diagram.
     pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
@@ -111,7 +114,8 @@ impl Course {
         }
     }
 
-    /// Returns the current step's offers whose variables have values.
+    /// Returns (label, script) for each action button of the current lesson step, omitting those that use an unset
+    /// variable.
     fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
         let key = format!("step.{}", step.name);
@@ -123,8 +127,8 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Completes the current step if its goal is met, and returns whether this call completed it. During playback,
-    /// first allows a short time for messages in flight to arrive.
+    /// Completes the current lesson step if its goal is met, and returns whether this call completed it. During
+    /// playback it first waits briefly, and longer if a message is in flight (`is_flying`).
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -139,7 +143,8 @@ impl Course {
         has_settled
     }
 
-    /// Dequeues the next action, unless an unfinished wait precedes it.
+    /// Removes and returns the next action of the lesson step's queued script, or an error for an invalid line. Returns
+    /// `None` if the queue is empty or a wait has not ended by `now`.
     pub(super) fn next_action(&mut self, now: Time) -> Option<Result<Action, String>> {
         loop {
             let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
@@ -163,12 +168,14 @@ impl Course {
         }
     }
 
-    /// Notes that the learner has performed an action, which starts the current step if it is an `act` step.
+    /// Notes that the learner has performed an action. This marks the current lesson step as started if it is one in
+    /// which the learner has to act.
     pub(super) fn note_action(&mut self) {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
 
-    /// Starts the current step, and queues its action if `performs` accepts the step's kind.
+    /// Marks the current lesson step as started. If `performs` returns `true` for the step's kind, also queues the
+    /// step's script to run automatically.
     pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
             self.stepper.queue = self.scene_step().lines.clone().into();
@@ -176,13 +183,14 @@ impl Course {
         self.stepper.has_started = true;
     }
 
-    /// Queues an offer's semicolon-separated lines.
+    /// Queues the script of an action button that the learner pressed. `lines` holds its commands, separated by
+    /// semicolons.
     pub(super) fn queue_offer(&mut self, lines: &str) {
         self.stepper.queue.extend(lines.split("; ").map(str::to_owned));
     }
 
-    /// Restarts the current step on a new branch, forked at the step's start time. Returns `false`, and does nothing,
-    /// if that time is unknown.
+    /// Rewinds to the start of the current lesson step and forks a new timeline branch, so that the step can be tried
+    /// again. Returns `false`, and does nothing, if its start time is unknown.
     pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let step = self.progress.step;
         let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };

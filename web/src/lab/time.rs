@@ -18,7 +18,7 @@ use crate::{
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
 
-/// The clock of a simulation, as the user controls it.
+/// The playback state of a simulation: whether it is playing, its speed, and any fast-forward in progress.
 pub(super) struct Playback {
     playing: bool,
     speed: f64,
@@ -32,7 +32,7 @@ pub(super) struct Playback {
     for_tool: bool,
     /// The condition or time that the simulation is fast-forwarding to.
     target: Option<RunTarget>,
-    /// The scene on screen, which sets the pace.
+    /// The lesson diagram on screen, if any. Playback slows down while a message that it draws is in flight.
     scene: Option<Subject>,
 }
 
@@ -69,14 +69,14 @@ impl Playback {
         self.playing = false;
     }
 
-    /// Handles Play or Pause. Both cancel a fast-forward and the wait for a tool.
+    /// Handles a press of Play (`playing` is true) or Pause. Either cancels a fast-forward and the wait for a CLI tool.
     pub fn press(&mut self, playing: bool, now: Time) {
         (self.playing, self.for_tool, self.target) = (playing, false, None);
         self.note_activity(now);
         self.draw_attention(now);
     }
 
-    /// Resumes playback of a simulation. A live cluster is always running.
+    /// Resumes playback of a simulation. For a live cluster, which runs by itself, playback stays off.
     pub fn resume(&mut self, backend: &Backend) {
         self.playing = backend.seed().is_some();
         self.note_activity(backend.now());
@@ -93,7 +93,8 @@ impl Playback {
         self.busy_at = now;
     }
 
-    /// Moves to `to`, at most to the head of the branch.
+    /// Moves the playback position to `to`, limited to the latest time simulated on this branch. Rewinding pauses
+    /// playback.
     pub fn seek(&mut self, backend: &mut Backend, to: Time) {
         let to = to.min(backend.head());
         // Rewinding pauses playback, because the user wants to inspect that moment.
@@ -130,7 +131,7 @@ impl Playback {
         self.speed = speed;
     }
 
-    /// Selects the next faster (1) or slower (-1) speed.
+    /// Changes the playback speed to the next faster preset if `by` is 1, or the next slower one if it is -1.
     pub fn shift_speed(&mut self, by: isize) {
         let at = pace::SPEEDS.iter().position(|s| (s - self.speed).abs() < 1e-9).unwrap_or(2);
         self.speed = pace::SPEEDS[at.saturating_add_signed(by).min(pace::SPEEDS.len() - 1)];
@@ -140,24 +141,28 @@ impl Playback {
         self.scene = scene;
     }
 
-    /// Slows the pace for a moment after `at`.
+    /// Slows playback for `ATTENTION_MS` of simulated time after `at`, so that the user can follow the effects of an
+    /// action or a notable event.
     pub fn draw_attention(&mut self, at: Time) {
         self.attention_until = at.plus_ms(pace::ATTENTION_MS);
     }
 
-    /// Returns the speed of a scene while none of its messages is in flight. `step_speed` is the lesson's multiplier.
+    /// Returns the playback speed of a lesson's diagram, relative to real time, while none of its messages is in
+    /// flight. `step_speed` is the lesson step's multiplier. Always 1 for a live cluster.
     pub fn waiting_speed(&self, backend: &Backend, step_speed: f64) -> f64 {
         if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
     }
 
-    /// Returns the send and arrival times of the next in-flight frame that the current scene draws.
+    /// Returns the (send, arrival) times of the next in-flight message for which the lesson's diagram slows playback,
+    /// or `None` if there is none.
     pub fn scene_flight(&self, backend: &mut Backend) -> Option<(Time, Time)> {
         let (scene, brokers) = (self.scene.as_ref()?, backend.brokers());
         backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
     }
 
-    /// Advances the simulation by `elapsed_ms` of wall-clock time, at the pace of the current scene or diagram.
-    /// `background` is whether background traffic is shown.
+    /// Advances the simulation for an animation frame that took `elapsed_ms` of wall-clock time, slowing down while a
+    /// visible message is in flight. `step_speed` is the lesson step's speed multiplier, and `background` is whether
+    /// background traffic is shown.
     pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64, background: bool) {
         let Some(scene) = &self.scene else {
             let pace = Pace::of_stage(self.speed, self.attention_until);
@@ -168,7 +173,8 @@ impl Playback {
         pace.advance(backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
     }
 
-    /// Slows down or pauses in response to the events of one animation frame.
+    /// Adjusts playback to the `new` events of one animation frame. Slows down after a notable event, and pauses if the
+    /// cluster is idle or the awaited CLI tool has finished.
     pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
         // Retries repeat for seconds, so they are marked on the timeline but do not slow down playback.
         let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });
@@ -193,7 +199,8 @@ impl Playback {
         self.target.is_some()
     }
 
-    /// Whether a shared session that was too long to replay at once is still being played to its cursor.
+    /// Whether the page is still fast-forwarding a newly opened session to its saved playback position, because it was
+    /// too long to replay at once.
     pub fn is_replaying(&self, backend: &Backend) -> bool {
         let Backend::Sim(sim) = backend else { return false };
         self.is_fast_forwarding() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)

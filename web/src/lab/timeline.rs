@@ -8,9 +8,11 @@ use crate::{
     story::EventHistory,
 };
 
-/// The timeline starts this long before the opening time, so that an immediate action can be rewound.
+/// The simulated time, in microseconds, that the timeline includes before the cluster has finished starting up. It lets
+/// the user rewind to before an action taken immediately.
 const BEFORE_US: u64 = 1_000_000;
-/// The maximum number of instants that a step skips to find one with a visible change.
+/// The maximum number of event times that stepping to the next or previous event skips while looking for a visible
+/// change.
 const MAX_SKIPPED_INSTANTS: usize = 100;
 /// An upper bound on the number of events at one instant.
 const MAX_EVENTS_PER_INSTANT: usize = 200;
@@ -29,7 +31,8 @@ impl Timeline {
         Self { start: opening(backend), history: EventHistory::default(), background: false, jumps: 0 }
     }
 
-    /// Returns the timeline's start: the cluster's opening time, or earlier if the user has stepped back further.
+    /// Returns the time at the timeline's left end: when the cluster finished starting up, or earlier if the user has
+    /// stepped back further.
     pub fn start(&self) -> Time {
         self.start
     }
@@ -42,7 +45,7 @@ impl Timeline {
         self.background
     }
 
-    /// The number of times that the cursor has moved other than by playback.
+    /// Returns how often the playback position has jumped, as on a step or a seek, rather than advanced by playing.
     pub fn jumps(&self) -> u64 {
         self.jumps
     }
@@ -52,7 +55,7 @@ impl Timeline {
         self.invalidate();
     }
 
-    /// Reads the backend's new events, except the hidden ones.
+    /// Adds the backend's new events to the cached history, skipping those for which `is_hidden` returns `true`.
     pub fn update(&mut self, backend: &Backend, is_hidden: impl Fn(&Event) -> bool) {
         let (count, taken) = (backend.event_count(), self.history.taken());
         if count > taken {
@@ -72,19 +75,22 @@ impl Timeline {
         self.jumps += 1;
     }
 
-    /// Notes a jump to a run with different events.
+    /// Records that the page has switched to a run with different events, such as another branch. Counts a jump and
+    /// discards the cached events.
     pub fn note_other_run(&mut self) {
         self.note_jump();
         self.invalidate();
     }
 
-    /// Notes a jump to a different cluster.
+    /// Records that the page has switched to another cluster, `backend`. Resets the timeline's start and discards the
+    /// cached events.
     pub fn note_other_cluster(&mut self, backend: &Backend) {
         self.start = opening(backend);
         self.note_other_run();
     }
 
-    /// Steps to the next or previous visible event, or returns a message if there is none.
+    /// Moves the playback position to the next or previous visible event, as `step` specifies. Returns an error message
+    /// if there is none.
     pub fn step(&mut self, backend: &mut Backend, step: Step) -> Result<(), String> {
         self.note_jump();
         for _ in 0..MAX_SKIPPED_INSTANTS {
@@ -103,7 +109,8 @@ impl Timeline {
     }
 }
 
-/// Returns the start time of the timeline.
+/// Returns the initial left end of the timeline: shortly before the cluster finished starting up, but no later than the
+/// current time.
 fn opening(backend: &Backend) -> Time {
     Time(backend.opens_at().0.saturating_sub(BEFORE_US)).min(backend.now())
 }

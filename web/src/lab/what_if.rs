@@ -4,7 +4,8 @@ use lab_core::seam::Time;
 
 use crate::backend::{Backend, Sim};
 
-/// The run that is being watched, and the learner's cluster, which is set aside meanwhile.
+/// A run of a lesson's what-if comparison that is shown in place of the learner's cluster. Holds the learner's cluster
+/// until the run is closed.
 pub(super) struct WhatIf {
     own: Backend,
     run: usize,
@@ -12,7 +13,8 @@ pub(super) struct WhatIf {
 }
 
 impl WhatIf {
-    /// Replaces `backend` with `sim`, which is run number `run` of the comparison.
+    /// Replaces `backend` with `sim` and keeps the original to restore later. `run` is the index of `sim` in the
+    /// lesson's what-if comparison, and `ends_at` is the time at which that run ends.
     pub fn begin(backend: &mut Backend, sim: Sim, run: usize, ends_at: Time) -> Self {
         Self { own: std::mem::replace(backend, Backend::Sim(Box::new(sim))), run, ends_at }
     }
@@ -26,7 +28,7 @@ impl WhatIf {
         from < self.ends_at && self.ends_at <= to
     }
 
-    /// Returns the learner's cluster.
+    /// Ends the what-if run and returns the learner's own cluster, which had been set aside.
     pub fn end(self) -> Backend {
         self.own
     }

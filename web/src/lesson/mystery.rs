@@ -54,7 +54,7 @@ fn solution(mystery: &Mystery) -> String {
     format!("Since {} broker {} {}.", pace::seconds(mystery.at), mystery.broker, mystery.fault.name())
 }
 
-/// The form for naming the broker and its fault.
+/// Renders the "Find the fault" form, in which the user guesses which broker is faulty and what its fault is.
 #[component]
 fn Name(props: &FindTheFaultProps) -> Html {
     let lab = use_lab();

@@ -17,7 +17,7 @@ pub struct TourStep {
     pub title: &'static str,
     /// The step's text. `{partition}` stands for a partition whose preferred leader is broker 1.
     pub text: &'static str,
-    /// The text for a live cluster.
+    /// The text shown instead of `text` when the tour runs on a live cluster.
     pub live: &'static str,
     /// The label of the button that performs the step.
     pub button: &'static str,
@@ -63,8 +63,8 @@ pub const STEPS: [TourStep; 6] = [
 ];
 
 impl TourStep {
-    /// Returns the step's text with `{partition}` filled in. The partition is chosen by its preferred leader, so it is
-    /// the same on every branch and after broker 1 is killed.
+    /// Returns the tour step's text, with `{partition}` replaced by a partition whose preferred leader is broker 1.
+    /// That choice is the same on every branch and after broker 1 is killed.
     pub fn words(&self, snapshot: &Snapshot) -> String {
         if snapshot.live.is_some() {
             return self.live.into();
@@ -88,7 +88,8 @@ pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
     Some(format!("kafka-lab topics create orders --partitions 3 --replication-factor {}{bootstrap}", brokers.min(3)))
 }
 
-/// Whether a step is complete, according to the events of the current branch.
+/// Whether the tour step with index `step` is complete, judging by the cluster's events and state. `tab` is the
+/// inspector's open tab, which one step checks.
 pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
     let any = |wanted: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(wanted));
     match step {
@@ -112,12 +113,13 @@ fn elected(event: &Event, view: &ClusterView) -> bool {
     leader >= 0 && leader != previous_leader && previous_leader >= 0 && view.at >= event.at
 }
 
-/// Whether a broker was killed.
+/// Whether `event` reports that a broker's process was killed.
 fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Performs a step for the user. `back` is whether the user has already rewound.
+/// Performs the tour step with index `step` for the user. `live` is whether the cluster is a real one, and `back` is
+/// whether the user has already rewound.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

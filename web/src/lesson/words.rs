@@ -9,7 +9,8 @@ use yew::prelude::*;
 
 const WORD_JOINER: char = '\u{2060}';
 
-/// Renders a paragraph whose variables are already filled in, linking each glossary term that is not in `known`.
+/// Renders a paragraph of lesson text, whose variables are already substituted, with links for glossary terms. `known`
+/// lists the terms that were linked earlier and are skipped.
 pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
     let pieces = inline(text).into_iter().map(|piece| match piece {
         Inline::Plain(text) | Inline::Tie { text, .. } => linked(&text, known),
@@ -35,7 +36,8 @@ fn linked(text: &str, known: &mut Vec<&'static str>) -> Html {
     pieces.collect()
 }
 
-/// Renders text whose variables are already filled in, without glossary links.
+/// Renders lesson text, whose variables are already substituted, as HTML with bold and code spans but no glossary
+/// links.
 pub fn filled(text: &str) -> Html {
     inline(text)
         .into_iter()

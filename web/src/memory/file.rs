@@ -15,7 +15,8 @@ struct File {
     memory: Memory,
 }
 
-/// The version field alone, parsed first to give a precise error for other files.
+/// The version field of a progress file. It is parsed before the rest, so that an unrelated file or an unsupported
+/// version gets a precise error.
 #[derive(Deserialize)]
 struct Mark {
     kafka_lab_progress: Option<u32>,

@@ -60,7 +60,8 @@ struct Reader {
 }
 
 impl Reader {
-    /// Parses and validates a value as a unit. On failure, records it as unreadable and returns `None`.
+    /// Parses the JSON `text` and checks it with `is_valid`. If either fails, records the whole value as unreadable
+    /// under `path` and returns `None`.
     fn whole<T: DeserializeOwned>(&mut self, path: &str, text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
         let value = parse(text).filter(is_valid);
         if value.is_none() {
@@ -69,7 +70,8 @@ impl Reader {
         value
     }
 
-    /// Reads a struct, with defaults in place of its unreadable fields.
+    /// Parses the JSON `text` as a struct, using the default for each field that is unreadable or fails `is_valid`. If
+    /// any field does, also records the text as unreadable under `path`.
     fn fields<T: DeserializeOwned>(&mut self, path: &str, text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
         self.whole(path, text, is_valid).or_else(|| salvage(text, is_valid))
     }

@@ -11,15 +11,17 @@ use crate::{
     storage::Storage,
 };
 
-/// The storage key for the address of the run that the Sandbox showed last.
+/// The session storage key that holds the URL fragment of the run that the Sandbox showed last.
 const CURRENT: &str = "kafka-lab.current-run";
 
-/// Stores a session and how far it was played.
+/// Saves a Sandbox run to session storage under its URL fragment, `address`. `session` is encoded as in a share link,
+/// and `head` is the latest time simulated.
 pub fn save(address: &str, session: &str, head: Time) {
     Storage::Session.set(&key(address), to_json(&format!("{} {session}", head.0)));
 }
 
-/// Returns the session stored under `address`, in link form, and the time up to which it was played.
+/// Loads the Sandbox run saved under the URL fragment `address`. Returns (session encoded as in a share link, latest
+/// time simulated).
 pub fn load(address: &str) -> Option<(String, Time)> {
     let kept: String = parse(&Storage::Session.get(&key(address))?)?;
     let (head, session) = kept.split_once(' ')?;
@@ -41,7 +43,7 @@ pub(crate) fn to_resume(fragment: &str) -> Option<String> {
     recorded.or_else(|| (fragment == SANDBOX).then(current))
 }
 
-/// The address of the run that the Sandbox showed last.
+/// Returns the URL fragment of the run that the Sandbox showed last, or `sandbox` if there is none.
 pub(crate) fn current() -> String {
     Storage::Session.get(CURRENT).unwrap_or_else(|| SANDBOX.into())
 }
@@ -50,12 +52,14 @@ pub(crate) fn set_current(address: &str) {
     Storage::Session.set(CURRENT, address.into());
 }
 
-/// Records the run in the current history entry.
+/// Stores the run's URL fragment, `address`, in the browser's current history entry, so that a reload or the Back
+/// button resumes that run.
 pub(crate) fn mark_history(address: &str) {
     let _ = gloo::utils::history().replace_state(&address.into(), "");
 }
 
-/// Notes that this tab created an `s=` address, which is therefore not a shared link.
+/// Records that this browser tab created the `s=...` URL fragment `address`, so that the page does not present it as
+/// someone else's shared link.
 pub(crate) fn mark_own(address: &str) {
     Storage::Session.set(&own_key(address), "true".into());
 }

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Answer;
 
-/// An interview. It stays stored after its last question, so that its result page can be opened again.
+/// The stored state of one practice interview: its questions, results and clock. It is kept after the last question, so
+/// that its result page can be opened again.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Sitting {
@@ -13,7 +14,7 @@ pub struct Sitting {
     /// The index of the current question. `second` is whether its follow-up is on screen.
     pub at: usize,
     pub second: bool,
-    /// Answers to computed questions, which are the only results that 0.2.0 stored.
+    /// The answers to simulation-based questions. Release 0.2.0 stored only these, and no `outcomes`.
     pub answers: Vec<Answer>,
     /// The interview's level, as a letter from `LEVELS`. Empty in an interview stored by release 0.2.0.
     pub(crate) level: String,
@@ -33,7 +34,8 @@ pub(crate) struct Outcome {
     pub given: String,
     /// The model answer, or the correct options with their explanations.
     pub expected: Vec<String>,
-    /// Each key point, and whether it was covered. A computed question or a follow-up has one point without text.
+    /// (text, whether the learner covered it) for each key point of the model answer. A simulation-based question or a
+    /// follow-up has a single point with empty text.
     pub points: Vec<(String, bool)>,
     pub is_skipped: bool,
     pub was_sure: bool,
@@ -55,9 +57,9 @@ impl Outcome {
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Clock {
-    /// The deadline, in milliseconds since 1970.
+    /// The interview's countdown is running. Holds its deadline, in milliseconds since the Unix epoch.
     EndsAt(f64),
-    /// The milliseconds that are left.
+    /// The interview's countdown is paused. Holds the remaining milliseconds.
     Paused(f64),
 }
 
@@ -82,7 +84,8 @@ impl Sitting {
         self.rounds.get(self.at)
     }
 
-    /// Returns the current question or follow-up, or `None` if it is not a computed question.
+    /// Returns the current question or its follow-up if it is computed from a simulation. Returns `None` for an
+    /// open-ended question, or after the last question.
     pub(crate) fn item(&self) -> Option<&Item> {
         let Turn::Computed(round) = self.turn()? else { return None };
         if self.second { round.second.as_ref() } else { Some(&round.first) }
@@ -112,12 +115,13 @@ impl Sitting {
         self.at = self.rounds.len().min(self.at + usize::from(!self.second));
     }
 
-    /// The points scored, and the points available in the questions asked so far.
+    /// Returns (points scored, points available) over the questions asked so far.
     pub(crate) fn score(&self) -> (usize, usize) {
         self.outcomes.iter().fold((0, 0), |(scored, of), it| (scored + it.score(), of + it.points.len()))
     }
 
-    /// Derives the outcomes of an interview stored by 0.2.0, which kept neither the questions' texts nor their answers.
+    /// Fills in `outcomes` from `answers` for an interview stored by release 0.2.0, which saved neither question texts
+    /// nor answer texts. Does nothing if there are outcomes already.
     pub(crate) fn upgrade(&mut self) {
         let outcome = |answer: &Answer| {
             let is_it = |item: &Item| (&item.lesson, &item.quiz) == (&answer.lesson, &answer.quiz);

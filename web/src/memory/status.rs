@@ -8,7 +8,8 @@ use super::Memory;
 pub(crate) enum Status {
     NotStarted,
     InProgress,
-    /// The learner solved the module's incident without finishing this lesson.
+    /// The learner may skip this unfinished lesson, having solved its module's incident (the module's troubleshooting
+    /// challenge).
     TestedOut,
     Done,
 }
