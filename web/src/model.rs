@@ -33,7 +33,8 @@ pub use self::{
     transaction::{phase_label, state_label, transactional_label},
 };
 
-/// The status shown on a broker's card.
+/// A node's status, as shown on its box in the cluster diagram: its process state, or `Fenced` for a running broker
+/// that the controller has fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {
     Alive,
@@ -44,7 +45,8 @@ pub enum Condition {
 }
 
 impl Condition {
-    /// The status name, which is part of the page's accessibility contract.
+    /// Returns the status as a lowercase word, such as `fenced`. Accessible descriptions use these words, so they must
+    /// stay stable.
     pub fn word(self) -> &'static str {
         match self {
             Self::Alive => "alive",
@@ -102,8 +104,8 @@ pub fn is_quiescent(view: &ClusterView) -> bool {
         && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
 }
 
-/// Returns a broker's remaining session time, the time since its last heartbeat, and its session timeout, in
-/// milliseconds.
+/// Returns a broker's session timers in milliseconds: (time until expiry, time since the last heartbeat, session
+/// timeout). Returns `None` if the broker is fenced or no active controller tracks it.
 pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> {
     // Only an active controller tracks sessions.
     let active = view.active_controller().filter(|node| node.process == ProcessState::Alive)?;
@@ -122,7 +124,8 @@ pub fn controllers(view: &ClusterView) -> impl Iterator<Item = &NodeView> {
     view.nodes.iter().filter(|node| node.controller.is_some())
 }
 
-/// Returns the partition summaries. Without an active controller, they are derived from the brokers' own state.
+/// Returns a summary of each partition (leader, ISR, high watermark and log end offset), with internal topics last.
+/// Without an active controller, the summaries are derived from the brokers' own state.
 pub fn headlines(view: &ClusterView) -> Vec<Headline> {
     let mut headlines = view.headline();
     if headlines.is_empty() {
@@ -171,7 +174,7 @@ pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     view.consumers().filter(alone).cloned().collect()
 }
 
-/// Returns the clients' display names.
+/// Returns (node id, display name) for each client in the cluster.
 pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
     view.clients.iter().map(ClientView::who).map(|client| (client.id, client.name.to_owned())).collect()
 }
@@ -206,7 +209,7 @@ pub fn number_or_unknown(number: impl Into<i64>) -> String {
     if number < 0 { "unknown".into() } else { number.to_string() }
 }
 
-/// Returns a partition's accessible description, in the contract's format: `leader broker 1, epoch 3, in-sync 1 2 3,
+/// Returns a partition's description for screen readers, in the fixed format `leader broker 1, epoch 3, in-sync 1 2 3,
 /// high watermark 41, log end 42`.
 pub fn partition_description(h: &Headline) -> String {
     let leader = if h.partition.leader < 0 { "none".into() } else { format!("broker {}", h.partition.leader) };

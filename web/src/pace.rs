@@ -8,17 +8,18 @@ use lab_core::{seam::Time, trace::FrameFacts};
 
 use crate::backend::Backend;
 
-/// The screen time of one network hop after a notable event, in milliseconds. `ROUTINE_HOP_MS` applies to routine
-/// traffic.
+/// The wall-clock time, in milliseconds, that a message takes to cross the screen shortly after a notable event.
+/// `ROUTINE_HOP_MS` applies at other times.
 pub const HOP_MS: f64 = 450.0;
 pub const ROUTINE_HOP_MS: f64 = 60.0;
-/// The speed-up while no message is in flight.
+/// The factor by which simulated time runs faster than real time while no message is in flight.
 pub const WAITING: f64 = 10.0;
-/// The simulated time after a notable event during which each hop takes the full `HOP_MS` on screen.
+/// The simulated time after a notable event during which messages are animated slowly, each taking `HOP_MS` on screen.
 pub const ATTENTION_MS: u64 = 600;
 /// How long a quiescent cluster may be idle before playback pauses itself.
 pub const IDLE_MS: u64 = 10_000;
-/// The step size while no message is in flight, small enough that no send is missed.
+/// The simulated time, in microseconds, by which playback advances at once while no message is in flight. It is small
+/// enough that no send is missed.
 const STRIDE_US: f64 = 1000.0;
 
 pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
@@ -27,13 +28,14 @@ pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
 /// further behind.
 const FRAME_MS: f64 = 12.0;
 
-/// The pace of playback: how much screen time network hops and the waits between them take.
+/// The pace of playback: how much wall-clock time a message takes to cross the screen, and how fast time passes between
+/// messages.
 pub(crate) struct Pace {
     speed: f64,
     /// The speed-up over real time while no message is in flight. It is multiplied by `speed`.
     waiting: f64,
     hop_ms: f64,
-    /// Hops after this time count as routine.
+    /// The end of the slow period after a notable event. Later messages are animated faster, in `ROUTINE_HOP_MS`.
     attention_until: Time,
 }
 
@@ -42,14 +44,14 @@ impl Pace {
         Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
     }
 
-    /// Returns the pace for a scene. Waits pass in real time, so that the scene's timers can be read, and every hop
-    /// takes the full `hop_ms`.
+    /// Returns the pace for a lesson's diagram. At a `speed` of 1, time between messages passes in real time, so that
+    /// timers can be read, and every message takes `hop_ms` to cross the screen.
     pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
         Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
     }
 
-    /// Advances the simulation by `elapsed_ms` of screen time. Time passes slowly while a frame that `is_shown` accepts
-    /// is in flight.
+    /// Advances the simulation by the equivalent of `elapsed_ms` of wall-clock time. Time passes slowly while a message
+    /// for which `is_shown` returns `true` is in flight.
     pub(crate) fn advance(&self, backend: &mut Backend, elapsed_ms: f64, is_shown: &dyn Fn(&FrameFacts) -> bool) {
         let (mut left_ms, begun_ms) = (elapsed_ms * self.speed, js_sys::Date::now());
         // Each iteration either uses up time or delivers a frame. The bound keeps a burst of frames from blocking the
@@ -79,7 +81,8 @@ impl Pace {
     }
 }
 
-/// Returns the text of the badge that shows the time factors.
+/// Returns the label that says how much slower messages, and how much faster waits, are shown than in real time at the
+/// playback `speed`.
 pub fn badge(speed: f64) -> String {
     let times = |factor: f64| if factor >= 2.0 { format!("{factor:.0}") } else { format!("{factor:.1}") };
     format!("a 4 ms hop is shown ×{} slower, waiting ×{} faster", times(HOP_MS / 4.0 / speed), times(WAITING * speed))

@@ -2,7 +2,8 @@
 
 use lab_core::wire::api::ApiKey;
 
-/// Returns an API's two-letter abbreviation and its family, which determines the chip's shape.
+/// Returns (two-letter abbreviation, API family) for the marker that represents a message in the diagrams. The family
+/// determines the marker's shape; an unknown API gets two dots.
 pub fn api_mark(api_key: i16) -> (&'static str, Family) {
     ApiKey::from_code(api_key).and_then(mark).unwrap_or(("··", Family::Data))
 }

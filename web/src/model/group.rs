@@ -18,14 +18,16 @@ pub struct Group {
     pub generation: i32,
     /// The total lag, or `None` while the group has no committed offset or no coordinator.
     pub lag: Option<i64>,
-    /// The current rebalance phase and how long it has lasted. Empty while the group is stable.
+    /// A description of the current rebalance phase and its duration, such as `waiting for A to join, 1.2 s`. Empty
+    /// while the group is stable.
     pub step: String,
     pub protocol: String,
     pub coordinator: Option<NodeId>,
     pub members: Vec<Member>,
     /// Partitions that are assigned or have a committed offset, but that no member is reading.
     pub unread: Vec<PartitionProgress>,
-    /// A stopped consumer that could be started to join. Not known for a live cluster.
+    /// A stopped consumer configured for this group, which the user could start to add a member. Always `None` for a
+    /// live cluster.
     pub spare: Option<NodeId>,
 }
 
@@ -33,9 +35,11 @@ pub struct Group {
 pub struct Member {
     /// The display name, such as `A`.
     pub name: String,
-    /// The process to stop, kill or start. `None` for an external client, which the page cannot control.
+    /// The node id of the member's consumer process, which the page can stop, kill or start. `None` for an external
+    /// client, which the page cannot control.
     pub consumer: Option<NodeId>,
-    /// Whether the consumer is part of an application, whose own card has the buttons.
+    /// Whether the consumer is part of a consume-transform-produce application. Its buttons are then on the
+    /// application's box in the diagram.
     pub is_application: bool,
     pub process: ProcessState,
     /// The time that the consumer spends processing each record.
@@ -67,7 +71,8 @@ impl PartitionProgress {
     }
 }
 
-/// Returns every group in the view. `events` are those up to now, and supply the durations.
+/// Returns the view model of every consumer group. `events` is the history up to now, used to compute how long a
+/// rebalance or a pause has lasted.
 pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     let coordinated = view.groups();
     let running = view.consumers().filter(|c| c.process != ProcessState::Down);
@@ -89,7 +94,7 @@ fn sort_key<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
     (first.unwrap_or(usize::MAX), id)
 }
 
-/// Returns the id and generation of the first group.
+/// Returns the (group id, generation) of the consumer group that the page lists first, or `None` if there is no group.
 pub fn first(view: &ClusterView) -> Option<(String, i32)> {
     let groups = view.groups();
     let first = groups.iter().min_by_key(|group| sort_key(view, &group.id))?;
@@ -213,7 +218,8 @@ impl Reader<'_> {
         self.view.applications().any(|application| application.consumer.id == consumer.id)
     }
 
-    /// Builds the member for a running consumer that has not joined yet or has been evicted.
+    /// Builds the member list entry for a running consumer that the coordinator does not count as a member, because it
+    /// has not joined yet or has been evicted.
     fn non_member(&self, consumer: &ConsumerView) -> Member {
         let out =
             if self.group.is_some() && consumer.process == ProcessState::Alive { "evicted, still reading" } else { "" };
@@ -285,7 +291,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Describes the current phase of a rebalance.
+    /// Returns the status text for the rebalance of group `id`, such as `waiting for A to join, 1.2 s`. Empty while the
+    /// group is stable.
     fn rebalance_status(&self, id: &str, state: GroupState) -> String {
         let begun =
             || self.phase_start(id).map(|at| format!(", {}", seconds(self.view.at.ms_since(at)))).unwrap_or_default();
@@ -313,7 +320,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns the start time of the group's current phase.
+    /// Returns the time at which the current rebalance phase of group `id` began: its latest rebalance start or new
+    /// generation.
     fn phase_start(&self, id: &str) -> Option<Time> {
         self.events.iter().rev().find_map(|event| match &event.kind {
             EventKind::RebalanceStarted { group, .. } | EventKind::GenerationBegan { group, .. } if group == id => {

@@ -20,7 +20,7 @@ pub(crate) enum Level {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Health {
     pub level: Level,
-    /// The effect on clients.
+    /// A short description of the problem's effect on clients, such as `orders-0 is unavailable`.
     pub symptom: String,
     pub cause: String,
     /// The name of the cluster's next automatic step, such as an election, and the milliseconds until it happens.
@@ -71,8 +71,8 @@ impl Health {
     }
 }
 
-/// Returns the milliseconds until the active controller fences `broker`, or `None` unless the broker's heartbeats have
-/// stopped.
+/// Returns the milliseconds until the active controller fences `broker` for missing heartbeats. Returns `None` if its
+/// heartbeats still arrive or it is already fenced.
 pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
     let controller = view.active_controller().filter(|node| runs(node))?;
     let registrations = &controller.controller.as_ref()?.active.as_ref()?.brokers;
@@ -284,7 +284,7 @@ fn is_under_min(partition: &PartitionView) -> bool {
     (partition.isr.len() as i32) < partition.min_insync_replicas
 }
 
-/// Names the affected partitions, as in `orders-0` or `orders-0 and 2 more`.
+/// Formats the first affected partition and the number of `others`, as in `orders-0` or `orders-0 and 2 more`.
 fn names(first: &PartitionView, others: usize) -> String {
     if others == 0 { first.name.to_string() } else { format!("{} and {others} more", first.name) }
 }

@@ -1,7 +1,7 @@
 //! The colour and letter of a record key, which are the same in every scene and in the Sandbox.
 
-/// The colour index for each initial from A to Z. The indexes mostly cycle, with exceptions so that the keys of each
-/// built-in scenario get different colours.
+/// The colour index, as an ASCII digit, for record keys that start with each letter from A to Z. The indexes mostly
+/// cycle, with exceptions so that the keys of each built-in scenario get different colours.
 const BY_INITIAL: &[u8; 26] = b"01234501234531234501234505";
 const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"];
 
@@ -10,7 +10,7 @@ const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"
 pub(crate) struct KeyStyle {
     /// The CSS class, which sets the variables `--k` (fill) and `--kd` (outline).
     pub class: &'static str,
-    /// One or two characters, so that colour is never the only cue.
+    /// The one or two characters drawn on a record to identify its key, so that colour is never the only cue.
     pub letter: String,
 }
 

@@ -10,7 +10,8 @@ use lab_core::{
 
 use super::RecordId;
 
-/// One stage in a record's lifecycle.
+/// One stage in a record's lifecycle: its name (`what`), such as `appended` or `committed`, and the event that marks
+/// it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LifecycleStage {
     pub what: &'static str,
@@ -20,8 +21,9 @@ pub struct LifecycleStage {
 /// The maximum number of causal links between an append and its Produce request.
 const MAX_CAUSE_DEPTH: usize = 4;
 
-/// Returns the record's lifecycle stages found among the events in `story`, oldest first. The list is empty if the
-/// record was appended before `story` begins. `event` looks up events that `story` omits.
+/// Returns the lifecycle of record `id`, from buffering to consumption, as found in the event history `story`. The list
+/// is oldest first, and empty if the record was appended before `story` begins. `event` looks up events that `story`
+/// omits.
 pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -39,7 +41,8 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// Returns the producer-side stages before the append at `story[appended]`: buffering the record and sending its batch.
+/// Returns the producer's part of a record's lifecycle: buffering the record and sending its batch. `appended` is the
+/// index of the leader's append in the event history `story`, and `event` looks up events that `story` omits.
 fn sent(
     id: &RecordId,
     story: &[Event],
@@ -73,7 +76,8 @@ fn sent(
     handed_over.into_iter().chain([LifecycleStage { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Returns the ID of the producer whose request caused the append, and the ID of that request's event.
+/// Follows the causes of the `appended` event back to its Produce request. Returns (producer's node id, id of the
+/// request's event). Causes are looked up among the events `before` it, then with `event`.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..MAX_CAUSE_DEPTH {
@@ -89,19 +93,22 @@ fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Optio
     None
 }
 
-/// Tracks the record's state across later events.
+/// Follows one record through the events after its append, tracking which brokers hold it, in order to recognize its
+/// lifecycle stages.
 struct RecordTracker<'a> {
     id: &'a RecordId,
     holders: BTreeSet<NodeId>,
     /// Whether a later leader reused the offset for another record. Further events for that offset then concern the
     /// other record.
     replaced: bool,
-    /// Stages that are reported only once: the record's commit, and each group's offset commit past it.
+    /// The lifecycle stages already reported, which must not repeat. Holds an empty string for the record's commit, and
+    /// a group id for each group that committed an offset past it.
     seen: BTreeSet<String>,
 }
 
 impl RecordTracker<'_> {
-    /// Returns the lifecycle stage that this event represents, if any.
+    /// Updates the tracker with `event`. Returns the name of the record's lifecycle stage that it represents, such as
+    /// `replicated`, or `None` if it is not one.
     fn of(&mut self, event: &Event) -> Option<&'static str> {
         let offset = self.id.offset;
         match &event.kind {

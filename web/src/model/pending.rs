@@ -2,7 +2,8 @@
 
 use lab_core::{command::AdminCommand, view::Action};
 
-/// Returns a short description of the request, or `None` if the action takes effect immediately, like a kill.
+/// Returns a short description of an action that takes effect only once simulated time advances, such as `a record for
+/// orders`. Returns `None` for an immediate action, such as a kill.
 pub fn needs_time(action: &Action) -> Option<String> {
     Some(match action {
         Action::Produce { topic, key: Some(key), .. } => format!("a record with key {key} for {topic}"),
@@ -34,7 +35,8 @@ fn admin_operation(command: &AdminCommand) -> String {
     }
 }
 
-/// Joins descriptions into one, such as `a record with key alice for orders, and 2 more`.
+/// Joins the descriptions of pending requests into one phrase, such as `a record with key alice for orders, and 2
+/// more`.
 pub fn summarize(wishes: &[String]) -> String {
     match wishes {
         [one] => one.clone(),

@@ -60,7 +60,8 @@ impl RecordId {
         format!("Record {} of {}", self.offset, self.partition)
     }
 
-    /// Finds the record among the newest records of any replica.
+    /// Returns this record's contents from the first replica that lists it, or `None`. The view lists only each
+    /// replica's newest records.
     pub fn find<'a>(&self, view: &'a ClusterView) -> Option<&'a RecordView> {
         let replicas = brokers(view).filter_map(|(_, broker)| broker.replica(&self.partition));
         let is_it = |record: &&RecordView| (record.offset, record.epoch) == (self.offset, self.epoch);
@@ -85,7 +86,7 @@ pub fn key(record: &RecordView) -> String {
     record.key.as_ref().map_or_else(|| "no key".into(), |key| format!("key {}", shortened(key)))
 }
 
-/// Returns a description such as `on brokers 1 and 2 (down), committed`.
+/// Describes which brokers have the record and whether it is committed, as in `on brokers 1 and 2 (down), committed`.
 fn holders(view: &ClusterView, id: &RecordId) -> String {
     let held = id.held(view);
     let name = |(broker, process, _): &(NodeId, ProcessState, &ReplicaView)| match process {

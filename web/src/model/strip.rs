@@ -7,7 +7,7 @@ use lab_core::{
 
 use super::{Record, brokers, isr_label, key::KeyStyle, reassign};
 
-/// The most records that any strip draws.
+/// The maximum number of records drawn for one replica's log.
 const MAX_DRAWN: usize = 32;
 
 /// A replica's role in its partition, according to the active controller and the state of its broker's process.
@@ -26,27 +26,30 @@ pub struct Strip {
     pub role: Role,
     /// Whether the replica still considers itself the leader, but is down or has been replaced.
     pub was_leader: bool,
-    /// Whether the process is down, so that the strip shows the state on disk.
+    /// Whether the broker's process is down, in which case the log is shown as it is on disk.
     pub old: bool,
     pub log_start: i64,
     pub high_watermark: i64,
     /// The last stable offset, which is below the high watermark while a transaction is open.
     pub last_stable: i64,
     pub log_end: i64,
-    /// The highest log end offset of any replica. All strips of a partition share this axis.
+    /// The highest log end offset among the partition's replicas. All their logs are drawn on an axis that ends here,
+    /// so that they line up.
     pub axis_end: i64,
     pub epochs: Vec<(i32, i64)>,
     /// The base offsets of the newest segments, excluding the log's first.
     pub segments: Vec<i64>,
-    /// The first and last offset of the recently truncated records.
+    /// The (first, last) offsets, inclusive, of the records that were recently truncated from this log, if any.
     pub cut: Option<(i64, i64)>,
-    /// Whether earlier records may have been truncated too.
+    /// Whether the truncation may extend below the range in `cut`, because the view lists only a limited number of
+    /// truncated records.
     pub cut_more: bool,
-    /// The newest records. They are included only for strips in which the user can hover over individual records.
+    /// The log's newest records, with their tooltips. Empty unless the log is drawn so that the user can hover over
+    /// individual records.
     pub tail: Vec<Record>,
-    /// The colour class of each of the newest records, in order of offset.
+    /// (offset, CSS colour class of its key) for each of the newest records, sorted by offset.
     pub colours: Vec<(i64, &'static str)>,
-    /// The transactional records and markers among the newest records.
+    /// (offset, transaction state) for each transactional record or marker among the newest records, sorted by offset.
     pub transactions: Vec<(i64, InTransaction)>,
     /// Half-open ranges of recent offsets whose records were removed by compaction.
     pub gaps: Vec<(i64, i64)>,
@@ -59,7 +62,7 @@ pub struct Strip {
     pub is_movable: bool,
     /// Whether this is a leader whose ISR is smaller than `min.insync.replicas`.
     pub under_min: bool,
-    /// The consumers' positions. Empty unless this is the leader.
+    /// Markers for the consumers' positions in this log. Empty unless this replica is the leader.
     pub pins: Vec<Pin>,
 }
 
@@ -73,8 +76,8 @@ pub struct Pin {
     pub committed: i64,
 }
 
-/// Returns the strip of one replica, or `None` if the broker has none. `records` is the number of newest records to
-/// include.
+/// Returns the view model of `broker`'s log for the partition in `headline`, or `None` if the broker has no such
+/// replica. `records` is the number of newest records to include with tooltips.
 pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: usize) -> Option<Strip> {
     let partition = headline.partition.name.clone();
     let node = view.node(broker)?;
@@ -177,7 +180,8 @@ impl Strip {
     }
 }
 
-/// Returns one pin for each distinct pair of position and committed offset.
+/// Returns the markers for the positions of the running consumers in `partition`. Consumers with the same position and
+/// committed offset share a marker.
 fn pins(view: &ClusterView, partition: &TopicPartition) -> Vec<Pin> {
     let mut pins: Vec<Pin> = Vec::new();
     for consumer in view.consumers().filter(|c| c.process != ProcessState::Down) {
