@@ -60,14 +60,15 @@ pub struct TopicSpec {
     pub configs: Vec<(String, String)>,
 }
 
-/// Background records, slow enough to watch: one every `every_ms`, from each producer in turn.
+/// A slow stream of records to `topic` that a scenario generates, so that a viewer can follow each one. From time
+/// `from`, one record is sent every `every_ms`, by each of `producers` in turn.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Traffic {
     pub from: Time,
     pub every_ms: u64,
     pub producers: Vec<NodeId>,
     pub topic: String,
-    /// The keys to choose from at random, using the world's seed.
+    /// The record keys. Each record gets a random one of them, determined by the simulation's seed.
     pub keys: Vec<String>,
     /// The record values, used in rotation. If empty, the records are numbered instead.
     pub values: Vec<String>,
@@ -80,7 +81,8 @@ impl Traffic {
     }
 }
 
-/// A stream for one producer to generate ([`lab_runtime::command::Command::Load`]).
+/// A steady stream of generated records that a scenario has one producer send to `topic`, starting at time `from`
+/// ([`lab_runtime::command::Command::Load`]).
 #[derive(Clone, Debug, PartialEq)]
 pub struct Load {
     pub from: Time,
@@ -95,11 +97,13 @@ pub struct Load {
 #[derive(Clone, Debug, PartialEq)]
 pub struct ScheduledFault {
     pub at: Time,
-    /// Alternative action sequences. The world's seed picks one, whose actions run in order.
+    /// Alternative sequences of actions that make up the fault. The simulation's seed selects one sequence, whose
+    /// actions run in order.
     pub one_of: Vec<Vec<Action>>,
 }
 
-/// The initial definition of a world, apart from its seed.
+/// The definition of a simulation: its controllers, brokers, topics, clients, traffic, scheduled faults and latencies.
+/// Together with a random seed, it determines the run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scenario {
     /// The scenario as one line of text that [`Scenario::parse`] accepts.
@@ -108,7 +112,7 @@ pub struct Scenario {
     pub brokers: Vec<NodeId>,
     /// The configuration shared by all nodes. Identity, addresses, seeds and voters are filled in per node.
     pub node_config: NodeConfig,
-    /// Per-broker overrides, by Kafka config name.
+    /// Settings that apply to a single broker and override `node_config`, as (broker id, Kafka config name, value).
     pub of_one_broker: Vec<(NodeId, String, String)>,
     pub topics: Vec<TopicSpec>,
     pub clients: Vec<ClientConfig>,
@@ -121,11 +125,12 @@ pub struct Scenario {
     pub latency_us: u64,
     /// The maximum random extra latency per frame.
     pub jitter_us: u64,
-    /// The time from `Sync` to `Synced`.
+    /// The simulated duration of a disk sync in microseconds, from a node's `Sync` request to the `Synced` input.
     pub fsync_us: u64,
-    /// The time from `Job` to `JobDone`.
+    /// The simulated duration of a background job in microseconds, from a node's `Job` request to the `JobDone` input.
     pub job_us: u64,
-    /// The time at which the page opens the run: the cluster is up, its topics exist and traffic is flowing.
+    /// The simulated time at which the web page starts showing the run. By then the cluster is up, its topics exist and
+    /// traffic is flowing.
     pub opens_at: Time,
 }
 
@@ -225,14 +230,16 @@ impl Scenario {
         clients.filter_map(|c| if let ClientConfig::Application(config) = c { Some(&**config) } else { None })
     }
 
-    /// A producer with Kafka's defaults that bootstraps from every broker.
+    /// Returns the configuration for a new producer in this scenario, without adding it. It bootstraps from every
+    /// broker and has Kafka's defaults, except that it does not auto-create topics.
     pub fn producer(&self, id: i32, name: &str) -> ProducerConfig {
         let bootstrap = self.bootstrap();
         let id = NodeId(id);
         ProducerConfig { id, name: name.into(), bootstrap, allow_auto_topic_creation: false, ..Default::default() }
     }
 
-    /// A consumer that reads `orders` from the earliest offset.
+    /// Returns the configuration for a new consumer in this scenario, without adding it. It reads the `orders` topic
+    /// from the earliest offset.
     pub fn consumer(&self, id: i32, name: &str) -> ConsumerConfig {
         ConsumerConfig {
             id: NodeId(id),
@@ -248,12 +255,14 @@ impl Scenario {
         }
     }
 
-    /// An application that consumes `orders` and produces `payments`.
+    /// Returns the configuration for a new consume-transform-produce application in this scenario, without adding it.
+    /// It consumes the `orders` topic and produces to `payments`.
     pub fn application(&self, id: i32, name: &str) -> ApplicationConfig {
         ApplicationConfig::new(self.consumer(id, name), self.producer(id, name))
     }
 
-    /// The node settings that differ from Kafka's defaults.
+    /// Returns the broker and controller settings that this scenario changes from Kafka's defaults, each with its value
+    /// and the default.
     pub fn presets(&self) -> Vec<Preset> {
         let preset = |field: &Field| {
             let value = self.node_config.static_value(field.name)?;
@@ -291,7 +300,8 @@ pub fn controller_endpoint(id: NodeId) -> Endpoint {
     Endpoint { host: format!("controller-{id}"), port: 9093 }
 }
 
-/// Whether the first statement has the form of a scenario name, known or not.
+/// Whether `first`, the first statement of a scenario's text, looks like the name of a base scenario rather than an
+/// option. Does not check that such a scenario exists.
 fn is_name(first: &str) -> bool {
     !first.contains(|c: char| c == '=' || c.is_whitespace()) && !["quiet", "static"].contains(&first)
 }

@@ -44,11 +44,12 @@ use self::{
 use super::{Scenario, World, parse_action};
 use crate::goal::{Evidence, Expr, Scope};
 
-/// The time limit for a tool. Kafka's own tools time out after a minute.
+/// The simulated time that a test script waits for a Kafka command-line tool to exit. It is longer than the minute
+/// after which Kafka's own tools time out.
 const TOOL_ENDS_WITHIN_MS: u64 = 90_000;
 
-/// Runs a script and returns it with the actual output in place of the expected output; the test passes if the text is
-/// unchanged. The error names the line that failed.
+/// Runs a test script, which alternates commands with their expected output, and returns its text with the actual
+/// output substituted. The test passes if the text is unchanged. The error names the line whose command failed.
 pub fn run(text: &str) -> Result<String, String> {
     let mut script = Script::default();
     let mut result = String::new();
@@ -79,7 +80,7 @@ pub fn run(text: &str) -> Result<String, String> {
 #[derive(Default)]
 struct Script {
     world: Option<World>,
-    /// The index of the first event that `events` has not examined.
+    /// The index of the first simulation event that the script's `events` command has not examined yet.
     seen: usize,
     evidence: Option<Evidence>,
 }
@@ -185,7 +186,8 @@ fn check(world: &mut World, out: &mut String) {
     }
 }
 
-/// Handles `mark`, which names the current view, and `goal`, which evaluates an expression over the evidence.
+/// Runs the script `line`, after adding the current cluster state and new events to `evidence`. `mark NAME` saves that
+/// state under a name, and `goal EXPRESSION` evaluates the expression and prints its value to `out`.
 fn mark_or_evaluate(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {
@@ -211,7 +213,8 @@ fn goal(evidence: &mut Evidence, text: &str, out: &mut String) {
     .expect("text grows");
 }
 
-/// Replaces `active` and `leader:orders-0` with node ids.
+/// Resolves a symbolic node id in a script argument, in place. `active` becomes the id of the active controller, and
+/// `leader:orders-0` the id of that partition's leader; other words are unchanged.
 fn resolve(world: &World, word: &mut String) -> Result<(), String> {
     if word == "active" {
         let view = world.view();

@@ -5,14 +5,16 @@ use lab_client::client::{Acks, ProducerConfig};
 use super::{Scenario, text};
 
 impl Scenario {
-    /// Returns Kafka's error message for the first conflict, prefixed with the client's name, or `None` if there is no
-    /// conflict. `text` is the scenario's source, used to tell which settings are explicit.
+    /// Checks for client settings that Kafka's clients would reject at startup. Returns Kafka's error message for the
+    /// first conflict, prefixed with the client's name, or `None` if there is none. `text` is the scenario's source,
+    /// which shows which settings are explicit.
     pub(super) fn conflicting_settings(&self, text: &str) -> Option<String> {
         self.producers_settings(text).or_else(|| self.heartbeats())
     }
 
-    /// Returns the error for the first producer whose idempotence or timeout settings conflict
-    /// (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`, `KafkaProducer.configureDeliveryTimeout`).
+    /// Returns Kafka's error message for the first producer whose idempotence or timeout settings conflict, or `None`
+    /// (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`, `KafkaProducer.configureDeliveryTimeout`). `text` is
+    /// the scenario's source, which shows whether `enable.idempotence=true` is explicit.
     fn producers_settings(&self, text: &str) -> Option<String> {
         let default = ProducerConfig::default().delivery_timeout_ms;
         // By default idempotence is enabled only where possible, so only an explicit setting is rejected.

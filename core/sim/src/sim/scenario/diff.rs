@@ -2,12 +2,12 @@
 
 use super::{Line, Scenario};
 
-/// The maximum number of differences listed; the rest are only counted.
+/// The maximum number of differences that the summary of two scenarios spells out. The rest appear as "and N more".
 const MAX_LISTED: usize = 3;
 
 impl Scenario {
-    /// Describes the differences from `other`, such as `broker.rack=c of broker 3, consumer C, no producer P2`. Empty
-    /// if there are none.
+    /// Returns a short summary of how this scenario differs from `other`, such as `broker.rack=c of broker 3, consumer
+    /// C, no producer P2`. The string is empty if they do not differ.
     pub fn unlike(&self, other: &Self) -> String {
         let (ours, theirs) = (self.lines(), other.lines());
         let same =
@@ -33,7 +33,8 @@ impl Scenario {
     }
 }
 
-/// Lists the settings that differ between two lines. Defaults derived from other settings are ignored.
+/// Lists the settings of one scenario component (such as a topic or client) that differ between `before` and `line`, as
+/// text like `retention.ms=5000 of topic orders`. Ignores a setting that neither sets explicitly.
 fn changes(line: &Line, before: &Line) -> Vec<String> {
     let of = if line.kind.is_empty() { String::new() } else { format!(" of {} {}", line.kind, line.name) };
     let find = |line: &Line, key: &str| line.choices.iter().find(|choice| choice.key == key).cloned();

@@ -6,7 +6,8 @@ use super::{Line, Scenario, write};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Draft {
     text: String,
-    /// The lines of the last text that parsed, with the choices made since.
+    /// The scenario's components (cluster, topics, clients and so on) that the builder's form shows. They come from the
+    /// last text that parsed, plus the form edits made since.
     lines: Vec<Line>,
     wrong: Option<String>,
     /// Whether the current text fails to parse, so that `lines` reflects an earlier one.
@@ -29,17 +30,19 @@ impl Draft {
         &self.lines
     }
 
-    /// The reason why the scenario is invalid, with a suggested fix.
+    /// Returns the reason why the scenario being edited is invalid, with a suggested fix, or `None` if it is valid.
     pub fn wrong(&self) -> Option<&str> {
         self.wrong.as_deref()
     }
 
-    /// Whether the text was edited by hand and does not parse, so that the lines are out of date.
+    /// Whether the scenario text was edited by hand and no longer parses, so that the builder's form (`lines`) still
+    /// shows an earlier version.
     pub fn is_behind(&self) -> bool {
         self.behind
     }
 
-    /// Replaces the text, as after a manual edit.
+    /// Replaces the scenario text, as after a manual edit, and parses it again. If it does not parse, the form keeps
+    /// its earlier content and the error is stored.
     pub fn write(&mut self, text: String) {
         self.behind = false;
         match Scenario::read(&text) {
@@ -55,7 +58,8 @@ impl Draft {
         self.text = text;
     }
 
-    /// Sets the value of a choice. `None` removes it from the text.
+    /// Sets the setting `key` of the scenario component at index `line`, and regenerates the scenario text. A `value`
+    /// of `None` resets the setting to its default and removes it from the text.
     pub fn choose(&mut self, line: usize, key: &str, value: Option<&str>) {
         let Some(choice) = self.lines.get_mut(line).and_then(|l| l.choices.iter_mut().find(|c| c.key == key)) else {
             return;
@@ -68,7 +72,8 @@ impl Draft {
         self.rewrite("");
     }
 
-    /// Renames a line. Renaming a topic also updates the references to it.
+    /// Renames the scenario component (such as a topic or client) at index `line`, and ignores a blank `name`. Renaming
+    /// a topic also updates the clients and traffic that refer to it.
     pub fn rename(&mut self, line: usize, name: &str) {
         // Ignore a field that is temporarily empty during editing.
         let Some(renamed) = self.lines.get_mut(line).filter(|_| !name.trim().is_empty()) else { return };
@@ -85,8 +90,8 @@ impl Draft {
         self.rewrite("");
     }
 
-    /// Adds a topic, producer, consumer, application, traffic, load or scheduled fault, with defaults that give it work
-    /// to do.
+    /// Adds a component to the scenario, with a free name and working defaults. `kind` is `topic`, `producer`,
+    /// `consumer`, `application`, `traffic` or `load`; any other value adds a scheduled fault.
     pub fn add(&mut self, kind: &str) {
         let is_free = |name: &String| self.lines.iter().all(|line| line.name != *name);
         let topic = self.lines.iter().find(|line| line.kind == "topic").map_or("orders", |line| &line.name);
@@ -135,7 +140,8 @@ impl Draft {
         self.lines[0].get("opens").parse().unwrap_or_default()
     }
 
-    /// Removes the lines of brokers that no longer exist, and caps replication factors at the broker count.
+    /// Adapts the scenario to a new broker count: removes the settings of brokers that no longer exist, and caps
+    /// replication factors at `brokers`.
     fn fit(&mut self, brokers: u64) {
         self.lines.retain(|line| line.kind != "broker" || line.name.parse().is_ok_and(|id: u64| id <= brokers));
         for copies in self.lines.iter_mut().flat_map(|line| &mut line.choices).filter(|choice| choice.key == "rf") {
@@ -145,7 +151,8 @@ impl Draft {
         }
     }
 
-    /// Regenerates the text from the lines and appends `more`. Leading comments are kept.
+    /// Regenerates the scenario text from the form's components (`lines`), appends the statement `more` (which may be
+    /// empty), and parses the result. Comment lines at the start of the text are kept.
     fn rewrite(&mut self, more: &str) {
         let title = self.text.lines().take_while(|line| line.starts_with('#'));
         let title: String = title.map(|line| format!("{line}\n")).collect();
@@ -156,8 +163,8 @@ impl Draft {
 }
 
 impl Scenario {
-    /// Returns an error if a client uses an undeclared topic. A lesson may do that on purpose, but in the builder it is
-    /// a mistake.
+    /// Returns an error message if a client or generated traffic uses a topic that the scenario does not declare, and
+    /// `None` otherwise. A lesson may do that on purpose, but in the cluster builder it is a mistake.
     fn missing_topic_error(&self) -> Option<String> {
         let is_new = |topic: &&String| self.topics.iter().all(|known| known.name != **topic);
         let read =

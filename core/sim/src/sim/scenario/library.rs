@@ -38,7 +38,7 @@ const STARTS: &[&str] = &[
     "compaction",
 ];
 
-/// Returns the name and text of each builder template.
+/// Returns (name, scenario text) for each scenario that the cluster builder offers as a starting template.
 pub fn starts() -> impl Iterator<Item = (&'static str, &'static str)> {
     STARTS.iter().map(|name| (*name, text_of(name).expect("a start is a scenario")))
 }

@@ -26,25 +26,26 @@ pub struct Line {
     pub choices: Vec<Choice>,
 }
 
-/// One setting of a line.
+/// One setting of a scenario component, such as `partitions=3` of a topic, as the cluster builder's form shows it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Choice {
     pub key: &'static str,
     pub value: String,
-    /// The value if the text does not set it.
+    /// The value that the setting has if the scenario text does not set it.
     pub default: String,
-    /// Whether the text sets it explicitly.
+    /// Whether the scenario text sets this setting explicitly. Only such settings are written back to the text.
     pub said: bool,
 }
 
 impl Choice {
-    /// Creates a choice that is written only if it differs from the default.
+    /// Creates a setting that is written to the scenario text only if `value` differs from `default`.
     fn new(key: &'static str, value: impl ToString, default: impl ToString) -> Self {
         let (value, default) = (value.to_string(), default.to_string());
         Self { key, said: value != default, value, default }
     }
 
-    /// Creates a choice that is always written to the text, because a reader expects to see it.
+    /// Creates a setting that is always written to the scenario text, even at its default value, because a reader
+    /// expects to see it there.
     fn always(key: &'static str, value: impl ToString) -> Self {
         Self { key, value: value.to_string(), default: String::new(), said: true }
     }
@@ -55,7 +56,8 @@ impl Choice {
             .map_or_else(|| kafka_config_key(self.key).map_or("", |key| key.documentation), |(_, words)| words)
     }
 
-    /// The allowed values, if there are only a few.
+    /// Returns the values that this setting accepts, if it is a boolean or an enumeration. Returns an empty list for a
+    /// free-form setting, such as a number.
     pub fn values(&self) -> Vec<&'static str> {
         match (lab_setting(self.key), kafka_config_key(self.key)) {
             (Some((values, _)), _) => values.split(',').filter(|value| !value.is_empty()).collect(),
@@ -66,21 +68,22 @@ impl Choice {
     }
 }
 
-/// Looks up a Kafka config key, preferring the topic key to the broker key of the same name. A topic key takes the same
-/// values, in finer units.
+/// Looks up the definition of the Kafka config named `key`. If both a topic config and a broker config have that name,
+/// returns the topic config, which takes the same values in finer units.
 fn kafka_config_key(key: &str) -> Option<&'static ConfigKey> {
     table::key(Scope::Topic, key).or_else(|| table::key(Scope::Broker, key))
 }
 
-/// Returns `value` in the letter case that `words.txt` lists for `key`, such as `true` for `True`. An unlisted value is
-/// returned unchanged.
+/// Normalizes the letter case of `value` to match the allowed values of setting `key` in `words.txt`, such as `true`
+/// for `True`. A value that is not listed there is returned unchanged.
 pub(super) fn canonical<'a>(key: &str, value: &'a str) -> &'a str {
     let known =
         lab_setting(key).and_then(|(values, _)| values.split(',').find(|known| known.eq_ignore_ascii_case(value)));
     known.unwrap_or(value)
 }
 
-/// Returns the allowed values and description of a setting that is not in Kafka's config table.
+/// Looks up `key` in `words.txt`, which documents the scenario settings that are not in Kafka's config table. Returns
+/// (comma-separated allowed values, description), or `None` if it is not listed.
 fn lab_setting(key: &str) -> Option<(&'static str, &'static str)> {
     type Row = (&'static str, &'static str, &'static str);
     static ROWS: OnceLock<Vec<Row>> = OnceLock::new();
@@ -96,7 +99,8 @@ fn lab_setting(key: &str) -> Option<(&'static str, &'static str)> {
 }
 
 impl Line {
-    /// Formats the line without a trailing newline. A broker or cluster line with no explicit settings is empty.
+    /// Formats this component as scenario text, such as `topic orders partitions=3`, without a trailing newline. Only
+    /// explicit settings are included, so a broker or the cluster-wide component without any gives an empty string.
     pub fn text(&self) -> String {
         let said = self.choices.iter().filter(|choice| choice.said);
         let said: Vec<String> = said.map(|choice| format!("{}={}", choice.key, quoted(&choice.value))).collect();
@@ -107,13 +111,14 @@ impl Line {
         }
     }
 
-    /// Returns the value of a choice, or an empty string if the line has no such key.
+    /// Returns the value of this component's setting `key`, or an empty string if it has no such setting.
     pub fn get(&self, key: &str) -> &str {
         self.choices.iter().find(|choice| choice.key == key).map_or("", |choice| &choice.value)
     }
 }
 
-/// Formats lines as text that [`Scenario::read`] accepts.
+/// Formats a scenario's components (cluster settings, topics, clients and so on) as text that [`Scenario::read`]
+/// accepts.
 pub fn write(lines: &[Line]) -> String {
     let mut text = String::new();
     for line in lines.iter().map(Line::text).filter(|line| !line.is_empty()) {
@@ -122,7 +127,8 @@ pub fn write(lines: &[Line]) -> String {
     text
 }
 
-/// Quotes a value that contains spaces or commas, which would split it, or a leading `#`, which would start a comment.
+/// Prepares a value for scenario text: removes its double quotes and newlines. Then wraps it in double quotes if it
+/// contains whitespace or commas, which would split it, or starts with `#`, which would start a comment.
 fn quoted(value: &str) -> String {
     let value = value.replace(['"', '\n'], "");
     if value.starts_with('#') || value.contains(|c: char| c == ',' || c.is_whitespace()) {
@@ -133,7 +139,8 @@ fn quoted(value: &str) -> String {
 }
 
 impl Scenario {
-    /// Returns the scenario's components in the order in which they must be declared.
+    /// Breaks the scenario into one `Line` per component, each with all of its settings: the cluster, then brokers,
+    /// topics, clients, traffic and faults. This is the order in which they must be declared.
     pub fn lines(&self) -> Vec<Line> {
         let line = |kind, name: &str, choices| Line { kind, name: name.into(), choices };
         let mut lines = vec![line("", "", self.of_all())];
@@ -193,7 +200,8 @@ impl Scenario {
         [Choice::always("partitions", topic.partitions), copies].into_iter().chain(configs).collect()
     }
 
-    /// Returns the broker default for a topic setting.
+    /// Returns the value that the topic config `key` has in this scenario when a topic does not override it. This is
+    /// the matching broker setting, or else Kafka's default; it is empty for an unknown key.
     fn default_of_topic(&self, key: &str) -> String {
         let Some(key) = table::key(Scope::Topic, key) else { return String::new() };
         let of_brokers = key.synonyms.first().and_then(|synonym| field(synonym.name));
@@ -256,7 +264,8 @@ fn of_node<'a>(config: &'a NodeConfig, default: &'a NodeConfig) -> impl Iterator
     FIELDS.iter().map(|field| Choice::new(field.name, field.get(config), field.get(default)))
 }
 
-/// Formats a scheduled fault's actions as [`crate::sim::read_action`] parses them.
+/// Formats a scheduled fault as scenario text, such as `kill 1 | cut 1 2; cut 1 3`. `|` separates alternatives and `;`
+/// separates actions, each in the form that [`crate::sim::read_action`] parses.
 fn format_actions(accident: &ScheduledFault) -> String {
     let action = |action: &Action| {
         let text = print_action(action);

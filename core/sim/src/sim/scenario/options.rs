@@ -110,7 +110,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Applies a Kafka setting to all topics, to all clients that have it, or to all nodes.
+    /// Applies a Kafka setting that names no particular component. A topic config goes to every topic, a client config
+    /// to every client that has it, and a broker config to the configuration that all nodes share.
     fn set_of_all(&mut self, key: &str, value: &str) -> Result<(), String> {
         if table::key(Scope::Topic, key).is_some() {
             return (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, value));
@@ -144,7 +145,8 @@ impl Scenario {
     }
 }
 
-/// Parses a node setting. Returns its value in Kafka's canonical form, and its config field.
+/// Validates `value` for the Kafka broker config `key`. Returns (the value in Kafka's canonical form, the accessor for
+/// the matching `NodeConfig` field), and fails if the config is unknown or not implemented.
 pub(super) fn node_setting(
     key: &str,
     value: &str,

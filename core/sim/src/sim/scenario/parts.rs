@@ -13,7 +13,8 @@ use crate::sim::{
     limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
 };
 
-/// A named component, identified by its index, or by its id for a broker.
+/// A reference to a named component of a scenario: a topic or client by its index in the scenario's list, or a broker
+/// by its node id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Topic(usize),
@@ -21,11 +22,14 @@ pub(super) enum Part {
     Broker(NodeId),
 }
 
-/// The default start of traffic, once the cluster is up and its topics exist.
+/// The simulated time at which generated traffic starts unless the scenario sets `from`. By then the cluster is up and
+/// its topics exist.
 pub(super) const TRAFFIC_FROM: Time = Time::from_ms(4000);
 
 impl Scenario {
-    /// Adds a component, or applies more settings to an existing one.
+    /// Applies a statement such as `topic orders partitions=3`: adds the topic or client called `name` if it is new,
+    /// then applies `settings`, each written `KEY=VALUE`. `kind` is `topic`, `producer`, `consumer`, `application` or
+    /// `broker`; a broker must already exist.
     pub(super) fn add_part(&mut self, kind: &str, name: &str, settings: &[&str]) -> Result<(), String> {
         let part = match (self.part(name), kind) {
             (Some(part), _) if self.kind_of(part) == kind => part,
@@ -90,7 +94,8 @@ impl Scenario {
         client().or_else(broker).or_else(topic)
     }
 
-    /// Splits a key such as `P1.acks` into its component and setting. Names may also contain dots.
+    /// Splits a key such as `P1.acks` into the scenario component that it names and the setting name. Tries each dot in
+    /// turn, since names may contain dots too. Returns `None` if no prefix names a topic, client or broker.
     pub(super) fn part_and_key<'a>(&self, key: &'a str) -> Option<(Part, &'a str)> {
         key.match_indices('.').find_map(|(dot, _)| Some((self.part(&key[..dot])?, &key[dot + 1..])))
     }
@@ -199,7 +204,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Adds a load from a statement such as `load orders rate=1000 size=100 keys=1000 by=P1`.
+    /// Adds a steady stream of generated records to `topic`, from a statement such as `load orders rate=1000 size=100
+    /// keys=1000 by=P1`. `settings` holds the statement's `KEY=VALUE` words.
     pub(super) fn add_load(&mut self, topic: &str, settings: &[&str]) -> Result<(), String> {
         let mut load = Load {
             from: TRAFFIC_FROM,
@@ -228,8 +234,9 @@ impl Scenario {
         Ok(())
     }
 
-    /// Adds a scheduled fault. `accident "kill 1 | cut 1 2; cut 1 3" at=9000` runs one of the two alternatives, written
-    /// in console syntax.
+    /// Adds a scheduled fault from a statement such as `accident "kill 1 | cut 1 2; cut 1 3" at=9000`. In `actions`,
+    /// `|` separates alternatives, of which only one runs, and `;` separates the actions within one. `settings` may
+    /// give the time as `at=MS`.
     pub(super) fn add_scheduled_fault(&mut self, actions: &str, settings: &[&str]) -> Result<(), String> {
         let mut at = self.opens_at;
         for setting in settings {
@@ -262,19 +269,19 @@ pub(super) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -
 
 const NO_PRODUCER: &str = "there is no producer; write a line such as producer P1 above";
 
-/// Returns a producer's node id; P1 is 1001. Links, lessons and seeds refer to clients by id, so the mapping must be
-/// stable.
+/// Maps a producer name from `P1` to `P100` to its node id, starting at 1001, or returns `None` for any other name.
+/// Links, lessons and seeds refer to clients by id, so the mapping must be stable.
 fn producer_id(name: &str) -> Option<i32> {
     (1..=100).find(|i| name == format!("P{i}")).map(|i| 1000 + i)
 }
 
-/// Returns a consumer's node id; A is 1101.
+/// Maps a consumer name from `A` to `Z` to its node id, starting at 1101. Returns `None` for any other name.
 fn consumer_id(name: &str) -> Option<i32> {
     let letter = ('A'..='Z').position(|letter| name == letter.to_string())?;
     Some(1101 + letter as i32)
 }
 
-/// Returns an application's node id; T1 is 1201.
+/// Maps an application name from `T1` to `T9` to its node id, starting at 1201. Returns `None` for any other name.
 fn application_id(name: &str) -> Option<i32> {
     (1..=9).find(|i| name == format!("T{i}")).map(|i| 1200 + i)
 }

@@ -24,8 +24,9 @@ impl Statement {
         ScenarioError { line: self.line, why: excerpt(&why, 1000) }
     }
 
-    /// Returns the key by which a later statement overrides this one, as `rf=1` overrides `rf=3`. `None` if it is never
-    /// overridden.
+    /// Returns the key that this scenario statement shares with any later statement that overrides it, such as `rf` for
+    /// both `rf=3` and `rf=1`. Returns `None` for a declaration with settings, such as `topic orders rf=3`, which is
+    /// never overridden.
     pub fn replaceable(&self) -> Option<&str> {
         match self.text.split_once('=') {
             Some(("without", _)) => Some(&self.text),
@@ -35,7 +36,8 @@ impl Statement {
     }
 }
 
-/// Splits a text at line ends and commas, and drops comments and a byte order mark. Double quotes protect `,` and `#`.
+/// Splits a scenario's text into statements at line ends and commas, and drops comments and a byte order mark. Inside
+/// double quotes, `,` and `#` are ordinary characters.
 pub(super) fn statements(text: &str) -> Vec<Statement> {
     let lines = text.trim_start_matches('\u{feff}').lines().flat_map(|line| line.split('\r'));
     let mut found = Vec::new();
@@ -59,7 +61,8 @@ pub(super) fn statements(text: &str) -> Vec<Statement> {
     found
 }
 
-/// Returns `text` on one line, without comments and without spaces around `=`.
+/// Returns a scenario's `text` as one line of comma-separated statements, without comments and without spaces around
+/// `=`.
 pub(in crate::sim) fn normalize(text: &str) -> String {
     statements(text).into_iter().map(|statement| statement.text).collect::<Vec<_>>().join(",")
 }
@@ -74,7 +77,8 @@ fn split_unquoted(text: &str, is_separator: fn(char) -> bool) -> impl Iterator<I
     parts.filter(|part| !part.is_empty())
 }
 
-/// Joins `key = value` into one word. In `group.id= acks=1` the first value is empty, and the words stay apart.
+/// Rejoins settings that were written with spaces around `=`, so that the words `key`, `=` and `value` become
+/// `key=value`. An empty value does not absorb the next setting: `group.id= acks=1` stays two words.
 fn join_settings(words: &[&str]) -> Vec<String> {
     let mut joined: Vec<String> = Vec::new();
     for (i, word) in words.iter().enumerate() {

@@ -56,7 +56,8 @@ pub(super) fn delete(world: &mut World, words: &[String], out: &mut String) -> R
     Ok(())
 }
 
-/// Reassigns partitions: `orders-0=3,1` moves one, and `orders-0` alone cancels its reassignment.
+/// Runs the script command `reassign`, and prints each partition's error code to `out`. Each of `words` is either
+/// `orders-0=3,1`, which moves that partition to brokers 3 and 1, or `orders-0` alone, which cancels its reassignment.
 pub(super) fn reassign(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
     let moved = |word: &String| {
         let (name, replicas) = word.split_once('=').map_or((word.as_str(), None), |(n, ids)| (n, Some(ids)));
@@ -74,7 +75,8 @@ pub(super) fn reassign(world: &mut World, words: &[String], out: &mut String) ->
     Ok(())
 }
 
-/// Elects the preferred leaders of the named partitions.
+/// Runs the script command `elect`: requests a preferred leader election for the partitions named in `words`, such as
+/// `orders-0`. Prints each partition's error code to `out`.
 pub(super) fn elect(world: &mut World, words: &[String], out: &mut String) -> Result<(), String> {
     let partitions = words.iter().map(|word| parse_partition(word)).collect::<Result<Vec<_>, _>>()?;
     for topic in send_request(world, 2, &admin::elect(partitions))?.replica_election_results {

@@ -8,7 +8,8 @@ use serde_json::Value;
 use super::{duration_ms, seconds};
 use crate::sim::World;
 
-/// Prints the events from index `seen` onwards that match `KIND,... [FIELD=VALUE...]`.
+/// Runs the script command `events`: prints the matching simulation events from index `seen` onwards to `out`. `words`
+/// holds a comma-separated list of event kinds, followed by optional `FIELD=VALUE` conditions.
 pub(super) fn events(world: &World, seen: usize, words: &[String], out: &mut String) -> Result<(), String> {
     let (kinds, conditions) = words.split_first().ok_or("events needs a list of event kinds")?;
     let kinds: Vec<&str> = kinds.split(',').collect();

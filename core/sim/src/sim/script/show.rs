@@ -139,8 +139,8 @@ pub(super) fn files(world: &mut World, words: &[String], out: &mut String) -> Re
     Ok(())
 }
 
-/// Prints, per partition, the records that applications processed, processed more than once, or committed without
-/// processing.
+/// Prints one line per partition of `topic` to `out`: how many records consumers processed, the offsets processed more
+/// than once, and the offsets committed without being processed.
 pub(super) fn processed(world: &World, topic: &str, out: &mut String) {
     let view = world.view();
     let groups = view.groups();
