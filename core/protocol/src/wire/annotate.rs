@@ -28,7 +28,7 @@ pub enum FrameKind {
     },
 }
 
-/// A byte range of the frame and its meaning.
+/// An annotation of one protocol field in a frame: its byte range, path, type and formatted value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
     pub range: Range<usize>,
@@ -40,20 +40,21 @@ pub struct Note {
     pub value: String,
 }
 
-/// The maximum number of notes per frame. One final note covers the rest.
+/// The maximum number of field annotations (`Note`s) per frame. One final annotation covers all remaining bytes.
 const MAX_NOTES: usize = 20_000;
 /// The maximum displayed length of a string or byte field.
 const MAX_CHARS: usize = 120;
 
-/// Annotates every field of a request or response, including the header. Undecodable bytes become one final note that
-/// gives the reason.
+/// Decodes a request or response frame into one `Note` per field, including the header, with each field's byte range
+/// and value. `what` says which kind of frame it is. Undecodable bytes become one final note that gives the reason.
 pub fn annotate(frame: &Bytes, what: FrameKind) -> Vec<Note> {
     let mut walk = Walk::new(frame);
     let result = walk.frame(what);
     walk.finish(result)
 }
 
-/// Annotates a standalone message, such as the value of a metadata or control record.
+/// Decodes `bytes` as a message without a header, such as the value of a metadata or control record, and returns one
+/// `Note` per field.
 pub fn annotate_message(schema: &'static Schema, version: i16, bytes: &Bytes) -> Vec<Note> {
     let mut walk = Walk::new(bytes);
     let result = walk.message(schema, version);
@@ -69,7 +70,7 @@ pub fn annotate_batches(bytes: &Bytes, metadata: bool) -> Vec<Note> {
     walk.finish(result)
 }
 
-/// The reason why a walk ended early.
+/// The reason why annotating a frame stopped before its end.
 enum Stop {
     Unreadable(DecodeError),
     /// No schema is known for the remaining bytes.
@@ -120,7 +121,8 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// Runs `walk` with `step` appended to the path. On an error the path keeps `step`, to show where decoding stopped.
+    /// Runs the closure `walk` with `step`, a field name or array index, appended to the current field path. On an
+    /// error the path keeps `step`, to show where decoding stopped.
     fn within(&mut self, step: &str, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<(), Stop> {
         let before = self.path.len();
         if !self.path.is_empty() && !step.starts_with('[') {
@@ -278,7 +280,8 @@ impl<'a> Walk<'a> {
         self.batches(len)
     }
 
-    /// Annotates the next `len` bytes as opaque data.
+    /// Consumes the next `len` bytes and annotates them as one opaque field whose type is shown as `kind`. Adds no
+    /// annotation if `len` is 0.
     fn blob(&mut self, len: usize, kind: &'static str) -> Result<(), Stop> {
         let from = self.reader.position();
         let bytes = self.reader.take(len)?;
@@ -351,7 +354,8 @@ impl<'a> Walk<'a> {
         self.within("records", |walk| walk.blob(end.saturating_sub(walk.reader.position()), "left over"))
     }
 
-    /// Annotates one record. If it is malformed, the rest of the batch up to `end` becomes opaque data.
+    /// Annotates the next record of a batch that ends at frame position `end`. If the record is malformed, the rest of
+    /// the batch is annotated as opaque bytes.
     fn record(&mut self, header: &BatchHeader, end: usize) -> Result<(), Stop> {
         let mut body = self.reader.clone();
         let len = body.varint().ok().and_then(|len| usize::try_from(len).ok());
@@ -364,7 +368,8 @@ impl<'a> Walk<'a> {
         self.blob(end - self.reader.position(), "malformed record")
     }
 
-    /// Runs `walk` and returns whether it ended exactly at `end`. If not, restores the previous position and notes.
+    /// Tries to annotate the bytes up to frame position `end` with the closure `walk`. Returns `true` if it consumed
+    /// exactly those bytes. Otherwise undoes its reads and annotations, and returns `false`.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -399,7 +404,8 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// Annotates and returns a signed varint.
+    /// Reads a signed varint, annotates it as the field `name`, and returns its value. `show` formats the value for
+    /// display.
     fn varint(&mut self, name: &str, show: impl FnOnce(i32) -> String) -> Result<i32, Stop> {
         let from = self.reader.position();
         let value = self.reader.varint()?;
@@ -407,7 +413,8 @@ impl<'a> Walk<'a> {
         Ok(value)
     }
 
-    /// Annotates a varint length and the bytes that follow it as one note.
+    /// Reads a varint length and that many bytes, and annotates both together as the field `name`. A negative length
+    /// means null.
     fn length_prefixed(&mut self, name: &str) -> Result<(), Stop> {
         let from = self.reader.position();
         let len = self.reader.varint()?;
@@ -418,8 +425,8 @@ impl<'a> Walk<'a> {
         self.within(name, |walk| walk.note(from, "bytes", value))
     }
 
-    /// Annotates a record's key. In a control batch, the key holds a version and a control record type, and the
-    /// function returns the schema of that type's value.
+    /// Annotates a record's key. If `control` is set, the record is in a control batch and its key is a version and a
+    /// control record type. Returns the schema of the record's value if that type has one, and otherwise `None`.
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {
@@ -435,7 +442,8 @@ impl<'a> Walk<'a> {
         Ok(schema.flatten())
     }
 
-    /// Annotates a record's value, field by field if it is itself a Kafka message.
+    /// Annotates the value of a record that ends at frame position `end`. The value is decoded field by field if it is
+    /// a metadata record, or a control record whose schema is given in `control`. Otherwise it is shown as bytes.
     fn record_value(&mut self, control: Option<&'static Schema>, end: usize) -> Result<(), Stop> {
         let mut ahead = self.reader.clone();
         let len = usize::try_from(ahead.varint()?).ok();
@@ -477,7 +485,8 @@ impl<'a> Walk<'a> {
 }
 
 impl Kind {
-    /// Returns the type's name in Kafka's protocol guide.
+    /// Returns the type's name in Kafka's protocol guide. `flexible` selects the compact variant, such as `compact
+    /// string`, that flexible versions use.
     fn name(&self, flexible: bool) -> &'static str {
         match self {
             Self::Bool => "boolean",
@@ -517,7 +526,8 @@ fn number(field: &str, value: i64) -> String {
     format!("{meaning} ({value})")
 }
 
-/// Previews the first records of a compressed batch, which have no byte range of their own in the frame.
+/// Decompresses `batch` and formats its first five records as `key = value`, for display. Compressed records cannot be
+/// annotated individually, because they have no byte range in the frame.
 fn preview(batch: &Bytes) -> String {
     const MAX_RECORDS: usize = 5;
     // A preview does not justify decompressing more than this.

@@ -213,8 +213,9 @@ impl ApiKey {
         })
     }
 
-    /// Returns the versions served on `listener`. As in Kafka, brokers serve the telemetry APIs but do not advertise
-    /// them, because no metrics are collected (KIP-714).
+    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. These are the
+    /// advertised versions, except that brokers also accept the telemetry APIs. As in Kafka, those are not advertised
+    /// because no metrics are collected (KIP-714).
     pub fn served(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         match (self, listener) {
             (Self::GetTelemetrySubscriptions | Self::PushTelemetry, Listener::Broker) => self.versions(),

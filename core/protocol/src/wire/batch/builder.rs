@@ -144,8 +144,8 @@ impl BatchBuilder {
         batch.freeze()
     }
 
-    /// Compresses the records with `compress`, and returns the batch header and the compressed bytes. `compress` must
-    /// match the builder's codec.
+    /// Finishes the batch with a caller-supplied compressor, and returns its header and its compressed records
+    /// separately. `compress` must produce the format of the builder's codec.
     pub fn compress_with(self, compress: impl FnOnce(&[u8]) -> Vec<u8>) -> (BatchHeader, Bytes) {
         let packed = compress(&self.buffer[HEADER_LEN..]);
         let mut header = self.header(self.codec, packed.len());
@@ -208,7 +208,8 @@ impl ControlType {
     }
 }
 
-/// Builds a control batch for the quorum. Each value is an encoded message (`LeaderChangeMessage`, ...).
+/// Builds a control batch for the metadata log, with one record per (type, value) in `records`. Each value is an
+/// encoded message, such as a `LeaderChangeMessage`.
 pub fn control_batch(timestamp: i64, records: &[(ControlType, Bytes)]) -> Bytes {
     let mut builder = BatchBuilder::new().control();
     for (kind, value) in records {

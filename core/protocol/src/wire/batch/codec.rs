@@ -21,7 +21,8 @@ pub enum Codec {
     Zstd = 4,
 }
 
-/// The uncompressed size of a snappy-java block.
+/// The number of uncompressed bytes per Snappy block, in the "xerial" framing that the Java client's snappy-java
+/// library writes.
 const XERIAL_BLOCK: usize = 32 << 10;
 
 impl Codec {

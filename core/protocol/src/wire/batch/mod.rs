@@ -106,7 +106,7 @@ pub fn batches(bytes: &Bytes) -> Batches {
     Batches { rest: bytes.clone() }
 }
 
-/// Iterator made by [`batches`].
+/// An iterator over the consecutive record batches in a buffer, created by [`batches`].
 #[derive(Clone, Debug)]
 pub struct Batches {
     rest: Bytes,

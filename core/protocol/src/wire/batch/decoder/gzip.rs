@@ -14,7 +14,8 @@ const DEFLATE: u8 = 8;
 const WINDOW_BITS: u8 = 15;
 /// The size of the inflater's input buffer.
 const CHUNK_BYTES: usize = 8192;
-/// Java looks for another gzip member only if more than this many bytes, including the trailer, follow a member's data.
+/// The number of bytes, counting the trailer, that may follow a gzip member's data without Java's `GZIPInputStream`
+/// looking for another concatenated member.
 const NO_ROOM_FOR_MEMBER: usize = 26;
 
 pub(in super::super) struct GzipDecoder<'a> {
@@ -22,7 +23,8 @@ pub(in super::super) struct GzipDecoder<'a> {
     inflate: Inflate,
     crc: Crc,
     done: bool,
-    /// The number of bytes of `rest` that Java's inflater would already hold.
+    /// The number of bytes at the start of `rest` that Java's `Inflater` would already have buffered. Tracked so that
+    /// errors surface in the same read as in Java.
     chunk_left: usize,
 }
 

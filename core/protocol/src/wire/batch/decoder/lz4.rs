@@ -98,7 +98,8 @@ impl<'a> Lz4Decoder<'a> {
         Ok(())
     }
 
-    /// Returns the rest of the current block, or the next block. Empty at the end of the frame and for an empty block.
+    /// Returns the decompressed bytes of the current block that have not been read yet, decompressing the next block if
+    /// there are none. Empty at the end of the frame and for an empty block.
     fn available(&mut self) -> io::Result<&[u8]> {
         if !self.done && self.position == self.block.len() {
             self.read_block()?;
@@ -106,7 +107,8 @@ impl<'a> Lz4Decoder<'a> {
         Ok(if self.done { &[] } else { &self.block[self.position..] })
     }
 
-    /// Skips within one block, like Java's `skip`. Returns the number of bytes skipped, which is 0 at the end.
+    /// Skips up to `bytes` decompressed bytes without crossing a block boundary, like Java's `skip`. Returns the number
+    /// skipped, which is 0 at the end.
     pub(in super::super) fn skip(&mut self, bytes: usize) -> io::Result<usize> {
         let count = self.available()?.len().min(bytes);
         self.position += count;
@@ -124,8 +126,9 @@ impl Read for Lz4Decoder<'_> {
     }
 }
 
-/// Decompresses a block that contains a zero-distance match, which `lz4_flex` rejects. Such a match produces zeros, as
-/// in liblz4, which Kafka uses (`LZ4_decompress_safe`). Returns `None` if the block is otherwise invalid.
+/// Decompresses an LZ4 block that `lz4_flex` rejects because it has a match with distance 0. Such a match produces
+/// zeros, as in liblz4, which Kafka uses (`LZ4_decompress_safe`). Returns `None` if the block is otherwise invalid or
+/// its output exceeds `room` bytes.
 fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     let mut block = Vec::new();
     loop {
@@ -147,7 +150,8 @@ fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     }
 }
 
-/// Reads a literal or match length, where 15 means that extension bytes follow.
+/// Decodes an LZ4 literal or match length from `short`, its four bits in the token. If `short` is 15, extension bytes
+/// are consumed from `packed` and added. Returns `None` if the input ends first.
 fn length(short: u8, packed: &mut &[u8]) -> Option<usize> {
     let mut len = usize::from(short);
     if short == 15 {

@@ -27,7 +27,8 @@ pub(super) enum Decoder<'a> {
 }
 
 impl<'a> Decoder<'a> {
-    /// Opens the stream, reading exactly as much as Java does (`Compression.wrapForInput`).
+    /// Creates a decompressor for `packed`, a batch's compressed records. It reads as much up front as Java does
+    /// (`Compression.wrapForInput`), so that invalid data fails at the same point.
     pub(super) fn new(codec: Codec, packed: &'a [u8]) -> Result<Self, BatchError> {
         let decoder = match codec {
             Codec::None => Ok(Self::None(packed)),
@@ -39,7 +40,8 @@ impl<'a> Decoder<'a> {
         decoder.map_err(|error| failed(codec, &error))
     }
 
-    /// Returns the size of the buffer through which Java reads the stream (`decompressionOutputSize`).
+    /// Returns the size in bytes of the buffer through which Kafka's Java code reads decompressed data for `codec`
+    /// (`decompressionOutputSize`).
     pub(super) fn chunk_bytes(codec: Codec) -> usize {
         if matches!(codec, Codec::Gzip | Codec::Zstd) { 16 << 10 } else { 2 << 10 }
     }
