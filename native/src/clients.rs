@@ -32,7 +32,7 @@ use crate::{
     node::random_u64,
 };
 
-/// The longest wait before a client's queues are polled again.
+/// The longest time that `wait_for_activity` waits before the caller checks the client for results again.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The time that a closing consumer waits for its coordinator.
@@ -47,8 +47,9 @@ pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     result
 }
 
-/// Kills a client's driver on drop. Otherwise the driver's tasks would keep it running: a dropped producer would
-/// continue its transaction and reclaim its transactional ID from its successor.
+/// A client state machine running on real sockets, which is killed when this handle is dropped. Otherwise its
+/// background tasks would keep it running: a dropped producer would continue its transaction and reclaim its
+/// transactional ID from its successor.
 pub(crate) struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
 
 impl<M: Machine + 'static> Deref for Running<M> {
@@ -78,7 +79,7 @@ pub(crate) fn drive<M: Machine + 'static>(
     Running(started.unwrap_or_else(|never| match never {}))
 }
 
-/// A running producer.
+/// A Kafka producer connected to a real cluster. Dropping it stops it immediately, without a flush.
 pub struct RunningProducer(Running<Producer>);
 
 impl RunningProducer {
@@ -87,7 +88,8 @@ impl RunningProducer {
         Self::open(bootstrap, config, Clock::start(), outbox)
     }
 
-    /// Starts a producer that traces events ([`Self::take_events`]), timed by `clock`.
+    /// Starts a producer that records trace events, which [`Self::take_events`] returns. `clock` supplies their
+    /// timestamps.
     pub fn traced(bootstrap: &str, config: ProducerConfig, clock: Clock) -> Outcome<Self> {
         let outbox = Outbox::new(config.id, 0, true);
         Self::open(bootstrap, config, clock, outbox)
@@ -107,7 +109,8 @@ impl RunningProducer {
         self.0.read(|producer, _, _| producer.view())
     }
 
-    /// Sends one record, waiting while the buffer is full. Returns the deliveries that completed during the wait.
+    /// Adds one record to the producer's buffer, waiting while the buffer is full. Returns the results of earlier sends
+    /// that completed during the wait.
     pub async fn send(&self, record: Record) -> Outcome<Vec<Delivery>> {
         let mut deliveries = Vec::new();
         loop {
@@ -123,7 +126,8 @@ impl RunningProducer {
         Ok(deliveries)
     }
 
-    /// Sends records until the buffer is full, and returns how many were accepted. Reads the clock only once.
+    /// Adds records to the producer's buffer until it is full, without waiting, and returns how many were accepted. It
+    /// reads the clock only once for all of them.
     pub(crate) fn send_many(&self, records: impl Iterator<Item = Record>) -> Outcome<u64> {
         self.0.with(|producer, ctx| {
             let mut taken = 0;
@@ -164,8 +168,9 @@ impl RunningProducer {
         self.0.with(|producer, ctx| producer.begin(ctx.ms()));
     }
 
-    /// Commits or aborts the transaction, and returns whether it was committed. Fails if another producer with the same
-    /// transactional ID has fenced this one, which is then unusable.
+    /// Commits the transaction if `committed` is true, and otherwise aborts it. Waits for the outcome, and returns
+    /// whether it was committed. Fails if another producer with the same transactional ID has fenced this one, which is
+    /// then unusable.
     pub async fn end(&self, committed: bool) -> Outcome<bool> {
         self.0.with(|producer, _| producer.end(committed));
         self.0.step(Input::Wake);
@@ -188,7 +193,7 @@ impl RunningProducer {
         self.0.read(|producer, _, _| producer.waiting())
     }
 
-    /// Waits until the producer has handled an input, or for a short timeout.
+    /// Waits until the producer has handled an input, such as a response or a timer, or at most 20 ms.
     pub async fn wait_for_activity(&self) {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
@@ -208,7 +213,8 @@ impl RunningProducer {
         self.0.read(|producer, _, _| producer.fatal_error())
     }
 
-    /// Adds to a delivery failure the error that caused the retries, which a timeout would hide.
+    /// Returns `failure` with a note about the last error that the producer retried, if there was one. A delivery
+    /// timeout alone would hide that cause.
     pub(crate) fn explain(&self, failure: Failure) -> Failure {
         match self.0.read(|producer, _, _| producer.retry_cause()) {
             Some(cause) => failure.next(format!("The last error was: {cause}")),
@@ -217,7 +223,7 @@ impl RunningProducer {
     }
 }
 
-/// A running consumer.
+/// A Kafka consumer connected to a real cluster. Dropping it stops it immediately, without leaving its group.
 pub struct RunningConsumer(Running<Consumer>);
 
 impl RunningConsumer {
@@ -251,7 +257,7 @@ impl RunningConsumer {
         records
     }
 
-    /// Waits until the consumer has handled an input, or for a short timeout.
+    /// Waits until the consumer has handled an input, such as a response or a timer, or at most 20 ms.
     pub async fn wait_for_activity(&self) {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
@@ -280,7 +286,8 @@ impl RunningConsumer {
         self.0.with(|consumer, _| consumer.disable_auto_commit());
     }
 
-    /// Seeks back to records of the last poll that were not processed, so that no offset commit includes them.
+    /// Rewinds the consumer to the first of `records` in each partition, so that no offset commit includes them.
+    /// `records` are those of the last poll that were not processed.
     pub(crate) fn put_back(&self, records: &[FetchedRecord]) {
         // A poll returns the records of each partition together and in order.
         for first in records.chunk_by(|a, b| a.partition == b.partition).map(|run| &run[0]) {
@@ -290,7 +297,7 @@ impl RunningConsumer {
         }
     }
 
-    /// Returns the reason that the data at the current position cannot be read, if it cannot.
+    /// Returns an error message if the data at the consumer's current position cannot be read, and otherwise `None`.
     pub fn unreadable(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.unreadable())
     }
@@ -335,12 +342,13 @@ impl RunningConsumer {
     }
 }
 
-/// A running client of any kind, with its built-in application.
+/// A producer, consumer or application from a scenario, running against a real cluster together with the built-in code
+/// that uses it.
 pub struct RunningClient(Running<Process>);
 
 impl RunningClient {
-    /// Starts a client that traces events ([`Self::take_events`]), timed by `clock`. Event IDs continue from
-    /// `numbering`, because an earlier client with the same ID may have traced events.
+    /// Starts a client that records trace events, which [`Self::take_events`] returns; `clock` supplies their
+    /// timestamps. Event IDs continue from the counters in `numbering`, so that a restarted client does not reuse them.
     pub fn traced(bootstrap: &str, mut config: ClientConfig, clock: Clock, numbering: Numbering) -> Outcome<Self> {
         config.set_bootstrap(admin::endpoints(bootstrap)?);
         let (id, program) = (config.id(), Program::from(config.with_seed(random_u64())));
@@ -358,7 +366,8 @@ impl RunningClient {
         self.0.read(|process, _, _| process.client().expect("it is a client").client_view())
     }
 
-    /// Discards the pending results, which the client's application has already processed.
+    /// Discards the results that the client has queued for its caller, so that they do not accumulate. Its built-in
+    /// application has already processed them.
     pub fn discard_results(&self) {
         self.0.with(|process, _| _ = process.take_results());
     }
@@ -378,8 +387,8 @@ impl RunningClient {
         self.0.has_exited()
     }
 
-    /// Stops the client as SIGKILL would: its sockets close without notifying its group. Returns its event numbering,
-    /// for a successor.
+    /// Stops the client as SIGKILL would: its sockets close without notifying its group. Returns its event ID counters,
+    /// from which a restarted client continues.
     pub fn kill(self) -> Numbering {
         self.0.numbering()
     }
@@ -403,13 +412,13 @@ impl RunningTool {
         self.0.step(Input::Command(Command::Type(line)));
     }
 
-    /// Waits until the tool has handled an input, or for a short timeout.
+    /// Waits until the tool has handled an input, such as a response or a timer, or at most 20 ms.
     pub async fn wait_for_activity(&self) {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
 }
 
-/// Returns the first failed delivery as an error.
+/// Checks a producer's send results, and fails with the error of the first one that was not stored.
 pub fn check(deliveries: &[Delivery]) -> Outcome {
     for delivery in deliveries {
         if let Err(code) = delivery.result {
@@ -420,7 +429,8 @@ pub fn check(deliveries: &[Delivery]) -> Outcome {
     Ok(())
 }
 
-/// Names the destination of a failed delivery and its error. A record has no partition until the topic's metadata is known.
+/// Formats the message for a failed send: its partition, and the name and description of the error `code`. Names only
+/// the topic if no partition was assigned yet.
 pub(crate) fn delivery_error(delivery: &Delivery, code: i16) -> String {
     let (code, to) = (ErrorCode::from_code(code), &delivery.partition);
     let to = if to.partition < 0 { format!("topic {}", to.topic) } else { format!("partition {to}") };

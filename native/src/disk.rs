@@ -22,19 +22,20 @@ const MIN_OPEN_FILES: usize = 16;
 /// The number of attempts, 10 ms apart, to open a file while the process is out of descriptors.
 const OPEN_ATTEMPTS: u32 = 1000;
 
-/// A directory of files. All paths are relative to it.
+/// The implementation of `Disk` that stores real files under one root directory. All paths are relative to that
+/// directory.
 #[derive(Debug)]
 pub struct FileDisk {
     root: PathBuf,
-    /// The index into `files` for each file ID. IDs are never reused.
+    /// The index into `files` for each file ID, or `None` once that ID has been closed. IDs are never reused.
     handles: Vec<Option<usize>>,
     files: Vec<OpenFile>,
     /// Free slots in `files`.
     free: Vec<usize>,
     /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
     by_path: BTreeMap<String, usize>,
-    /// An LRU list of the files whose descriptor may be closed. Unlinked files are excluded because they cannot be
-    /// reopened by name.
+    /// The files whose descriptor may be closed, least recently used first: a map from a use counter to an index into
+    /// `files`. Unlinked files are excluded because they cannot be reopened by name.
     idle: RefCell<BTreeMap<u64, usize>>,
     /// The capacity of `idle`. Beyond it, the least recently used file is closed, and reopened on demand.
     open_files: Cell<usize>,
@@ -47,7 +48,8 @@ struct OpenFile {
     /// Whether `path` no longer refers to this file. An unlinked file must not be reopened by name.
     unlinked: bool,
     file: RefCell<Option<Arc<File>>>,
-    /// The file's key in `FileDisk::idle`.
+    /// The value of the disk's use counter when the file was last used. It is the file's key in the LRU map
+    /// `FileDisk::idle`.
     last_used: Cell<u64>,
     /// The file's length, cached so that an append needs no system call besides the write.
     len: u64,
@@ -67,7 +69,7 @@ enum SyncWork {
 }
 
 impl SyncHandle {
-    /// Blocks until the target is durable.
+    /// Performs the fsync, and blocks until the file or directory entry is durable.
     pub fn run(self) -> DiskResult<()> {
         match self.0 {
             SyncWork::File(file) => file.sync_data().map_err(disk_error),
@@ -106,7 +108,8 @@ impl FileDisk {
         &self.root
     }
 
-    /// Returns the path and content of every file, sorted by path. A recording starts with this image.
+    /// Returns the relative path and content of every file on the disk, sorted by path. A node's recording stores this
+    /// snapshot as the initial state for replay.
     pub fn image(&self) -> DiskResult<Vec<(String, Bytes)>> {
         let mut image = Vec::new();
         let mut folders = vec![self.root.clone()];
@@ -130,7 +133,8 @@ impl FileDisk {
         Ok(image)
     }
 
-    /// Prepares the work for [`lab_core::seam::Output::Sync`], to be run on another thread.
+    /// Returns a handle that makes `target` durable when it is run on another thread. This implements a state machine's
+    /// [`lab_core::seam::Output::Sync`] request.
     pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
         let work = match target {
             SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),
@@ -139,14 +143,15 @@ impl FileDisk {
         SyncHandle(work.unwrap_or_else(SyncWork::Failed))
     }
 
-    /// Returns the file that holds a slice, for a zero-copy send. Returns `None` if the file is closed, or was
-    /// truncated since the slice was taken.
+    /// Returns the open file that contains the byte range `slice`, for a zero-copy send. Returns `None` if the file is
+    /// closed, or was truncated since the slice was created.
     pub fn pin(&self, slice: &FileSlice) -> Option<Arc<File>> {
         let (file, handle) = self.opened(slice.file).ok()?;
         (file.generation == slice.generation).then_some(handle)
     }
 
-    /// Reads a slice. Fails if the file was truncated since the slice was taken, because the bytes may have changed.
+    /// Reads the byte range `slice` of a file. Fails if the file was truncated since the slice was created, because the
+    /// bytes may have changed.
     pub fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes> {
         if self.file(slice.file)?.generation != slice.generation {
             return Err(DiskError::Broken("the file was truncated before it could be read".into()));
@@ -188,7 +193,8 @@ impl FileDisk {
         Ok((open, file))
     }
 
-    /// Marks a file as most recently used.
+    /// Moves the file `open`, whose index in `files` is `number`, to the most recently used end of the descriptor
+    /// cache.
     fn mark_used(&self, number: usize, open: &OpenFile) {
         self.clock.set(self.clock.get() + 1);
         let mut idle = self.idle.borrow_mut();

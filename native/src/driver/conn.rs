@@ -41,7 +41,7 @@ const WRITE_TURN: usize = 4 << 20;
 /// The maximum number of buffers per vectored write.
 const PIECES: usize = 32;
 
-/// A piece of the output queue.
+/// An item in a connection's output queue: a frame's length prefix, bytes in memory, a file range or a delay.
 #[derive(Debug)]
 enum Piece {
     /// A frame's length prefix, and the number of its bytes already written.
@@ -52,16 +52,16 @@ enum Piece {
     NotBefore(Instant),
 }
 
-/// The result of a flush.
+/// The state of a connection's output queue after an attempt to write it to the socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Flushed {
     /// The queue is empty.
     All,
-    /// The socket buffer is full, or the write budget is used up.
+    /// Output remains, because the socket buffer is full or the connection has written enough for one turn.
     Later,
     /// The next frame is delayed until this time.
     Until(Instant),
-    /// The link is cut.
+    /// Nothing can be sent, because an injected network fault has cut the link.
     Cut,
 }
 
@@ -115,7 +115,9 @@ impl Conn {
         }
     }
 
-    /// Describes a frame on this connection for the tap.
+    /// Builds the description of a frame on this connection for the callback that observes traffic. `sent` is false for
+    /// a received frame, `head` is the frame's first contiguous bytes, and `bytes` returns up to a given number of its
+    /// bytes.
     pub(super) fn passing<'a>(
         &'a self,
         sent: bool,
@@ -197,7 +199,8 @@ impl Conn {
         self.changed.notify_one();
     }
 
-    /// Sets the peer and applies the faults of the link to it.
+    /// Records which node is at the other end of this connection, and applies any network faults that `links` has for
+    /// that node.
     pub(super) fn identify(&self, peer: Option<NodeId>, links: &Links) {
         self.peer.set(peer);
         self.link.set(links.state(peer));
@@ -220,7 +223,8 @@ impl Conn {
         }
     }
 
-    /// Returns whether a congested queue has drained, and if so clears the congestion flag.
+    /// Returns `true` if the output queue had grown too large and is now empty. It clears the congestion flag, so it
+    /// returns `true` only once each time.
     pub(super) fn take_congestion_cleared(&self) -> bool {
         !self.has_output() && self.congested.replace(false)
     }

@@ -8,7 +8,7 @@ use lab_core::{
     seam::Part,
 };
 
-/// A disk whose files can be handed to the kernel.
+/// A disk that also supports zero-copy sends from its files, and syncs on another thread.
 pub trait Files: Disk {
     /// Returns a handle to the file that holds a slice, or `None` if the file is closed. The handle stays readable even
     /// if the file is deleted.
@@ -21,7 +21,8 @@ pub trait Files: Disk {
     fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send>;
 }
 
-/// Collects up to `most` bytes from the start of a frame's parts, stopping at a read error.
+/// Copies up to `most` bytes from the start of an outgoing frame into one buffer, reading any file ranges in `parts`
+/// from `disk`. Stops early at a read error.
 pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
     let mut all = BytesMut::new();
     for part in parts {

@@ -4,12 +4,12 @@
 use bytes::{Buf, Bytes, BytesMut};
 use thiserror::Error;
 
-/// The minimum free capacity for a read.
+/// The minimum free space, in bytes, that the receive buffer has before each socket read.
 const READ_MIN: usize = 16 << 10;
 /// The maximum capacity reserved for a frame before its bytes arrive. A peer that announces 100 MiB and sends nothing
 /// therefore holds little memory.
 const RESERVE_AT_ONCE: usize = 1 << 20;
-/// An empty buffer larger than this is released.
+/// The capacity in bytes above which an empty receive buffer is freed instead of being reused.
 const KEEP: usize = 64 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]

@@ -8,14 +8,15 @@ use std::{collections::BTreeMap, time::Duration};
 use lab_core::id::{Endpoint, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The link faults that a node applies, and the node ID at each address that it may connect to.
+/// The injected network faults (cut or delayed links) that a node applies, with the node ID behind each address that it
+/// may connect to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTable {
     pub faults: Vec<LinkFault>,
     pub endpoints: Vec<(Endpoint, NodeId)>,
 }
 
-/// A fault in one direction of a link.
+/// An injected network fault that cuts or delays the traffic from one node to another, in that direction only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkFault {
     pub from: NodeId,
@@ -24,7 +25,7 @@ pub struct LinkFault {
     pub delay_ms: u64,
 }
 
-/// The faults that apply to one connection.
+/// The injected network faults on one connection: whether incoming or outgoing traffic is blocked, and any added delay.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LinkState {
     pub cut_in: bool,
@@ -33,7 +34,7 @@ pub struct LinkState {
     pub delay: Duration,
 }
 
-/// A [`LinkTable`] from one node's point of view.
+/// The injected network faults between one node and each of its peers, derived from a [`LinkTable`].
 #[derive(Clone, Debug, Default)]
 pub struct Links {
     states: BTreeMap<NodeId, LinkState>,

@@ -60,7 +60,7 @@ const SWEEP: Duration = Duration::from_secs(1);
 /// instead if it is shorter.
 const STALLED: Duration = Duration::from_secs(120);
 
-/// The limits of a driver.
+/// The size and time limits that apply to the TCP connections of one state machine.
 #[derive(Clone, Debug)]
 pub struct Limits {
     /// The maximum size of a received frame (`socket.request.max.bytes`).
@@ -78,7 +78,8 @@ impl Default for Limits {
     }
 }
 
-/// A driver's counters since its start.
+/// Totals of one state machine's I/O since it started: frames, bytes, accepted connections, disk syncs and background
+/// jobs. `connections` is the number currently open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Counters {
     pub frames_in: u64,
@@ -118,7 +119,8 @@ pub struct Traced {
     pub kind: EventKind,
 }
 
-/// A frame that passes through the driver, as seen by a tap.
+/// A Kafka request or response that was sent or received, as passed to the callback that observes network traffic
+/// (`Tap`).
 pub struct TappedFrame<'a> {
     pub conn: ConnId,
     /// The peer, if it is a known node.
@@ -136,10 +138,11 @@ pub struct TappedFrame<'a> {
     pub bytes: &'a dyn Fn(usize) -> Bytes,
 }
 
-/// A callback that sees every frame while it is installed.
+/// A callback that observes network traffic: while installed, it is called for every frame that is sent or received.
 pub type Tap = Box<dyn FnMut(TappedFrame<'_>)>;
 
-/// The function that runs jobs, which are opaque to the driver.
+/// The function that executes a state machine's background jobs on a blocking thread. The driver does not inspect the
+/// jobs.
 pub type RunJob = fn(Job) -> JobResult;
 
 struct State<M, D> {
@@ -153,7 +156,8 @@ struct State<M, D> {
     /// Bound ports that refuse connections until the state machine emits [`Output::Listen`].
     ports: Vec<(TcpSocket, Acceptor)>,
     listening: bool,
-    /// Connections that got output in the current step.
+    /// The connections on which the current input caused output to be queued. They are flushed once all outputs are
+    /// performed.
     dirty: Vec<Rc<Conn>>,
     traced: Vec<Traced>,
     tap: Option<Tap>,
@@ -175,13 +179,13 @@ struct Shared<M, D> {
     panicked: Cell<bool>,
     /// Notified when events are traced.
     traced: Notify,
-    /// Notified after each step.
+    /// Notified each time the state machine has handled an input.
     stirred: Notify,
     /// All tasks of this driver.
     tasks: RefCell<JoinSet<()>>,
 }
 
-/// A state machine with its I/O. A clone is another handle to the same driver.
+/// Runs the state machine `M` with real sockets, timers and the disk `D`. A clone is another handle to the same driver.
 pub struct Driver<M, D>(Rc<Shared<M, D>>);
 
 impl<M, D> Clone for Driver<M, D> {
@@ -191,7 +195,8 @@ impl<M, D> Clone for Driver<M, D> {
 }
 
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
-    /// Starts a state machine with `start` and performs its initial outputs. Requires a tokio `LocalSet`.
+    /// Creates the state machine for node `me` by calling `start`, and performs its initial outputs. `run_job` executes
+    /// its background jobs. Must be called inside a tokio `LocalSet`.
     pub fn start<E>(
         me: NodeId,
         mut disk: D,
@@ -239,7 +244,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         Ok(driver)
     }
 
-    /// Serves a bound port once the state machine is ready to listen.
+    /// Accepts connections on the bound socket `port` once the state machine is ready to listen. `kind` tells the state
+    /// machine which listener a connection arrived on.
     pub fn serve(&self, port: TcpSocket, kind: Listener) {
         self.serve_as(port, Acceptor::Default(kind));
     }
@@ -274,7 +280,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.exit.notify_one();
     }
 
-    /// Passes one input to the state machine and performs its outputs. Must not be called from inside a step.
+    /// Passes one input to the state machine and performs the resulting outputs, such as sends and disk syncs. Must not
+    /// be called while another input is being handled.
     pub fn step(&self, input: Input) {
         let mut state = self.0.state.borrow_mut();
         let mut now = self.0.clock.now();
@@ -339,12 +346,12 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow_mut().outbox.set_tracing(on);
     }
 
-    /// Installs or removes the frame tap.
+    /// Installs a callback that observes every frame sent or received, or removes it if `tap` is `None`.
     pub fn set_tap(&self, tap: Option<Tap>) {
         self.0.state.borrow_mut().tap = tap;
     }
 
-    /// Waits until there are events, then takes them.
+    /// Waits until the state machine has traced at least one event, then removes and returns all buffered events.
     pub async fn traced(&self) -> Vec<Traced> {
         loop {
             let events = std::mem::take(&mut self.0.state.borrow_mut().traced);
@@ -355,7 +362,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Takes the buffered events, attributed to this node.
+    /// Removes and returns the buffered trace events, each labelled with this node's ID. Does not wait.
     pub fn take_events(&self) -> Vec<Event> {
         let node = self.0.me;
         let traced = std::mem::take(&mut self.0.state.borrow_mut().traced).into_iter();
@@ -372,7 +379,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         Counters { connections: state.conns.len() as u64, ..state.counters }
     }
 
-    /// Applies link faults to current and future connections.
+    /// Replaces the injected network faults (cut or delayed links) with those in `table`, for current and future
+    /// connections.
     pub fn set_links(&self, table: &LinkTable) {
         let mut state = self.0.state.borrow_mut();
         state.links = Links::new(self.0.me, table);
@@ -557,8 +565,8 @@ fn with(conns: &HashMap<ConnId, Rc<Conn>>, conn: ConnId, change: impl FnOnce(&Co
     }
 }
 
-/// A guard that stops the driver if a step panics. Without it, tokio would keep running the driver's other tasks. A
-/// step that completes forgets the guard instead of dropping it.
+/// A drop guard that stops the driver if the state machine panics while handling an input; otherwise tokio would keep
+/// running the driver's other tasks. On success the guard is passed to `mem::forget` instead of being dropped.
 struct OnPanic<'a>(&'a Notify, &'a Cell<bool>);
 
 impl Drop for OnPanic<'_> {

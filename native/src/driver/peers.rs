@@ -19,8 +19,8 @@ use super::{
 /// is logged only if the peer has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// The minimum wait after which a close by the state machine counts as a timeout. An earlier close may just mean that
-/// the connection is no longer needed.
+/// The time that an outbound connection must have been waiting for its close by the state machine to count as a
+/// timeout. An earlier close may just mean that it is no longer needed.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -62,8 +62,8 @@ impl Peers {
         self.failed(conn, &error.to_string(), error.kind() == io::ErrorKind::ConnectionRefused);
     }
 
-    /// Handles the state machine closing an outbound connection, possibly while it was connecting or awaiting a
-    /// response.
+    /// Handles the state machine closing an outbound connection. If it had waited at least a second to connect or for a
+    /// response, the peer is treated as unreachable.
     pub(super) fn abandoned(&mut self, conn: &Conn) {
         let Some(waited) = conn.waiting_since.get().map(|since| since.elapsed()) else { return };
         if waited >= TIMEOUT_MIN {
@@ -73,8 +73,8 @@ impl Peers {
         }
     }
 
-    /// Handles a broken outbound connection. Logs it only if no response ever arrived. Otherwise the next connection
-    /// attempt shows whether the peer is gone.
+    /// Handles an outbound connection that broke for the reason `why`. The peer is treated as unreachable only if it
+    /// never responded on this connection; otherwise the next connection attempt decides.
     pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
         if !conn.responded.get() && conn.waiting_since.get().is_some() {
             self.failed(conn, &format!("the connection ended before the first response: {why}"), true);

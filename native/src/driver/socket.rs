@@ -29,7 +29,7 @@ const FRAMES_TURN: usize = 64;
 /// The principal of an unauthenticated connection (Kafka's `KafkaPrincipal.ANONYMOUS`).
 const ANONYMOUS: &str = "User:ANONYMOUS";
 
-/// The listener that a port belongs to.
+/// Identifies the Kafka listener on which a server socket accepts connections.
 #[derive(Clone, Debug)]
 pub(crate) enum Acceptor {
     Default(Listener),
