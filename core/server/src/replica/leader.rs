@@ -33,7 +33,8 @@ impl Follower {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
 
-    /// Whether the follower is caught up and has not withdrawn, so that it may soon join the ISR.
+    /// Whether the follower is caught up and so may soon join the ISR. False if it left the ISR while its broker was
+    /// active, as with a full disk, and has not fetched since.
     pub(super) fn is_close(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
@@ -79,13 +80,14 @@ pub struct Leadership {
     followers: BTreeMap<NodeId, Follower>,
 }
 
-/// Looks up the epoch of an ISR-eligible broker: registered, not fenced and not shutting down. Returns `None` for any
-/// other.
+/// A function that returns a broker's epoch if the broker may be in an ISR: it is registered, not fenced and not
+/// shutting down. It returns `None` for any other broker.
 pub type ActiveEpoch<'a> = &'a dyn Fn(NodeId) -> Option<i64>;
 
 impl Leadership {
-    /// Starts a leader epoch. `before` is the previous state if this broker already led the partition, in which case
-    /// the followers' positions are kept (`Replica.resetReplicaState`).
+    /// Creates the leader state for a new leader epoch on broker `local`, whose log ends at `leader_end`. `before` is
+    /// the previous state if this broker already led the partition, in which case the followers' positions are kept
+    /// (`Replica.resetReplicaState`).
     pub fn begin(
         before: Option<Self>,
         local: NodeId,
@@ -132,8 +134,8 @@ impl Leadership {
         }
     }
 
-    /// Stops the high watermark from waiting for a follower that left the ISR, until that follower fetches again.
-    /// Otherwise the leader would treat it as about to rejoin for another `replica.lag.time.max.ms`.
+    /// Marks follower `id`, which has just left the ISR, so that the high watermark does not wait for it until it
+    /// fetches again. Without the mark, it would count as about to rejoin for up to `replica.lag.time.max.ms`.
     pub(super) fn withdraw(&mut self, id: NodeId) {
         if let Some(follower) = self.followers.get_mut(&id) {
             follower.withdrawn = true;
@@ -148,7 +150,7 @@ impl Leadership {
         self.followers.get(&id)
     }
 
-    /// The largest ISR that may be in effect: the new one during an expansion, the old one during a shrink. A record on
+    /// Returns the ISR, including a replica whose addition or removal the controller has not yet confirmed. A record on
     /// all of these replicas is safe whatever the controller decides (KIP-497).
     pub fn maximal_isr(&self) -> &[NodeId] {
         match &self.pending {
@@ -188,7 +190,8 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether the replica is in the ISR and has reported the leader's log end offset under this broker epoch.
+    /// Whether follower `id` is in the ISR and its last fetch was at `leader_end`, the leader's log end offset. Unless
+    /// `broker_epoch` is -1, it must also match the epoch that the follower last sent.
     pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -196,7 +199,8 @@ impl Leadership {
             })
     }
 
-    /// Marks the follower as caught up through `until`, as if each of its fetches up to then had been recorded.
+    /// Records that follower `id` was caught up until the time `until`. This stands in for the fetches in which its
+    /// fetch session skipped this partition as idle.
     pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
@@ -204,9 +208,9 @@ impl Leadership {
         }
     }
 
-    /// Returns the lowest log end offset among the maximal ISR and the replicas about to join it. Returns `None` while
-    /// the ISR is smaller than `min_isr`, so that the high watermark does not advance
-    /// (`Partition.maybeIncrementLeaderHW`, KIP-966).
+    /// Returns the offset to which the high watermark may advance: the lowest log end offset among the ISR and the
+    /// replicas about to join it. Returns `None` while the ISR is smaller than `min_isr`. `active` returns the epoch of
+    /// each broker that is eligible for the ISR (`Partition.maybeIncrementLeaderHW`, KIP-966).
     pub fn replicated_to(
         &self,
         leader_end: i64,
@@ -238,7 +242,8 @@ impl Leadership {
         alive.map(|(_, follower)| follower.log_start_offset).fold(own_log_start, i64::min)
     }
 
-    /// Returns the ISR to propose if follower `id` should join after its fetch (`Partition.needsExpandIsr`).
+    /// Returns the enlarged ISR to propose to the controller if follower `id` has caught up and is eligible to join.
+    /// Returns `None` otherwise, or while another ISR change is pending (`Partition.needsExpandIsr`).
     pub fn expansion(&self, id: NodeId, high_watermark: i64, active: ActiveEpoch) -> Option<PendingIsr> {
         if self.pending.is_some() || self.isr.contains(&id) {
             return None;
@@ -255,7 +260,9 @@ impl Leadership {
         Some(PendingIsr { isr, change: IsrChange::Expand { joining: id } })
     }
 
-    /// Returns the ISR to propose if any followers are lagging (`Partition.needsShrinkIsr`).
+    /// Returns the reduced ISR to propose to the controller, without the followers that have lagged for more than
+    /// `lag_max_ms`. Returns `None` if there are none, or while another ISR change is pending
+    /// (`Partition.needsShrinkIsr`).
     pub fn shrinkage(&self, local: NodeId, leader_end: i64, now: Time, lag_max_ms: u64) -> Option<PendingIsr> {
         if bug!(LaggardStays) {
             return None;
@@ -276,7 +283,8 @@ impl Leadership {
         Some(PendingIsr { isr, change: IsrChange::Shrink { out, lag_ms } })
     }
 
-    /// Pairs each id with its broker epoch, or -1 if unknown, as AlterPartition v3 requires (KIP-903).
+    /// Pairs each broker in `isr` with its broker epoch, or -1 if unknown, as AlterPartition v3 requires (KIP-903).
+    /// `local` and `local_epoch` are this leader's own id and broker epoch.
     pub fn with_epochs(&self, isr: &[NodeId], local: NodeId, local_epoch: i64) -> Vec<(NodeId, i64)> {
         let epoch = |id| {
             if id == local { local_epoch } else { self.followers.get(&id).and_then(|f| f.broker_epoch).unwrap_or(-1) }

@@ -56,7 +56,8 @@ pub struct ReplicaManager {
     pub(super) told: PendingChanges,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
-    /// The unclaimed logs by directory name.
+    /// The partition of each log in `unclaimed` (found at startup but not yet assigned to this broker), by directory
+    /// name.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
     /// Partition directories that may not be this broker's own, and that were therefore not opened at startup.
     pub(super) deferred: Deferred,
@@ -64,7 +65,8 @@ pub struct ReplicaManager {
     pub(super) broken: BTreeMap<PartitionKey, String>,
     /// Replicas taken offline by a disk failure after they were opened.
     pub(super) offline: BTreeSet<PartitionKey>,
-    /// Checkpointed offsets of the logs that are still unclaimed.
+    /// The offsets read from the checkpoint files at startup, for the logs that the metadata has not yet assigned to
+    /// this broker.
     pub(super) checkpointed: Checkpoints,
     pub(super) flushes: Flushes,
     pub(super) full_disk: Option<FullDisk>,
@@ -76,8 +78,8 @@ pub struct ReplicaManager {
     /// This broker's epoch, sent in Fetch and AlterPartition requests.
     pub broker_epoch: i64,
 
-    /// Partitions whose delayed requests may be able to complete, with the causing event. Checked once, at the end of
-    /// each input.
+    /// The partitions that changed while handling the current input, each with the trace event that caused the change.
+    /// Their delayed requests are checked once, at the end of the input.
     dirty: BTreeMap<PartitionKey, Option<EventId>>,
     pub(super) answers: Vec<CompletedResponse>,
 
@@ -248,7 +250,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns the partition's leader and leader epoch according to the metadata image.
+    /// Returns the partition's (leader id, leader epoch) according to the metadata image, or `None` if the partition
+    /// does not exist. The id is -1 if it has no leader.
     pub fn current_leader(&self, image: &MetadataImage, key: PartitionKey) -> Option<(i32, i32)> {
         let known = image.partition_by_id(key.topic_id, key.partition)?;
         Some((known.leader, known.leader_epoch))
@@ -288,7 +291,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Completes the delayed requests that are ready. Call at the end of each input.
+    /// Responds to the delayed Produce, Fetch and DeleteRecords requests that can complete because their partitions
+    /// have changed. Call it after handling each input.
     pub fn complete_delayed_requests(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         while let Some((key, cause)) = self.dirty.pop_first() {
             ctx.out.because(cause);
@@ -303,13 +307,15 @@ impl ReplicaManager {
         }
     }
 
-    /// Schedules a check of the requests waiting on this partition, with the last traced event as the cause.
+    /// Marks partition `key` as changed, so that its delayed requests are checked at the end of the current input. The
+    /// latest trace event is recorded as the cause of any resulting response.
     pub(super) fn touch(&mut self, ctx: &Ctx, key: PartitionKey) {
         self.dirty.insert(key, ctx.out.cause());
         self.changed(key);
     }
 
-    /// Records that the partition's log or high watermark changed.
+    /// Records that the log or high watermark of partition `key` changed. The checkpoint files become due for
+    /// rewriting, and replica fetchers and fetch sessions look at the partition again.
     pub(super) fn changed(&mut self, key: PartitionKey) {
         #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.partitions.get(&key).into_iter().for_each(Partition::assert_invariants));
@@ -369,7 +375,8 @@ impl ReplicaManager {
         self.tick_cleaner(ctx, image);
     }
 
-    /// Returns the partitions for the next step of an incremental scan.
+    /// Returns the next batch of at most `STEP` partitions for `walk`, a periodic scan of all local partitions that
+    /// runs a batch at a time.
     pub(super) fn next_of(&self, walk: &Walk) -> Vec<PartitionKey> {
         let from = walk.after.map_or(Bound::Unbounded, Bound::Excluded);
         self.partitions.range((from, Bound::Unbounded)).take(STEP).map(|(&key, _)| key).collect()
@@ -408,7 +415,7 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether no log is broken or offline.
+    /// Whether every replica's log is usable: none failed to open, and none was taken offline by a disk error.
     pub fn is_healthy(&self) -> bool {
         self.broken.is_empty() && self.offline.is_empty()
     }
@@ -430,7 +437,8 @@ impl ReplicaManager {
     }
 }
 
-/// Returns a lookup of the broker epochs of ISR-eligible brokers.
+/// Returns a function that gives a broker's epoch, or `None` if the broker may not be in an ISR because it is unknown,
+/// fenced or shutting down.
 pub(super) fn active_epoch(image: &MetadataImage) -> impl Fn(NodeId) -> Option<i64> + '_ {
     |id| image.broker(id).filter(|b| b.is_active()).map(|b| b.epoch)
 }
@@ -466,7 +474,8 @@ impl Checkpoints {
         self.high_watermark.contains_key(name) || self.recovery_point.contains_key(name)
     }
 
-    /// Removes a partition's entries, which its open log supersedes, and returns its high watermark.
+    /// Removes and discards the partition's checkpointed offsets, now that its open log tracks them. Returns its
+    /// checkpointed high watermark, if there was one.
     pub(super) fn take(&mut self, name: &TopicPartition) -> Option<i64> {
         self.recovery_point.remove(name);
         self.log_start.remove(name);

@@ -6,12 +6,14 @@ use lab_runtime::seam::Time;
 
 use super::leader::{ActiveEpoch, Follower, Leadership, is_eligible};
 
-/// Whether a mutation of the rule is enabled. It is a constant `false` in builds without mutations.
+/// Whether a deliberate bug in the high watermark calculation is enabled for mutation testing. Always `false` in builds
+/// without injectable bugs.
 pub(super) fn breaks_high_watermark() -> bool {
     bug!(MinIsrOfAskedIsr) || bug!(HighWatermarkBelowMinIsr) || bug!(JoiningNotAwaited) || bug!(HighWatermarkOfLeader)
 }
 
-/// Computes the result of [`Leadership::replicated_to`] with the enabled mutation applied.
+/// Computes the offset to which the high watermark may advance, like [`Leadership::replicated_to`], but with the
+/// deliberate bug that is enabled for mutation testing.
 pub(super) fn replicated_to(
     leadership: &Leadership,
     leader_end: i64,

@@ -166,7 +166,8 @@ impl Partition {
         self.check_epoch(current_leader_epoch)
     }
 
-    /// Applies a partition registration from the controller (`Partition.makeLeader`, `makeFollower`).
+    /// Applies the controller's new state of the partition, which may make this replica (on broker `local`) the leader
+    /// or a follower, or change the ISR. Returns which of these happened (`Partition.makeLeader`, `makeFollower`).
     pub fn apply(
         &mut self,
         ctx: &mut Ctx,
@@ -259,8 +260,8 @@ impl Partition {
         Some(moved)
     }
 
-    /// Truncates the log to `to` and keeps the last removed records for the view. The high watermark is capped at the
-    /// new end.
+    /// Truncates the log to offset `to`, and lowers the high watermark if it is above that. The last removed records
+    /// are kept for display. `why` produces the reason for the logged event.
     pub fn truncate(&mut self, ctx: &mut Ctx, to: i64, why: impl FnOnce() -> String) -> Result<(), DiskError> {
         let from = self.log.log_end_offset();
         if to >= from {
@@ -280,7 +281,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Empties the log and restarts it at `offset`, when the leader no longer has the next records.
+    /// Empties the log and restarts it at `offset`, for a follower whose leader has already deleted the records that it
+    /// needs next. `why` produces the reason for the logged event.
     pub fn truncate_fully_and_start_at(
         &mut self,
         ctx: &mut Ctx,
@@ -334,7 +336,8 @@ impl Partition {
         }
     }
 
-    /// Returns the replica's view without records.
+    /// Returns a snapshot of the replica's offsets, ISR and follower progress for display. It omits the records, so it
+    /// does not read the disk.
     pub fn brief_view(&self, now: Time) -> ReplicaView {
         let end = self.log.log_end_offset();
         let leadership = self.leadership();

@@ -80,12 +80,13 @@ mod counting {
         ACCESSES.set(ACCESSES.get() + 1);
     }
 
-    /// Returns the number of partition accesses on this thread.
+    /// Returns how many times this thread has accessed a partition. Tests use it to detect work that grows with the
+    /// number of partitions.
     pub fn access_count() -> u64 {
         ACCESSES.get()
     }
 
-    /// Runs a debug-only check without counting its accesses.
+    /// Runs `check`, a debug-only assertion, without adding its partition accesses to the count that tests inspect.
     pub fn uncounted(check: impl FnOnce()) {
         let before = access_count();
         check();

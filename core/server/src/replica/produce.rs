@@ -34,7 +34,8 @@ use crate::metadata::image::MetadataImage;
 
 pub const ACKS_ALL: i16 = -1;
 
-/// A produce request whose records have been checked.
+/// A Produce request that is ready to append: each partition has been looked up, and has either a batch or the error to
+/// return.
 #[derive(Clone, Debug)]
 pub struct ProducePlan {
     pub reply: Reply,
@@ -68,13 +69,14 @@ pub struct PlannedBatch {
     pub bytes: Bytes,
     /// The result of validation by a background job. `None` if the batch is cheap enough to validate during the append.
     pub checked: Option<Result<ValidBatch, Rejection>>,
-    /// The verification guard. Set if the transaction coordinator was queried to confirm that this partition is in the
-    /// transaction (`Log::verify_transaction`).
+    /// The token that the log issued when this broker asked the transaction coordinator to confirm that the partition
+    /// is in the producer's transaction. `None` if no confirmation was requested (`Log::verify_transaction`).
     pub guard: Option<u64>,
 }
 
 impl PlannedBatch {
-    /// Wraps a batch built by this broker, for which only the producer state needs checking.
+    /// Wraps a record batch that this broker built itself, such as a transaction marker. It counts as validated, so the
+    /// append checks only the producer state.
     pub fn of_own(bytes: &Bytes, origin: Origin) -> Self {
         let checked = Some(ValidBatch::of_own(bytes, origin).map_err(Rejection::from));
         Self { bytes: bytes.clone(), checked, guard: None }
@@ -251,9 +253,10 @@ impl ReplicaManager {
         partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
-    /// Starts verifying that this partition is in the producer's transaction. Returns the guard that the batch must
-    /// present and the partition's name, with which the caller queries the coordinator. Returns `None` if the producer
-    /// already has an ongoing transaction here, or if this broker is not the leader.
+    /// Starts verifying that partition `key` is in the producer's transaction. Returns a token for the later append to
+    /// present, and the partition's name for the request to the coordinator; or `None` if the producer already has an
+    /// ongoing transaction here or this broker is not the leader. `epoch_bump` is set if the producer's epoch is bumped
+    /// for each transaction (transaction version 2).
     pub fn verify_transaction(
         &mut self,
         key: PartitionKey,
@@ -268,7 +271,8 @@ impl ReplicaManager {
         Some((guard, partition.name.clone()))
     }
 
-    /// The partition, if this broker leads it.
+    /// Returns the local replica of partition `key` if this broker is its leader, and otherwise the error for the
+    /// client, such as `NOT_LEADER_OR_FOLLOWER`.
     pub fn leading(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, Rejection> {
         let refuse = |error: ErrorCode| Rejection::new(error, error.message());
         let partition = self.find(image, key).map_err(refuse)?;
@@ -376,8 +380,9 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
     }
 }
 
-/// Checks that a batch that starts a transaction was verified with the coordinator, and that the transaction has not
-/// ended since (KIP-890, `UnifiedLog.batchMissingRequiredVerification`).
+/// Checks that a transactional batch may be appended. Its producer epoch must not be stale, and either its transaction
+/// is ongoing here or `guard` is the still valid token from verifying it with the coordinator. Other batches always
+/// pass (KIP-890, `UnifiedLog.batchMissingRequiredVerification`).
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Rejection> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();
@@ -429,7 +434,8 @@ fn partition_error_response(index: i32, refusal: Rejection) -> PartitionProduceR
     }
 }
 
-/// The endpoints of the leaders that the response names.
+/// Returns the addresses of the brokers that `response` names as the current leader of a partition, on the listener
+/// that received the request.
 fn endpoints(image: &MetadataImage, response: &ProduceResponse, reply: &Reply) -> Vec<NodeEndpoint> {
     let parts = response.responses.iter().flat_map(|topic| &topic.partition_responses);
     let leaders = parts.map(|part| NodeId(part.current_leader.leader_id)).filter(|leader| leader.0 >= 0);

@@ -86,12 +86,13 @@ pub struct Purgatory {
     deletions: BTreeMap<u64, ParkedDeletion>,
     deadlines: BTreeSet<(Time, u64)>,
     by_conn: BTreeMap<ConnId, u64>,
-    /// Delayed produces ordered by partition and required offset, so an advancing high watermark completes them in
-    /// order.
+    /// An index of the delayed produces, as (partition, required high watermark, request id). The order lets an
+    /// advancing high watermark complete them in sequence.
     until_high_watermark: BTreeSet<(PartitionKey, i64, u64)>,
-    /// Delayed fetches by partition, with the partition's index in the fetch plan.
+    /// An index of the delayed fetches. Maps (partition, request id) to that partition's position in the fetch's
+    /// partition list.
     until_data: BTreeMap<(PartitionKey, u64), usize>,
-    /// The delayed fetch of each incremental fetch session.
+    /// The request id of the delayed fetch of each incremental fetch session, by session id.
     by_session: BTreeMap<i32, u64>,
 }
 
@@ -113,7 +114,8 @@ impl Purgatory {
         self.fetches.insert(id, parked);
     }
 
-    /// Adds a partition to the session's delayed fetch, if there is one.
+    /// Adds the partition `planned` to the delayed fetch of the fetch session with id `session`. Does nothing if that
+    /// session has no delayed fetch.
     pub fn join(&mut self, session: i32, planned: PlannedPartition) {
         if let Some((id, parked)) = self.by_session.get(&session).and_then(|id| Some((*id, self.fetches.get_mut(id)?)))
             && let Ok(key) = planned.key
@@ -136,8 +138,8 @@ impl Purgatory {
         self.last_id
     }
 
-    /// Returns the ids of the produces that wait for an offset of `key` at or below `high_watermark`. Call `decide` for
-    /// each.
+    /// Returns the ids of the delayed produce requests whose records in partition `key` are now below `high_watermark`.
+    /// They stop being watched for that partition, so the caller must call `decide` for each.
     pub fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
         let mut reached = Vec::new();
         while let Some(&(k, required, id)) = self.until_high_watermark.range((key, i64::MIN, 0)..).next() {
@@ -155,8 +157,9 @@ impl Purgatory {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
-    /// Completes partition `key` of produce `id`, and returns the produce if that was its last partition. `decide`
-    /// fills in the partition's response.
+    /// Marks partition `key` of the delayed produce `id` as complete, if the offset that it waits for is at most
+    /// `up_to`. `decide` is called with the request version to fill in that partition's response. Removes and returns
+    /// the produce if no partition is left waiting.
     pub fn decide(
         &mut self,
         id: u64,
@@ -180,8 +183,9 @@ impl Purgatory {
         !self.deletions.is_empty()
     }
 
-    /// Removes and returns the deletions whose partitions are all complete. `decide` is called for each waiting
-    /// partition, and returns true after filling in the response if that partition is complete.
+    /// Removes and returns the delayed DeleteRecords requests that have no partition left to wait for. `decide` is
+    /// first called for each waiting partition: if that partition is complete, it must fill in the response and return
+    /// true.
     pub fn decide_deletions(
         &mut self,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
@@ -200,7 +204,8 @@ impl Purgatory {
         Some(parked)
     }
 
-    /// Returns the fetches waiting on this partition, oldest first, each with the partition's index in its plan.
+    /// Returns the delayed fetches that wait on partition `key`, oldest first. Each is given as (request id, position
+    /// of the partition in that fetch's partition list).
     pub fn waiting_for_data(&self, key: PartitionKey) -> Vec<(u64, usize)> {
         self.until_data.range((key, 0)..=(key, u64::MAX)).map(|(&(_, id), &at)| (id, at)).collect()
     }

@@ -34,8 +34,8 @@ const FINAL_EPOCH: i32 = -1;
 /// The first Fetch version that identifies topics by id.
 const BY_ID_SINCE: i16 = 13;
 
-/// Whether a session id maps to a cache shard. Kafka shards sessions by id range and fails on an id outside all ranges;
-/// the last shard ends slightly below `i32::MAX` (`FetchSessionCache.getCacheShard`).
+/// Whether `session_id` is in the range that Kafka's sharded fetch session cache covers; Kafka fails a fetch with any
+/// other id. The range ends slightly below `i32::MAX` (`FetchSessionCache.getCacheShard`).
 pub fn has_shard(session_id: i32) -> bool {
     const SHARDS: i32 = 8;
     const RANGE: i32 = i32::MAX / SHARDS;
@@ -63,14 +63,15 @@ pub struct Requester {
 pub struct Sessions {
     rng: fastrand::Rng,
     sessions: BTreeMap<i32, Session>,
-    /// The idle partitions of each session, as (partition, session id).
+    /// The (partition, session id) pairs in which the partition is idle: the fetcher is up to date on it, so fetches
+    /// skip it until it changes.
     resting: BTreeSet<(PartitionKey, i32)>,
     /// The caught-up times that `take_caught_up` has yet to return, for partitions that are no longer idle.
     level: Vec<CaughtUp>,
 }
 
-/// The time until which a follower was caught up on an idle partition. While the partition is idle, each fetch in the
-/// follower's session implies that the follower is caught up on it.
+/// A note that `follower` was caught up on partition `key` until the time `until`. It stands in for the follower's
+/// fetches during which its session skipped the partition because nothing had changed.
 #[derive(Clone, Copy, Debug)]
 pub struct CaughtUp {
     pub key: PartitionKey,
@@ -146,7 +147,9 @@ impl Sessions {
         Ok((SessionContext { id: session_id, incremental: true }, erroneous_last(awake, by_follower)))
     }
 
-    /// Returns whether the response must include this partition, and records its state as sent.
+    /// Returns whether the fetch response must include this partition, which an incremental response omits if
+    /// unchanged. Also records `data` as the state last sent in the session `answer`. `bytes` is the size of the
+    /// records read.
     pub fn must_respond(
         &mut self,
         answer: &SessionContext,
@@ -158,7 +161,8 @@ impl Sessions {
         session.maybe_update_response_data(planned, data, bytes) || !answer.incremental
     }
 
-    /// Marks a partition as idle: the fetcher is up to date on it until [`Self::wake`] is called.
+    /// Marks a partition as idle in the fetch session `answer`. The fetcher is up to date on it, so later fetches skip
+    /// it until [`Self::wake`] is called.
     pub fn mark_idle(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
             && session.mark_idle(planned, key)
@@ -167,7 +171,8 @@ impl Sessions {
         }
     }
 
-    /// Reactivates a partition that changed. Returns the sessions in which it was idle, each with its fetch parameters.
+    /// Makes every session that was skipping partition `key` as idle read it again, because it has changed. Returns the
+    /// id of each such session, with its fetch parameters for the partition.
     pub fn wake(&mut self, key: PartitionKey) -> Vec<(i32, PlannedPartition)> {
         let ids: Vec<i32> = self.resting.range((key, i32::MIN)..=(key, i32::MAX)).map(|&(_, id)| id).collect();
         let woken = ids.into_iter().filter_map(|id| {
@@ -185,7 +190,8 @@ impl Sessions {
         self.level.extend(follower.map(|follower| CaughtUp { key, follower, until }));
     }
 
-    /// Takes the caught-up times for the followers of partitions that are no longer idle.
+    /// Removes and returns the times until which followers were caught up on partitions that their sessions had been
+    /// skipping as idle. The caller applies them to the leader's follower state.
     pub fn take_caught_up(&mut self) -> Vec<CaughtUp> {
         std::mem::take(&mut self.level)
     }
@@ -201,13 +207,13 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::partitions)
     }
 
-    /// The idle partitions of a session.
+    /// Returns the partitions that fetch session `id` skips because its fetcher is up to date on them.
     #[cfg(debug_assertions)]
     pub fn idle_partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
-    /// Whether the session has already sent this partition state.
+    /// Whether the fetch session `answer` has already sent the offsets in `data` for the partition `planned`.
     #[cfg(debug_assertions)]
     pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
@@ -235,8 +241,8 @@ impl Sessions {
     }
 }
 
-/// Sorts partitions in Kafka's order: unknown ones last and, for consumers, unknown topic ids before unknown partitions
-/// (`KafkaApis.handleFetchRequest`).
+/// Moves the partitions of unknown topics to the end, to match the order of Kafka's Fetch response. Unless
+/// `by_follower` is set, unknown topic ids come before other unknown partitions (`KafkaApis.handleFetchRequest`).
 fn erroneous_last(mut partitions: Vec<PlannedPartition>, by_follower: bool) -> Vec<PlannedPartition> {
     partitions.sort_by_key(|planned| match planned.key {
         Err(ErrorCode::UnknownTopicId) => 1,
@@ -262,11 +268,9 @@ fn planned(topic: &Arc<str>, topic_id: Uuid, p: FetchPartition) -> PlannedPartit
     }
 }
 
-/// Resolves the partition's topic against the current metadata. This runs on every fetch, because a deleted and
-/// recreated topic is a different topic.
-///
-/// A session keeps the name that an id first resolved to, and reports INCONSISTENT_TOPIC_ID if the name now has another
-/// id (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
+/// Looks up the partition in the current metadata, by topic id if `by_id` is set, and stores its key or the error in
+/// `planned.key`. A session keeps the name that an id first resolved to, so a topic that was deleted and recreated gets
+/// INCONSISTENT_TOPIC_ID (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
 fn resolve(planned: &mut PlannedPartition, by_id: bool, image: &MetadataImage) {
     if by_id
         && planned.topic.is_empty()
