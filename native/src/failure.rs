@@ -44,7 +44,7 @@ impl Failure {
         Self { cause: escape(self.cause), next: self.next.map(escape), code: self.code }
     }
 
-    /// Adds the suggested next step, as a sentence.
+    /// Adds a sentence that tells the user what to do next. It is printed on its own line below the cause.
     #[must_use]
     pub fn next(mut self, step: impl Into<String>) -> Self {
         self.next = Some(step.into());

@@ -16,7 +16,8 @@ const PROBLEMS_MAX: usize = 20;
 
 static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle(BTreeMap::new()));
 
-/// The category of a warning. Each has its own limit, so that a flood of bad clients cannot hide a stalled follower.
+/// The category of a rate-limited warning. Each has its own limit, so that a flood of bad clients cannot hide a stalled
+/// follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Category {
     Client,
@@ -26,28 +27,30 @@ pub(crate) enum Category {
     Storage,
 }
 
-/// Logs `line` as a warning, unless a problem with the same `key` is already being reported.
+/// Logs `line` as a rate-limited warning. The first occurrence of `key` in `category` is logged immediately; repeats
+/// are only counted for a periodic summary.
 pub(crate) fn warn(category: Category, key: &str, line: &str) {
     if throttle().admit(category, key, line, Instant::now()) {
         warn!("{}", printable(line));
     }
 }
 
-/// Drops the problems whose key starts with `prefix`, so that no summary is logged after their recovery.
+/// Stops tracking the warnings in `category` whose key starts with `prefix`, because their cause has gone. No summary
+/// of their repeats is logged afterwards.
 pub(super) fn resolved(category: Category, prefix: &str) {
     if let Some(problems) = throttle().0.get_mut(&category) {
         problems.retain(|key, _| !key.as_ref().is_some_and(|key| key.starts_with(prefix)));
     }
 }
 
-/// Logs that a connection from `remote` was closed. Repeats are matched by host, because each new connection has a
-/// different port.
+/// Logs a rate-limited warning that the connection from `remote` is being closed for the reason `why`. Repeats are
+/// matched by host, because each new connection has a different port.
 pub(crate) fn warn_rejected(remote: &str, why: &str) {
     let host = remote.rsplit_once(':').map_or(remote, |(host, _)| host);
     warn(Category::Client, &format!("{host} {why}"), &format!("closing the connection from {remote}: {why}"));
 }
 
-/// Logs the summaries that are due.
+/// Logs how often each rate-limited warning was repeated, for those whose 10-second window has elapsed.
 pub(super) fn flush() {
     let lines = throttle().summaries(Instant::now());
     lines.iter().for_each(|line| warn!("{}", printable(line)));
@@ -57,8 +60,8 @@ fn throttle() -> MutexGuard<'static, Throttle> {
     THROTTLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The problems being reported, by category and key. The key `None` collects all problems beyond the first
-/// [`PROBLEMS_MAX`].
+/// The repeat counts of rate-limited warnings, by category and key. Once a category has [`PROBLEMS_MAX`] keys, further
+/// warnings are counted together under `None`.
 #[derive(Debug, Default)]
 struct Throttle(BTreeMap<Category, BTreeMap<Option<String>, Repeats>>);
 
@@ -70,7 +73,8 @@ struct Repeats {
 }
 
 impl Throttle {
-    /// Counts an occurrence. Returns whether to log it now.
+    /// Records one occurrence of the warning identified by `key`, whose text is `line`. Returns `true` if it is new and
+    /// should be logged now, or `false` if it is left for the next summary.
     fn admit(&mut self, category: Category, key: &str, line: &str, now: Instant) -> bool {
         let problems = self.0.entry(category).or_default();
         let key = Some(key.to_owned());
@@ -83,8 +87,8 @@ impl Throttle {
         is_first
     }
 
-    /// Returns a summary line for each problem whose window has elapsed, and starts its next window. Drops a problem
-    /// that did not repeat in its window.
+    /// Returns a line with the repeat count of each warning whose 10-second window has elapsed, and starts its next
+    /// window. A warning that did not repeat in its window is no longer tracked.
     fn summaries(&mut self, now: Instant) -> Vec<String> {
         let mut lines = Vec::new();
         for problems in self.0.values_mut() {

@@ -7,7 +7,8 @@ use crate::node::{self, channel::Report};
 
 type Health = (StatusCode, String);
 
-/// Returns the health of one node. A node is healthy if it can write to its disk and is ready to serve.
+/// Returns the HTTP status and body of `/healthz` for one node, given its status report. It is 200 if the node has no
+/// storage error and is ready to serve, and otherwise 503.
 pub(super) fn of_node(report: Option<&Report>) -> Health {
     match report.and_then(storage_error) {
         Some(error) => health(format!("unhealthy: {error}\n")),
@@ -23,8 +24,8 @@ pub(super) async fn handle(State(server): State<Server>) -> Health {
     }
 }
 
-/// Returns the health of a cluster. Only storage errors on running nodes make it unhealthy, because users kill, pause
-/// and isolate nodes on purpose.
+/// Returns the HTTP status and body of `/healthz` for a cluster. Only a storage error on a running node gives 503,
+/// because users kill, pause and isolate nodes on purpose.
 fn of_cluster(nodes: &[NodeMetrics]) -> Health {
     let line = |node: &NodeMetrics| {
         let error = storage_error(node.report.as_ref()?)?;

@@ -26,9 +26,9 @@ use tokio::{
 use super::{Server, same_origin};
 use crate::{supervisor::Handle, terminal::Terminal};
 
-/// A page that accepts no data for this long is disconnected.
+/// The time limit for sending a WebSocket message. A browser that accepts no data for this long is disconnected.
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
-/// The capacity of one page's queue of action results.
+/// The maximum number of responses that can be queued for one browser's WebSocket.
 const ACTIONS: usize = 32;
 
 #[derive(Deserialize)]
@@ -107,7 +107,9 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
     }
 }
 
-/// Handles a message from the page. Returns `None` if the response is sent later.
+/// Handles a WebSocket message from the page, and returns the response if it is available immediately. Otherwise
+/// returns `None`, and the response is later sent through `done`. `tell` receives the output of commands typed into the
+/// page's terminal.
 fn handle_message(
     text: &str,
     cluster: &Handle,
@@ -151,7 +153,8 @@ fn spawn_request(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done
     });
 }
 
-/// Sets up a lesson's topics and clients.
+/// Prepares the real cluster for the lesson `name` by setting up its topics and clients. Fails if the lesson or the
+/// cluster does not support this.
 async fn start_lesson(cluster: &Handle, name: &str) -> Result<(), String> {
     if let Some(cannot) = cluster.cannot.iter().find(|cannot| cannot.what == "lesson") {
         return Err(cannot.why.clone());

@@ -194,7 +194,7 @@ fn text(nodes: &[NodeMetrics]) -> String {
     text
 }
 
-/// A metric family whose values were computed elsewhere.
+/// A Prometheus metric family with precomputed values: its type, and a (labels, value) pair for each series.
 #[derive(Debug)]
 struct Series<L, M>(MetricType, Vec<(L, M)>);
 

@@ -36,11 +36,12 @@ pub(crate) struct Server {
     /// The cluster that the page shows, if any.
     cluster: Option<Handle>,
     files: Files,
-    /// A token that proves that a page was served from here. Regenerated for each run.
+    /// A random secret that the page must present to open the cluster's WebSocket. It is regenerated for each run.
     token: String,
 }
 
-/// Binds the page's address.
+/// Binds the web server's listening socket to `address`, given as `HOST:PORT`. Returns the listener and the address
+/// that it is bound to.
 pub fn bind(address: &str) -> Outcome<(StdListener, SocketAddr)> {
     let resolved = address.to_socket_addrs().ok().and_then(|mut all| all.next());
     let Some(resolved) = resolved else {
@@ -58,7 +59,8 @@ pub fn bind(address: &str) -> Outcome<(StdListener, SocketAddr)> {
     Ok((listener, address))
 }
 
-/// Serves until the process ends.
+/// Serves the web page (`files`), `/healthz` and `/metrics` until the process ends. If `cluster` is given, the page can
+/// also view and control it through the API.
 pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files) -> Outcome {
     let server = Server { cluster, files, token: random_uuid().to_string() };
     let app = Router::new()
@@ -75,12 +77,12 @@ pub async fn serve(listener: StdListener, cluster: Option<Handle>, files: Files)
     axum::serve(listener, app).await.doing(|| "the web server failed".into())
 }
 
-/// Binds the port of one node's metrics on 127.0.0.1.
+/// Binds `port` on 127.0.0.1 for a node's `/metrics` and `/healthz`. Returns the listener and its address.
 pub fn bind_metrics(port: u16) -> Outcome<(StdListener, SocketAddr)> {
     bind_metrics_on(None, port)
 }
 
-/// Like [`bind_metrics`], but binds to `host` if one is given.
+/// Binds `port` for a node's `/metrics` and `/healthz` like [`bind_metrics`], but on `host` if one is given.
 pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdListener, SocketAddr)> {
     let host = host.unwrap_or("127.0.0.1").trim_matches(['[', ']']).into();
     let listener = node::bind(&Endpoint { host, port })?;
@@ -89,7 +91,8 @@ pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdList
     Ok((listener, address))
 }
 
-/// Serves `/metrics` and `/healthz` for one node, requesting its metrics through `reports`.
+/// Serves `/metrics` and `/healthz` for one node. For each HTTP request it sends a reply channel through `reports`, on
+/// which the node returns its current metrics.
 pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
     async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
         let (reply, answer) = oneshot::channel();

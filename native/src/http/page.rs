@@ -8,7 +8,8 @@ use axum::{
     response::{Html, IntoResponse, Response},
 };
 
-/// Looks up one of the page's files by name.
+/// A function that returns the content of one of the web page's static files by name, or `None` if there is no such
+/// file.
 pub type Files = fn(&str) -> Option<Cow<'static, [u8]>>;
 
 const MISSING: &str = "<!doctype html><title>Kafka lab</title>\

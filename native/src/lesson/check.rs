@@ -34,7 +34,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const LATE_MS: u64 = 800;
 /// The timeout for the cluster, its topics and its clients to come up.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
-/// The timeout of an `until` line, and for meeting the goals after a script ends.
+/// The time limit for the condition of a script's `until` command to become true, and for the lesson's goals to be met
+/// after the script ends.
 const UNTIL: Duration = Duration::from_secs(60);
 
 /// The result of checking a lesson on a real cluster.
@@ -90,8 +91,8 @@ impl Drop for ScratchDir {
     }
 }
 
-/// Starts a cluster for the lesson's scenario and runs the script. Returns an outer error if the cluster fails, and an
-/// inner error if the script does.
+/// Starts a real cluster for the lesson's scenario, with ports from `port` upwards, and runs one solution script on it.
+/// The outer error means that the cluster failed, and the inner error that the script did.
 fn run_on_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16) -> Outcome<Result<(), String>> {
     let folder = ScratchDir::new(&lesson.name)?;
     let layout = layout(&folder.0, scenario, port)?;
@@ -136,7 +137,7 @@ struct ScriptRunner<'a> {
     handle: Handle,
     progress: Progress,
     events: mpsc::UnboundedReceiver<Vec<Event>>,
-    /// Events that are too recent to be put in order yet.
+    /// Events held back because an earlier event from another process may still arrive.
     late: Vec<Event>,
 }
 
@@ -223,7 +224,8 @@ impl<'a> ScriptRunner<'a> {
         }
     }
 
-    /// Observes the current view and the events that are old enough to be in order.
+    /// Updates the lesson's progress with the cluster's current state and its events in time order. The newest events
+    /// are held back, because earlier ones from other processes may still arrive.
     fn observe(&mut self) {
         while let Ok(events) = self.events.try_recv() {
             self.late.extend(events);
@@ -237,7 +239,8 @@ impl<'a> ScriptRunner<'a> {
     }
 }
 
-/// Buffers all events from now on, because the supervisor's channel retains them only briefly.
+/// Subscribes to the cluster's events, and returns an unbounded channel that receives all of them from now on. The
+/// supervisor's own channel drops events that are not read quickly.
 fn collect(handle: &Handle) -> mpsc::UnboundedReceiver<Vec<Event>> {
     let mut events = handle.events.subscribe();
     let (keep, kept) = mpsc::unbounded_channel();

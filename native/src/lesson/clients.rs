@@ -32,19 +32,22 @@ pub use crate::deprecated::lesson_clients::*;
 /// The interval at which traffic is produced and events are reported.
 const TICK: Duration = Duration::from_millis(50);
 
-/// The clients' events since the last report, and their current state.
+/// A report from a lesson's producers and consumers to the supervisor: their events since the last report, and their
+/// current state.
 #[derive(Debug, Default)]
 pub struct ClientsReport {
     pub events: Vec<Event>,
-    /// Lifecycle events: started, killed, asked to stop, stopped.
+    /// The clients' lifecycle events (started, killed, asked to stop, stopped), each with its time and the client's ID.
     pub happened: Vec<(Time, NodeId, EventKind)>,
     pub clients: Vec<ClientView>,
 }
 
-/// An action for the clients, and the channel for its result.
+/// A request to a lesson's clients, such as producing a record or killing a consumer, with the channel on which its
+/// result is returned.
 pub type Order = (Action, oneshot::Sender<Result<(), String>>);
 
-/// Starts the clients. They run until the returned sender is dropped, after which the consumers leave their groups.
+/// Starts the scenario's producers and consumers on a new thread, which calls `tell` regularly with their events and
+/// state. Returns a sender for actions on them. Dropping it stops the clients, and the consumers leave their groups.
 pub fn start(
     scenario: Scenario,
     bootstrap: String,
@@ -72,7 +75,8 @@ struct LessonClients {
     producers: BTreeMap<NodeId, RunningProducer>,
     /// Consumers and applications.
     consumers: BTreeMap<NodeId, Member>,
-    /// For each traffic source, the time of its next record and the number sent.
+    /// For each of the scenario's background traffic sources: when its next record is due, and how many records it has
+    /// sent.
     traffic: Vec<(Instant, usize)>,
     random: fastrand::Rng,
 }
@@ -154,7 +158,8 @@ impl LessonClients {
         }
     }
 
-    /// Produces the scenario's traffic that is due, rotating over its producers.
+    /// Sends one record for each of the scenario's background traffic sources that is due. The producers of a source
+    /// take turns.
     async fn make_traffic(&mut self) {
         for (i, traffic) in self.scenario.traffic.iter().enumerate() {
             let (due, count) = &mut self.traffic[i];

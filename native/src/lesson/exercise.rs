@@ -23,10 +23,11 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
 /// The text that the shell prints after each command, followed by the exit status.
 const MARKER: &str = "\n[exit status of the step: ";
-/// The lines of output that are shown with a failure.
+/// The number of trailing output lines that are shown when a command fails.
 const TAIL_LINES: usize = 15;
 
-/// Runs the exercise and returns its first failure, if any. With `transcript`, prints every command and its output.
+/// Runs the shell commands of a lesson's hands-on exercise in a temporary directory, and checks their output. Returns a
+/// description of the first failure, or `None` if all pass. With `transcript`, prints every command and its output.
 pub(crate) fn run(lesson: &str, exercise: &Exercise, transcript: bool) -> Outcome<Option<String>> {
     let home = ScratchDir::new(lesson)?;
     let mut shell = Shell::start(&home.0).doing(|| "cannot start sh".into())?;
@@ -47,7 +48,8 @@ pub(crate) fn run(lesson: &str, exercise: &Exercise, transcript: bool) -> Outcom
     Ok(None)
 }
 
-/// A shell in a temporary home directory. Dropping it ends its jobs and its practice cluster.
+/// An `sh` process that runs an exercise's commands in a temporary home directory. Dropping it kills its background
+/// jobs and removes the practice cluster that it started.
 struct Shell {
     process: Child,
     home: PathBuf,

@@ -80,7 +80,8 @@ impl Member {
         Ok(())
     }
 
-    /// Adds the client's new events and current state to `told`, and completes a stop that has finished or timed out.
+    /// Adds the client's new events and current state to the report `told`. If the client has exited, or its shutdown
+    /// has timed out, marks it as stopped.
     pub(super) fn poll(&mut self, told: &mut ClientsReport) {
         if let Some(client) = &self.client {
             client.discard_results();

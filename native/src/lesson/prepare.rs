@@ -65,7 +65,8 @@ pub fn delete_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
     }
 }
 
-/// Deletes the empty groups among `ours` on every broker. Returns the groups that still have members.
+/// Deletes those consumer groups named in `ours` that have no members, on every broker. Returns the names of those that
+/// still have members.
 fn delete_empty_groups(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> {
     let mut occupied = Vec::new();
     for broker in Client::connect(bootstrap)?.metadata(Some(&[]))?.brokers {

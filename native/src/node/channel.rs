@@ -20,17 +20,18 @@ use crate::driver::{Counters, LinkTable};
 
 pub use crate::deprecated::node_channel::*;
 
-/// A message from the supervisor to a node.
+/// A message to a node process from its supervisor, the parent process that manages the cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "order", rename_all = "snake_case")]
 pub enum Order {
-    /// The complete set of link faults to apply from now on.
+    /// Replaces the node's injected network faults (cut or delayed links) with those in `table`.
     Links { table: LinkTable },
-    /// Reports whether a viewer has the page open. While one does, the node reports more often and sends events.
+    /// Tells the node whether a browser has the cluster's page open. While one does, the node reports more often and
+    /// sends its events.
     Watch { on: bool },
     /// Requests an immediate report.
     Report,
-    /// Requests the bytes of a frame whose event was sent earlier.
+    /// Requests the captured bytes of a network frame, identified by the ID of the event that reported it.
     Frame { frame: EventId },
 }
 
@@ -42,7 +43,8 @@ pub enum NodeMessage {
     Events {
         events: Vec<Event>,
     },
-    /// The requested frame, or `None` if it has been evicted.
+    /// The response to a request for a captured network frame. `kept` holds its bytes, or is `None` if they have been
+    /// evicted.
     Frame {
         frame: EventId,
         kept: Option<CapturedFrame>,
@@ -56,7 +58,7 @@ pub struct CapturedFrame {
     pub len: u32,
 }
 
-/// A node's status report.
+/// The state and metrics of a node's broker and controller, which the node sends to its supervisor periodically.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Report {
     /// Whether partitions, replicas and groups are included. They are sent only on demand, because there may be very
@@ -67,7 +69,7 @@ pub struct Report {
     pub counters: Counters,
     /// Resident memory.
     pub rss_bytes: u64,
-    /// User and system time since the process started.
+    /// The CPU time (user plus system) that the process has used since it started, in milliseconds.
     pub cpu_ms: u64,
     /// Request metrics of the listeners, by API.
     pub requests: Vec<RequestMetrics>,
@@ -97,7 +99,8 @@ impl Lines {
 }
 
 impl Report {
-    /// Copies the details that this report omits (replicas, groups and partitions) from the previous report, `before`.
+    /// Fills in the replicas, groups and partitions from the previous report, `before`, if this report omits them. Does
+    /// nothing to a full report.
     pub fn complete_from(&mut self, before: Self) {
         if self.whole {
             return;

@@ -74,7 +74,7 @@ pub struct Options {
     pub origin_us: Option<u64>,
     /// The cluster ID that the data directory must have.
     pub cluster_id: Option<String>,
-    /// The file to record the node's input to.
+    /// The file in which to record the node's inputs, for `kafka-lab replay`.
     pub record: Option<PathBuf>,
     /// The port for this node's `/metrics` and `/healthz`.
     pub metrics_port: Option<u16>,
@@ -120,7 +120,8 @@ pub fn run(config: ServerConfig, options: &Options) -> Outcome {
     run_configured(config, Path::new("server.properties"), options)
 }
 
-/// Like [`run`], but names `config_file` in error messages.
+/// Runs a node until it is asked to stop, like [`run`]. `config_file` is the path that `config` was read from, for use
+/// in error messages.
 pub(crate) fn run_configured(mut config: ServerConfig, config_file: &Path, options: &Options) -> Outcome {
     log_panics();
     if let Some(cluster_id) = &options.cluster_id {
@@ -208,13 +209,14 @@ async fn run_async(
     Ok(())
 }
 
-/// A node's state machines, and the state of its reporting to the supervisor.
+/// A node's running broker and controller, and the state that decides when it next reports to the supervisor (the
+/// parent process that manages the cluster).
 struct Supervised {
     machines: Vec<Running>,
     /// `None` if there is no supervisor to report to.
     writer: Option<LineWriter>,
     next_report: Instant,
-    /// Whether a viewer has the page open.
+    /// Whether a browser has the cluster's page open. If so, the node reports more often and in full detail.
     watched: bool,
     /// Whether the supervisor has requested a report that includes partitions.
     asked: bool,
@@ -278,7 +280,8 @@ impl Supervised {
 
 type UnixStreamStd = std::os::unix::net::UnixStream;
 
-/// Starts the state machines for the node's roles.
+/// Starts the node's broker, its controller, or both, according to its roles. They listen on `ports` and send their
+/// trace events to `events`. `lock` is the data directory's lock, which is renewed before they start.
 fn start(
     config: &ServerConfig,
     ports: Ports,
@@ -344,7 +347,8 @@ fn start(
     Ok(machines)
 }
 
-/// Fetches a captured frame from whichever state machine has it.
+/// Returns the captured bytes of the network frame whose event ID is `frame`, asking the node's broker and controller
+/// in turn. Returns `None` if neither still has it.
 async fn kept_frame(machines: &[Running], frame: EventId) -> Option<CapturedFrame> {
     for machine in machines {
         let (reply, answer) = oneshot::channel();
@@ -413,7 +417,7 @@ async fn ended(machines: &mut [Running]) -> &'static str {
     }
 }
 
-/// Stops the broker, then the controller, each with a timeout.
+/// Shuts down the node's broker and then its controller, waiting a limited time for each to finish.
 async fn stop_all(machines: &mut [Running]) {
     for machine in machines {
         let _ = machine.asks.send(MachineRequest::Stop);
