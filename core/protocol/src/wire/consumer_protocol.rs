@@ -41,7 +41,7 @@ pub struct TopicPartitions {
     pub partitions: Vec<i32>,
 }
 
-/// Encodes a message in the newest version, prefixed with that version.
+/// Encodes a consumer subscription or assignment in its newest version, prefixed with that 16-bit version.
 pub fn encode(message: &impl Message) -> Bytes {
     fn newest<M: Message>(_: &M) -> i16 {
         *M::versions().end()
@@ -53,8 +53,8 @@ pub fn encode(message: &impl Message) -> Bytes {
     writer.into_bytes()
 }
 
-/// Decodes a versioned message. An unknown newer version is read as the newest known one, because fields are only ever
-/// appended.
+/// Decodes a consumer subscription or assignment that is prefixed with its 16-bit version. An unknown newer version is
+/// read as the newest known one, because fields are only ever appended.
 pub fn decode<M: Message>(bytes: &Bytes) -> Result<M, DecodeError> {
     let mut reader = Reader::new(bytes);
     let version = reader.i16()?;

@@ -5,7 +5,8 @@ use lab_derive::Message;
 
 use super::schema::Schema;
 
-/// Returns the name of a control record type and, if known, the schema of its value.
+/// Returns the name of the control record type `code` and the schema of its value, or `None` for an unknown code.
+/// Transaction markers (Abort and Commit) have no schema.
 pub fn by_type(code: i16) -> Option<(&'static str, Option<&'static Schema>)> {
     Some(match code {
         0 => ("Abort", None),

@@ -25,7 +25,8 @@ impl EndMarker {
         builder
     }
 
-    /// Parses a marker. Returns `None` if the batch is not a transaction marker.
+    /// Parses a commit or abort marker from a control batch, given its header and the bytes after the header. Returns
+    /// `None` if the first record is not a transaction marker.
     pub fn read(header: &BatchHeader, records: &Bytes) -> Option<Self> {
         let record = Records::new(header, records.clone(), records.len()).next()?.ok()?;
         let committed = match ControlType::from_key(&record.key?)? {

@@ -171,8 +171,9 @@ impl BatchHeader {
         if computed == self.crc { Ok(()) } else { Err(BatchError::Crc { stored: self.crc, computed }) }
     }
 
-    /// Sets the maximum timestamp and the timestamp type. If either changes, clears undefined attribute bits and
-    /// recomputes the checksum (`DefaultRecordBatch.setMaxTimestamp`).
+    /// Sets the batch's maximum timestamp, and its timestamp type to LogAppendTime or CreateTime
+    /// (`DefaultRecordBatch.setMaxTimestamp`). If either changes, clears undefined attribute bits and recomputes the
+    /// checksum. `records` is the batch's bytes after the header, which the checksum covers.
     pub fn set_max_timestamp(&mut self, log_append_time: bool, max_timestamp: i64, records: &[u8]) {
         if self.is_log_append_time() == log_append_time && self.max_timestamp == max_timestamp {
             return;

@@ -37,7 +37,8 @@ pub struct Records {
 }
 
 impl Records {
-    /// Creates an iterator over `packed`, the bytes after `header`, which may decompress to at most `limit` bytes.
+    /// Creates an iterator over a batch's records. `packed` is the possibly compressed bytes after `header`. If they
+    /// decompress to more than `limit` bytes, the iterator yields an error.
     pub fn new(header: &BatchHeader, packed: Bytes, limit: usize) -> Self {
         let body = header.codec().and_then(|codec| codec.decompress(&packed, limit));
         Self {
@@ -120,7 +121,8 @@ impl<'a> BorrowedRecord<'a> {
         Self::parse_body(body, len)
     }
 
-    /// Parses the bytes after the length prefix, all of which must belong to the record.
+    /// Parses a record from `body`, which must be exactly the bytes after its length prefix. `len` is stored as the
+    /// record's size.
     pub(super) fn parse_body(body: &'a [u8], len: usize) -> Result<Self, BatchError> {
         const CUT: BatchError = BatchError::Record("cut short");
         let mut body = body.get(1..).ok_or(CUT)?; // Attributes: none are defined.
@@ -159,7 +161,8 @@ fn read_blob<'a>(bytes: &mut &'a [u8]) -> Result<Option<&'a [u8]>, BatchError> {
     Ok(Some(blob))
 }
 
-/// Appends one record to `out`.
+/// Encodes one record in batch format 2, with its length prefix, and appends it to `out`. The deltas are relative to
+/// the batch's base timestamp and base offset.
 pub(super) fn put_record(
     out: &mut BytesMut,
     timestamp_delta: i64,

@@ -17,8 +17,8 @@ pub struct RetainedRecord<'a> {
     pub timestamp: i64,
 }
 
-/// Rebuilds a batch with only the records in `kept`, which must not be empty. `delete_horizon_ms` is the time after
-/// which its tombstones may be removed (KIP-534).
+/// Rebuilds the batch with this `header` after compaction, with only the records in `kept`, which must not be empty.
+/// `delete_horizon_ms`, if set, is stored in the batch as the time after which its tombstones may be removed (KIP-534).
 pub fn retained(
     header: &BatchHeader,
     kept: &[RetainedRecord<'_>],
@@ -59,7 +59,8 @@ fn assemble(mut header: BatchHeader, records: &[u8]) -> Bytes {
     [&header.encode()[..], records].concat().into()
 }
 
-/// Copies a record with a new timestamp delta, leaving all else unchanged.
+/// Appends the encoded `record` to `out` with its timestamp delta replaced by `timestamp_delta`, and its length prefix
+/// adjusted to match.
 fn put_with_timestamp(out: &mut BytesMut, record: &[u8], timestamp_delta: i64) -> Result<(), BatchError> {
     const CUT: BatchError = BatchError::Record("cut short");
     let mut rest = record;

@@ -12,7 +12,8 @@ use super::{
     varint::stream_varint,
 };
 
-/// The record fields that a broker validates in a batch that it stores unchanged (`PartialDefaultRecord`).
+/// The fields that a broker needs to validate a record without keeping its key, value or headers
+/// (`PartialDefaultRecord`). Used for batches that are stored unchanged.
 #[derive(Clone, Copy, Debug)]
 pub struct PartialRecord {
     pub timestamp_delta: i64,
@@ -48,7 +49,8 @@ impl From<io::Error> for Fault {
 const CUT: Fault = Fault::Record("the records end too early");
 
 impl<'a> RecordStream<'a> {
-    /// Opens a stream that decompresses at most `limit` bytes.
+    /// Opens a reader over `packed`, a batch's records compressed with `codec`. Reading fails once more than `limit`
+    /// bytes have been decompressed.
     pub fn new(codec: Codec, packed: &'a [u8], limit: usize) -> Result<Self, BatchError> {
         let chunk = vec![0; Decoder::chunk_bytes(codec)];
         Ok(Self { codec, source: Decoder::new(codec, packed)?, chunk, position: 0, filled: 0, left: limit, limit })
@@ -104,7 +106,8 @@ impl<'a> RecordStream<'a> {
         BorrowedRecord::parse_body(body, body.len())
     }
 
-    /// Whether no bytes follow the records (`ensureNoneRemaining`).
+    /// Whether the decompressed stream has no bytes left; if it has, one is consumed. Call this after the last record
+    /// to detect trailing data (`ensureNoneRemaining`).
     pub fn is_at_end(&mut self) -> Result<bool, BatchError> {
         self.byte().map(|byte| byte.is_none()).map_err(|fault| self.error(fault))
     }

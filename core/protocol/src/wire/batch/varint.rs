@@ -42,9 +42,9 @@ fn read_raw(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
     Err(if bytes.len() < longest { VarintError::Cut } else { VarintError::Endless })
 }
 
-/// Reads a varint of at most `longest` bytes from `next`, without zigzag decoding. `next` yields `None` at the end of
-/// the stream. Returns `None` for both a truncated and an overlong varint, because Java reads the end of the stream as
-/// a byte of all ones.
+/// Reads an unsigned varint of at most `longest` bytes, without zigzag decoding. `next` supplies one byte per call, or
+/// `None` at the end of the stream. Returns `None` if the varint is truncated or too long; Java cannot tell the two
+/// apart, because it reads the end of the stream as a byte of all ones.
 pub(super) fn stream_varint<E>(
     longest: usize,
     mut next: impl FnMut() -> Result<Option<u8>, E>,

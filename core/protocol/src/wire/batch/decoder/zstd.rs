@@ -35,7 +35,8 @@ pub(in super::super) struct ZstdDecoder<'a> {
     some_finished: bool,
     /// The error for a truncated frame, reported after all its complete blocks have been read.
     fault: Option<io::Error>,
-    /// The last decompressed chunk, of which `given` bytes have been returned.
+    /// The most recently decompressed output, up to 16 KiB. Its first `given` bytes have already been returned to the
+    /// reader.
     chunk: Vec<u8>,
     given: usize,
 }
@@ -46,9 +47,10 @@ struct Frame<'a> {
     given: u64,
     /// The decompressed size declared in the header.
     content_size: Option<u64>,
-    /// The start and end positions of the last decompressed block, including its header.
+    /// The byte range, within the compressed frame, of the last block that decompressed successfully. It includes the
+    /// block's header.
     last_block: Option<(u64, u64)>,
-    /// The error in the block after the last valid one.
+    /// The error caused by an invalid block. It is held back until the output of all earlier blocks has been read.
     fault: Option<io::Error>,
 }
 
@@ -90,7 +92,8 @@ impl<'a> ZstdDecoder<'a> {
         self.fault.take().map_or(Ok(false), Err)
     }
 
-    /// Decompresses the next 16 KiB, or the rest of the frame. The chunk is empty only at the end of the data.
+    /// Refills `self.chunk` with the next 16 KiB of decompressed data, or with the rest of the current zstd frame. It
+    /// stays empty only at the end of the data.
     fn next_chunk(&mut self) -> io::Result<()> {
         (self.chunk, self.given) = (Vec::new(), 0);
         while self.chunk.is_empty() && (self.frame.is_some() || self.next_frame()?) {
@@ -109,7 +112,8 @@ impl<'a> ZstdDecoder<'a> {
     }
 }
 
-/// Turns a truncated frame into a valid one, by marking its last block as final and dropping the checksum flag.
+/// Turns `blocks`, a truncated zstd frame, into a valid one by marking its last block as final and dropping the
+/// checksum flag. `last_header` is the position of that block's header.
 fn finish(blocks: &[u8], last_header: usize) -> Vec<u8> {
     let mut frame = blocks.to_vec();
     frame[4] &= !CHECKSUM;
@@ -163,8 +167,9 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Ends the frame at the last valid block. The decoder withholds output that later blocks may refer to, so the
-    /// shortened frame is decompressed again.
+    /// Handles an invalid zstd block by ending the frame at the last valid one, so that `fault` is reported after the
+    /// earlier output. The decoder withholds output that later blocks may refer to, so the shortened frame is
+    /// decompressed again. `filled` is the number of bytes that the current read has already produced.
     fn end_before(&mut self, fault: io::Error, filled: usize) -> io::Result<()> {
         let Some((header, end)) = self.last_block else { return Err(fault) };
         let whole = finish(&self.source.get_ref()[..end as usize], header as usize);
@@ -224,7 +229,8 @@ enum FrameLen {
 
 const NO_BLOCK: FrameLen = FrameLen::Cut { last_whole_block: None, why: None };
 
-/// Finds where a frame ends from the sizes in its headers (RFC 8878, section 3.1).
+/// Measures the zstd frame at the start of `bytes` from its headers, without decompressing it (RFC 8878, section 3.1).
+/// The result says whether the frame is complete, skippable, or truncated or invalid.
 fn frame_len(bytes: &[u8]) -> io::Result<FrameLen> {
     let is_start_of = |magic: u32, mask: u32| {
         let mut filled = magic.to_le_bytes();
@@ -327,7 +333,7 @@ fn walk_blocks(bytes: &[u8], frame: &FrameHeader) -> FrameLen {
     }
 }
 
-/// Reads a little-endian number of `len` bytes, or returns `None` if the input is too short.
+/// Reads the `len` bytes at position `from` as a little-endian number, or returns `None` if the input is too short.
 fn little_endian(bytes: &[u8], from: usize, len: usize) -> Option<u64> {
     Some(bytes.get(from..from + len)?.iter().rev().fold(0, |number, &byte| number << 8 | u64::from(byte)))
 }
