@@ -35,7 +35,8 @@ static TABLE: LazyLock<Vec<Key>> = LazyLock::new(|| {
     lines.map(key).collect()
 });
 
-/// Picks a key for the resource type, numbered as in DescribeConfigs. Occasionally picks a key of another type.
+/// Returns a random configuration key for `resource_type`, which is Kafka's `ConfigResource.Type` id (2 for a topic, 4
+/// for a broker). Occasionally returns an invalid key or one of another resource type.
 pub fn name(rng: &mut Rng, resource_type: i64) -> String {
     let resource = match resource_type {
         4 => "broker",
@@ -59,7 +60,7 @@ pub fn name(rng: &mut Rng, resource_type: i64) -> String {
     }
 }
 
-/// Picks a value for the key, more often valid than invalid.
+/// Returns a random value for the configuration key `name`. It is usually valid, but may be out of range or malformed.
 pub fn value(rng: &mut Rng, name: &str) -> String {
     if rng.bool()
         && let Some((_, known)) = KNOWN.iter().find(|(known, _)| *known == name)
@@ -106,7 +107,8 @@ fn number(rng: &mut Rng, key: &Key) -> String {
     }
 }
 
-/// Returns the allowed values that the table lists, or placeholders if it lists none.
+/// Returns the values that `keys.txt` allows for this configuration key, or the dummies `a`, `b` and `x` if it does not
+/// enumerate any.
 fn allowed_values(key: &Key) -> Vec<&'static str> {
     let words = key.allowed.trim_start_matches("one of ").trim_start_matches("list of ");
     let named = words.len() < key.allowed.len();
@@ -139,7 +141,7 @@ fn pick<T: Copy>(rng: &mut Rng, of: &[T]) -> T {
     of[rng.usize(..of.len())]
 }
 
-/// Values of interest for specific keys.
+/// Hand-picked valid, boundary and invalid test values, as (configuration key, values).
 const KNOWN: &[(&str, &[&str])] = &[
     ("retention.ms", &["-1", "1000", "604800000", "-2", "x", "", " 5 ", "9223372036854775808"]),
     ("retention.bytes", &["-1", "1000", "0", "1.5", "0x10"]),

@@ -10,7 +10,8 @@ use super::{
 const ROWS: &str = include_str!("../../../core/sim/src/known_differences.txt");
 
 pub struct Row {
-    /// API names, each with an optional condition on the request, such as `Produce:null-records`.
+    /// The space-separated names of the APIs to which this known difference applies. Each may have a condition on the
+    /// request, as in `Produce:null-records`.
     apis: &'static str,
     path: &'static str,
     kafka: &'static str,
@@ -50,7 +51,8 @@ pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     }
 }
 
-/// Whether the request meets a row's condition.
+/// Whether the request meets `condition`, a keyword from `known_differences.txt` (such as `null-records`) that limits a
+/// known difference to certain requests. The empty condition always holds, and an unknown one panics.
 fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
     let fields = &api.request.fields;
     match condition {
@@ -76,19 +78,22 @@ fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
     }
 }
 
-/// Whether a list contains the same name twice.
+/// Whether two items of the array `value` have the same name. An item's name is its first field, or the type and name
+/// for a config resource.
 fn has_duplicates(value: &Value) -> bool {
     let names = names(value);
     names.iter().enumerate().any(|(at, name)| names[..at].contains(name))
 }
 
-/// Whether a list is non-empty and every name in it is duplicated.
+/// Whether the array `value` is non-empty and each of its items shares its name (normally its first field) with another
+/// item.
 fn has_only_duplicates(value: &Value) -> bool {
     let names = names(value);
     !names.is_empty() && names.iter().all(|name| names.iter().filter(|other| *other == name).count() > 1)
 }
 
-/// Returns the name of each item in a list.
+/// Returns the values that identify each item of the array `value`: (type, name) for a config resource, the first field
+/// of any other struct, or else the item itself.
 fn names(value: &Value) -> Vec<Vec<Value>> {
     let name = |item: &Value| match item {
         Value::Struct(values) => match &values[..] {

@@ -40,7 +40,8 @@ pub fn mutate(rng: &mut Rng, api: &Api, request: &mut Request) {
     }
 }
 
-/// Visits every value that the version encodes, outermost first.
+/// Calls `visit` on every field and array element of `body` that exists in this API `version`, parents before their
+/// children.
 fn each_place(fields: &[Field], body: &mut Value, version: i16, visit: &mut dyn FnMut(&Field, &Kind, &mut Value)) {
     let Value::Struct(values) = body else { return };
     for (field, value) in fields.iter().zip(values) {

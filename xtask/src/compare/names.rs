@@ -5,34 +5,39 @@
 //! replaces them with symbols when decoding the response. This lets a request be replayed in another round and
 //! responses be compared.
 
-/// Placeholder for the round's prefix of topics, groups and transactional ids. It has the same length as the result of
-/// [`prefix`], so that it can be replaced in an encoded frame.
+/// The placeholder for the prefix that makes topic names, group ids and transactional ids unique to one test round. It
+/// is as long as a real prefix (see [`prefix`]), so it can be replaced in place in an encoded request.
 pub const PREFIX: &str = "cmp-000000-";
 
-/// The first producer id symbol. Symbols count up from it, in the order in which the broker assigned the ids in this
-/// round.
+/// The placeholder for the first producer id that a broker assigns in a test round; later ids count up from it.
+/// Requests and responses use placeholders because the two compared clusters assign different real ids.
 pub const PRODUCER: i64 = 7_000_000;
-/// Base of the fetch session symbols.
+/// The placeholder for the first fetch session id that a broker assigns in a test round. Later sessions count up from
+/// it.
 pub const SESSION: i64 = 7_700_000;
 
-/// Returns the prefix for the names of a round's topics, groups and transactional ids.
+/// Returns the prefix, such as `cmp-aaaaab-`, that makes topic names, group ids and transactional ids unique to the
+/// test round with this number.
 pub fn prefix(round: u64) -> String {
     const DIGITS: &[u8] = b"abcdefghijklmnopqrstuvwxyz123456";
     let digits: String = (0..6).rev().map(|i| DIGITS[(round >> (5 * i)) as usize % 32] as char).collect();
     format!("cmp-{digits}-")
 }
 
-/// Returns the symbol of the nth member id, which replaces the random part of a real one.
+/// Returns the placeholder UUID for the `n`th group member of a test round. It replaces the random part of a real
+/// member id, so that both clusters' responses can be compared.
 pub fn member(n: usize) -> String {
     format!("00000000-0000-0000-0000-{n:012}")
 }
 
-/// The symbol of the nth topic id.
+/// Returns the placeholder for the `n`th topic id of a test round. It replaces the random real id, so that both
+/// clusters' responses can be compared.
 pub fn topic_id(n: usize) -> [u8; 16] {
     format!("topic-id-{n:07}").into_bytes().try_into().expect("16 bytes")
 }
 
-/// The real values that the symbols have on one of the two clusters.
+/// The mapping between cluster-independent placeholders and one cluster's real name prefix, topic ids, member ids,
+/// producer ids and fetch session ids.
 #[derive(Clone, Debug, Default)]
 pub struct Names {
     prefix: String,
@@ -51,14 +56,14 @@ impl Names {
         &self.prefix
     }
 
-    /// Returns the numbers of known topic ids, member ids, producer ids and fetch sessions, for a later call to
-    /// [`Self::forget`].
+    /// Returns how many [topic ids, member ids, producer ids, fetch session ids] have been seen in responses so far.
+    /// Pass the result to [`Self::forget`] to roll back to this point.
     pub fn known(&self) -> [usize; 4] {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Discards the values learned since [`Self::known`] returned `known`. Used when the two clusters learned different
-    /// numbers of values, because their symbols would no longer correspond.
+    /// Discards the ids seen since [`Self::known`] returned `known`. Used when a request yields a different number of
+    /// new ids on each cluster, because their placeholders would no longer correspond.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
@@ -99,7 +104,8 @@ impl Names {
         topic_id(position(&mut self.uuids, id))
     }
 
-    /// Replaces the round's prefix and the random part of a member id with symbols.
+    /// Returns `text` with the test round's name prefix and any member id's UUID replaced by cluster-independent
+    /// placeholders. A new member id is recorded and gets the next placeholder.
     pub fn symbol_text(&mut self, text: &[u8]) -> Vec<u8> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -110,7 +116,8 @@ impl Names {
         text
     }
 
-    /// Like [`Self::symbol_text`], but returns `None` if the text contains an unknown member id.
+    /// Returns `text` with the test round's name prefix and any member id's UUID replaced by cluster-independent
+    /// placeholders. Returns `None` if the member id has not been seen before.
     pub fn known_text(&self, text: &[u8]) -> Option<Vec<u8>> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -121,13 +128,14 @@ impl Names {
         Some(text)
     }
 
-    /// Like [`Self::symbol_uuid`], but returns `None` for an unknown id.
+    /// Returns the cluster-independent placeholder for a real topic id, or `None` if the id has not been seen before.
+    /// Kafka's reserved ids are returned unchanged.
     pub fn known_uuid(&self, id: [u8; 16]) -> Option<[u8; 16]> {
         let known = self.uuids.iter().position(|known| *known == id);
         if is_reserved(id) { Some(id) } else { known.map(topic_id) }
     }
 
-    /// Replaces the round's prefix with its placeholder.
+    /// Returns `bytes` with the test round's unique name prefix replaced by the fixed placeholder `PREFIX`.
     pub fn symbol_prefix(&self, bytes: &[u8]) -> Vec<u8> {
         let mut bytes = bytes.to_vec();
         replace(&mut bytes, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -148,7 +156,7 @@ fn real(known: &[i64], first: i64, symbol: i64) -> i64 {
     at.and_then(|at| known.get(at)).copied().unwrap_or(symbol)
 }
 
-/// Returns the index of `one`, appending it if it is new.
+/// Returns the index of the value `one` in `known`, appending it first if it is absent.
 fn position<T: PartialEq>(known: &mut Vec<T>, one: T) -> usize {
     known.iter().position(|other| *other == one).unwrap_or_else(|| {
         known.push(one);

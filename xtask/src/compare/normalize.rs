@@ -25,7 +25,8 @@ const DESCRIBE_USERS: i16 = 50;
 const NODE_SPECIFIC_KEYS: [&[u8]; 4] =
     [b"advertised.listeners", b"controller.quorum.voters", b"listeners", b"log.dirs"];
 
-/// Returns the response with generated names and ids replaced by symbols. New ones are added to `names`.
+/// Returns the response `answer` in a form that can be compared between clusters: arrays are sorted, and generated ids,
+/// times and error messages become placeholders. Ids seen for the first time are recorded in `names`.
 pub fn normalize(api: &Api, answer: &Value, names: &mut Names) -> Value {
     let fields = &api.response.fields;
     let sorted = Normalizer { key: api.key, names }.sorted_struct(fields, answer);
@@ -49,8 +50,9 @@ struct Normalizer<'a> {
 }
 
 impl Normalizer<'_> {
-    /// Sorts arrays into an order common to both sides and drops entries of other rounds. This runs first, so that both
-    /// sides also assign symbols in the same order.
+    /// Returns the struct `value` with all nested arrays sorted, and without entries that belong to other test rounds
+    /// on the same cluster. Sorting comes before ids are replaced by placeholders, so that both clusters number them in
+    /// the same order.
     fn sorted_struct(&self, fields: &[Field], value: &Value) -> Value {
         let Value::Struct(values) = value else { return value.clone() };
         Value::Struct(fields.iter().zip(values).map(|(field, value)| self.sorted(&field.kind, value)).collect())

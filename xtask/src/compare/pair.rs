@@ -72,12 +72,14 @@ impl<'a> Pair<'a> {
         Self { apis, kafka: Side::new(kafka), lab: Side::new(lab), correlation_id: 0 }
     }
 
-    /// Starts a new round by resetting the symbols of both clusters.
+    /// Starts test round number `round`: switches both clusters to that round's name prefix, and forgets the ids seen
+    /// in earlier rounds.
     pub fn begin(&mut self, round: u64) {
         (self.kafka.names, self.lab.names) = (Names::new(round), Names::new(round));
     }
 
-    /// Builds a request from its fields in JSON.
+    /// Builds a request for the API with this `key` and `version`. `fields` is a JSON object that uses Kafka's field
+    /// names; omitted fields keep their defaults.
     pub fn request(&self, key: i16, version: i16, fields: &Json) -> Request {
         Request::new(key, version, Value::from_json(&self.apis[&key].request.fields, fields))
     }
@@ -120,7 +122,8 @@ impl<'a> Pair<'a> {
         Ok(Outcome { kafka, lab, differences })
     }
 
-    /// Sends a setup request, retrying until it succeeds on both sides.
+    /// Sends a setup request to both Apache Kafka and Kafka Lab, retrying until neither response has an error code.
+    /// Fails after 100 attempts.
     pub fn retry_until_ok(&mut self, request: &Request) -> Result<Outcome> {
         let api = &self.apis[&request.key];
         let mut last = String::new();
@@ -177,7 +180,8 @@ fn read(api: &Api, version: i16, id: i32, frame: &[u8]) -> Result<Value> {
     Ok(body)
 }
 
-/// Returns the version range of each API on a broker's listener, by API key.
+/// Sends ApiVersions to the broker at `address`, and returns the (minimum, maximum) version that it supports for each
+/// API key.
 pub fn served(apis: &Apis, address: &str) -> Result<BTreeMap<i16, (i16, i16)>> {
     let mut side = Side::new(address);
     let api = &apis[&API_VERSIONS];

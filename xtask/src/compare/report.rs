@@ -15,14 +15,16 @@ use super::{
     schema::Api,
 };
 
-/// An unexplained difference, reproduced and shrunk.
+/// A difference between Apache Kafka's and Kafka Lab's responses that is not listed as known, with the requests that
+/// reproduce it.
 pub struct Finding {
     pub seed: u64,
     pub api: String,
     /// The preceding requests needed to reproduce it.
     pub before: Vec<String>,
     pub request: String,
-    /// The request in the syntax of `core/testdata/answers`.
+    /// The request as a line for a regression test in `core/testdata/answers`, or `None` if that syntax cannot express
+    /// it.
     pub test: Option<String>,
     pub kafka: String,
     pub lab: String,
@@ -42,12 +44,14 @@ struct Counts {
     by_api: BTreeMap<String, u64>,
     /// Count and total duration of each activity.
     spent: BTreeMap<String, (u64, Duration)>,
-    /// Match count of each known difference, by row.
+    /// The number of times that each known difference occurred, by its index in `Report::rows`.
     known: BTreeMap<usize, u64>,
-    /// The kinds of differences seen, so that each is shrunk only once.
+    /// The number of occurrences of each kind of unexplained difference. Only the first occurrence is minimized and
+    /// reported.
     kinds: BTreeMap<String, u64>,
     unexplained: u64,
-    /// Differences that did not reproduce in a fresh round.
+    /// Descriptions of the differences that did not occur again when their requests were replayed on fresh topics and
+    /// groups.
     unrepeated: BTreeSet<String>,
 }
 
@@ -67,14 +71,15 @@ impl Report {
         *counts.by_api.entry(api.to_owned()).or_default() += 1;
     }
 
-    /// Records the time spent on an activity.
+    /// Adds `took` to the total time of the activity named `on`, such as an API name, for the verbose report.
     pub fn spent(&self, on: &str, took: Duration) {
         let mut counts = self.counts();
         let (times, whole) = counts.spent.entry(on.to_owned()).or_default();
         (*times, *whole) = (*times + 1, *whole + took);
     }
 
-    /// Whether all of these differences are known. If so, counts the matching rows.
+    /// Whether `known_differences.txt` covers all of these differences between the responses to `request`. If so, the
+    /// matching entries are counted for the final report.
     pub fn explained(&self, api: &Api, request: &Request, differences: &[Difference]) -> bool {
         let row = |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, difference));
         let rows: Option<Vec<usize>> = differences.iter().map(row).collect();
@@ -83,13 +88,15 @@ impl Report {
         rows.is_some()
     }
 
-    /// Returns the differences that are not known.
+    /// Returns those of the `differences` between the responses to `request` that no entry of `known_differences.txt`
+    /// covers.
     pub fn unknown(&self, api: &Api, request: &Request, differences: &[Difference]) -> Vec<Difference> {
         let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, one));
         differences.iter().filter(|one| !is_known(one)).cloned().collect()
     }
 
-    /// Counts this kind of difference and returns whether it is the first occurrence.
+    /// Counts an occurrence of a difference with the signature `kind`, and returns whether it is the first, which is
+    /// the only one worth investigating.
     pub fn is_new(&self, kind: &str) -> bool {
         let mut counts = self.counts();
         let seen = counts.kinds.entry(kind.to_owned()).or_default();

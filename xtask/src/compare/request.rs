@@ -21,7 +21,7 @@ pub struct Request {
     pub body: Value,
     /// Whether to add an unknown tagged field to the header and the body.
     pub unknown_tag: bool,
-    /// Number of bytes removed from the end of the frame. `trailing` is the number of zero bytes appended to it.
+    /// The number of bytes to remove from the end of the encoded request, to test how brokers handle a truncated one.
     pub cut: usize,
     pub trailing: usize,
 }
@@ -145,7 +145,8 @@ pub fn plain(value: &Value) -> String {
     }
 }
 
-/// Replaces the round's prefix with `~`, and truncates long text to its start and length.
+/// Shortens `text` for a report: the test round's name prefix becomes `~`, and text over 400 characters is cut off and
+/// followed by its length.
 fn shorten(text: &str) -> String {
     let text = text.replace(PREFIX, "~");
     match text.char_indices().nth(400) {

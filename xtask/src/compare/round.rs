@@ -13,7 +13,8 @@ use super::{
     value::Value,
 };
 
-/// Adds the round's prefix to a name.
+/// Returns `name` with the placeholder prefix that, once the request is encoded, makes a topic or group name unique to
+/// the current test round.
 fn of_round(name: &str) -> String {
     format!("{PREFIX}{name}")
 }
@@ -104,7 +105,8 @@ pub fn propagates_asynchronously(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
 }
 
-/// A per-worker topic whose configuration shows how far a broker has applied the controller's metadata changes.
+/// A way to wait until the brokers have applied earlier metadata changes. It owns a dedicated topic, changes that
+/// topic's configuration, and polls until the brokers report the new value.
 pub struct Barrier {
     topic: String,
     count: i64,
@@ -120,7 +122,8 @@ impl Barrier {
         Ok(barrier)
     }
 
-    /// Waits until both brokers have applied all earlier metadata changes.
+    /// Waits until the Apache Kafka and Kafka Lab brokers have both applied all earlier metadata changes. It changes a
+    /// config of the barrier's topic and polls until both report the new value.
     pub fn pass(&mut self, pair: &mut Pair) -> Result<()> {
         self.count += 1;
         let value = self.count.to_string();
@@ -148,7 +151,8 @@ fn value_of(barrier: &Barrier) -> String {
     barrier.count.to_string()
 }
 
-/// Returns the requests that read back the round's final state from both clusters.
+/// Returns the requests that end a test round by reading back its records, offsets, groups and topic metadata, so that
+/// the two clusters' final states can be compared.
 pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
     let mut all = Vec::new();
     for name in ["a", "b", "c", "t"] {
@@ -174,7 +178,7 @@ pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
     all
 }
 
-/// Deletes the round's topics and groups, whatever state they are in.
+/// Deletes the topics and consumer groups of the current test round from both clusters, whatever state they are in.
 pub fn clean_up(pair: &mut Pair) -> Result<()> {
     let listed = pair.exchange(&pair.request(3, 12, &json!({ "Topics": null, "AllowAutoTopicCreation": false })))?;
     let mut names = Vec::new();
@@ -194,7 +198,8 @@ pub fn clean_up(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
-/// Collects all strings in a response that start with the round's prefix.
+/// Adds to `names` each distinct string in the response `value` that starts with the test round's name prefix. For a
+/// Metadata response, these are the round's topics.
 fn collect_topics(value: &Value, names: &mut Vec<String>) {
     match value {
         Value::Text(text) if text.starts_with(PREFIX.as_bytes()) => {

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use anyhow::{Context, Result, bail};
 use serde_json::Value as Json;
 
-/// A request or a response.
+/// The schema of a Kafka request or response message.
 #[derive(Debug)]
 pub struct Message {
     /// The name without the `Request` or `Response` suffix.
@@ -85,7 +85,8 @@ impl Api {
     }
 }
 
-/// The APIs among the schemas that `crate::schemas` reads from the jars.
+/// Pairs each request schema with its response schema, and returns the APIs by API key. `schemas` maps message names to
+/// the JSON schemas read from Kafka's jars.
 pub fn apis(schemas: &BTreeMap<String, Json>) -> Result<BTreeMap<i16, Api>> {
     let mut apis = BTreeMap::new();
     for (name, schema) in schemas {

@@ -17,18 +17,20 @@ use super::{
 
 pub type Served = BTreeMap<i16, (i16, i16)>;
 
-/// Requests per round: enough to outweigh the setup time, and few enough that some of the prepared state survives.
+/// The number of random requests in one test round: enough to outweigh the setup time, and few enough that some of the
+/// prepared topics and groups survive.
 const REQUESTS: usize = 100;
 const BATCHES: usize = 200;
 
-/// The kind of requests in a round.
+/// The kind of requests that one round of differential testing sends. The round's seed determines it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoundKind {
     /// Requests for all APIs that both sides support.
     Mixed,
     /// Record batches, mostly malformed.
     Batches,
-    /// APIs that Kafka Lab does not implement. They change state only on Kafka, so they get rounds of their own.
+    /// Requests for APIs that Kafka Lab does not implement. They change state only on Apache Kafka, so they are not
+    /// mixed with other requests.
     Unbuilt,
 }
 
@@ -42,7 +44,8 @@ impl RoundKind {
     }
 }
 
-/// Generates the requests for a seed, using only the APIs in `served`.
+/// Generates one test round's random requests from `seed`. If `sort` is `Batches`, they are Produce requests with
+/// mostly malformed batches; otherwise they use the APIs and version ranges in `served`.
 pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == RoundKind::Batches {
@@ -78,7 +81,8 @@ pub fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Req
     all
 }
 
-/// Rewrites the resources of AlterConfigs to brokers, the cluster default and loggers, with matching keys.
+/// Rewrites the body of an AlterConfigs or IncrementalAlterConfigs request so that each resource is a random broker,
+/// the cluster default or a broker logger, with configuration keys of that type.
 fn aim_at_brokers(rng: &mut Rng, body: &mut Value) {
     let Value::Struct(values) = body else { return };
     let Value::Array(resources) = &mut values[0] else { return };
@@ -127,7 +131,8 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     request
 }
 
-/// Adds the round's prefix to group ids, so that a group created on only one side belongs to this round.
+/// Adds the test round's name prefix to the request's `GroupId` if it lacks it, so that a group created on only one
+/// cluster does not show up in other rounds.
 fn keep_groups_in_round(api: &Api, request: &mut Request) {
     let Value::Struct(values) = &mut request.body else { return };
     for (field, value) in api.request.fields.iter().zip(values) {
@@ -140,7 +145,8 @@ fn keep_groups_in_round(api: &Api, request: &mut Request) {
     }
 }
 
-/// Whether the request would change the broker itself, or the cluster that all rounds share.
+/// Whether the request would change state that concurrent test rounds share, such as broker configs, quotas, features,
+/// the quorum or internal topics.
 fn changes_shared_state(request: &Request, apis: &Apis) -> bool {
     let fields = &apis[&request.key].request.fields;
     let validates = *request.body.get(fields, "ValidateOnly") == Value::Bool(true);
@@ -163,7 +169,8 @@ fn mentions_internal(value: &Value) -> bool {
     }
 }
 
-/// Whether every resource in the request is named with the round's prefix. Brokers and cluster defaults never are.
+/// Whether an AlterConfigs or IncrementalAlterConfigs request `body` names only resources of the current test round,
+/// recognized by their name prefix. Brokers and cluster defaults never have the prefix.
 fn mentions_only_round(body: &Value) -> bool {
     let Value::Struct(values) = body else { return true };
     let of_round = |resource: &Value| match resource {

@@ -6,7 +6,8 @@ use super::{
     value::Value,
 };
 
-/// Returns slightly simpler requests, ordered by how much simpler they are.
+/// Returns copies of `request` that are each simplified in one way, as candidates for minimizing a failing test case.
+/// `lowest` is the oldest API version to try.
 pub fn simpler(api: &Api, request: &Request, lowest: i16) -> Vec<Request> {
     let mut all = Vec::new();
     let mut offer = |change: &dyn Fn(&mut Request)| {
@@ -31,7 +32,8 @@ pub fn simpler(api: &Api, request: &Request, lowest: i16) -> Vec<Request> {
     all
 }
 
-/// Returns variants of the struct with one value simplified.
+/// Returns copies of the struct `body` that each have one field simplified or reset to its default, as candidates for
+/// minimizing a failing request.
 fn bodies(fields: &[Field], body: &Value, version: i16) -> Vec<Value> {
     let Value::Struct(values) = body else { return Vec::new() };
     let mut all = Vec::new();

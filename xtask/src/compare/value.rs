@@ -53,7 +53,7 @@ impl Value {
         }
     }
 
-    /// Returns a default array element.
+    /// Returns the default value of type `kind`, for use as a new array element.
     pub fn element(kind: &Kind) -> Self {
         Self::of_kind(kind, None)
     }

@@ -17,8 +17,8 @@ use super::{
     value::Value,
 };
 
-/// The maximum number of rounds spent on removing preceding requests while shrinking. `MAX_SHRINK_REQUESTS` limits the
-/// attempts to simplify the last request.
+/// The maximum number of replays spent on dropping earlier requests while minimizing the sequence that reproduces a
+/// difference.
 const ROUNDS: usize = 16;
 const MAX_SHRINK_REQUESTS: usize = 300;
 
@@ -27,7 +27,8 @@ pub struct Worker<'a> {
     served: &'a BothServed,
     report: &'a Report,
     barrier: Barrier,
-    /// The round number, which determines its prefix. Workers count in strides, so no two use the same number.
+    /// The number of the current test round, which determines the prefix of its topic and group names. Each worker
+    /// starts at a different number and adds 64 per round, so that names do not collide.
     round: u64,
     pub only: Option<String>,
 }
@@ -39,7 +40,8 @@ pub struct BothServed {
     pub unbuilt: Served,
 }
 
-/// The unexplained difference that ended a round early.
+/// The first unexplained difference in a sequence of requests: the request's index (`at`), both clusters' responses,
+/// and the fields that differ (`unknown`).
 struct Stop {
     at: usize,
     outcome: Outcome,
@@ -103,8 +105,9 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Runs a round of requests that may break the clusters, which must be dedicated to it. The first difference is
-    /// reported without shrinking.
+    /// Sends random requests that change the broker or cluster itself, such as broker configs or quorum voters, and
+    /// reports the first unexplained difference without minimizing it. The clusters may break, so nothing else may use
+    /// them.
     pub fn run_cluster_wide(&mut self, seed: u64) -> Result<()> {
         let requests = seeds::cluster_wide_requests(&self.pair, &self.served.built, seed);
         self.prepare()?;
@@ -140,8 +143,8 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Runs a round until its first unexplained difference, and returns that difference if there is one. With `counts`,
-    /// the requests are counted in the report.
+    /// Creates fresh topics and groups, sends `requests` to both clusters, and returns the first unexplained difference
+    /// between their responses, if any. If `counts` is set, the requests are included in the report's statistics.
     fn run(&mut self, requests: &[Request], counts: bool) -> Result<Option<Stop>> {
         self.prepare()?;
         let mut stopped = None;
@@ -169,8 +172,8 @@ impl<'a> Worker<'a> {
         Ok(stopped)
     }
 
-    /// Prepares a fresh round. Retries after unrelated failures, such as a host stall of several seconds that expires a
-    /// group member.
+    /// Starts a new test round by creating fresh topics, producers and groups on both clusters. It tries up to three
+    /// times, because a stall of the host can expire a group member during setup.
     fn prepare(&mut self) -> Result<()> {
         let began = Instant::now();
         let mut outcome = Ok(());
@@ -198,7 +201,8 @@ impl<'a> Worker<'a> {
         Ok(outcome)
     }
 
-    /// Returns a signature of the difference, so that similar ones are not investigated again.
+    /// Returns a short signature of the first difference in `unknown`: the API, the field path and both values,
+    /// abbreviated. Differences with the same signature are investigated only once.
     fn kind(&self, request: &Request, unknown: &[Difference]) -> String {
         let api = self.pair.apis[&request.key].name();
         let first = &unknown[0];
@@ -209,8 +213,8 @@ impl<'a> Worker<'a> {
         format!("{api} {}: Kafka {}, lab {}", first.kind(), short(&first.kafka), short(&first.lab))
     }
 
-    /// Finds the fewest and simplest requests that still produce this kind of difference. Returns `None` if it does not
-    /// reproduce.
+    /// Minimizes `requests` to the fewest and simplest that still produce a difference with the signature `kind`.
+    /// Returns them with that difference, or `None` if it does not reproduce.
     fn shrink(&mut self, requests: &[Request], kind: &str) -> Result<Option<(Vec<Request>, Stop)>> {
         let alone = &requests[requests.len() - 1..];
         let mut best = match self.repeats(alone, kind)? {
@@ -243,8 +247,9 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Simplifies the last request within a single round. Earlier attempts may leave state behind, so the caller
-    /// verifies the result in a fresh round.
+    /// Returns `requests` with the last one simplified as far as it still produces a difference with the signature
+    /// `kind`. All attempts share the same topics and groups and may affect each other, so the caller must verify the
+    /// result on fresh ones.
     fn simplest(&mut self, requests: &[Request], kind: &str) -> Result<Vec<Request>> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
         self.prepare()?;
