@@ -13,7 +13,8 @@ use std::{
 
 use anyhow::{Context, Result, bail, ensure};
 
-/// Public names by their owner.
+/// Public names grouped by what contains them: the flags and subcommands of a command, or the members of a Rust module
+/// or type.
 type Names = BTreeMap<String, BTreeSet<String>>;
 
 /// Checks that no released name has disappeared. With `--record`, which is a step of each release, adds the current
@@ -51,7 +52,8 @@ pub fn check(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Returns the path of each list of released names, paired with the names that the code currently has.
+/// Returns (file that lists the released names, names that exist now), first for the CLI commands of `binary` and then
+/// for the public Rust paths.
 fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
     let list = |name: &str| crate::root().join("xtask/compat").join(name);
     Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])

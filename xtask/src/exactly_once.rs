@@ -32,7 +32,8 @@ cargo xtask exactly-once [OPTIONS]
   --quiet         do not kill anything
   --binary PATH   use this kafka-lab binary instead of building one";
 
-/// The trials. Each runs on its own cluster.
+/// The exactly-once tests, as (name, function). Each runs a transactional application on its own cluster while nodes
+/// are killed.
 const TRIALS: [(&str, Trial); 4] = [
     ("copier", copier::by_partition),
     ("copiers in a group", copier::in_a_group),
@@ -44,9 +45,10 @@ const MONEY: &str = "money";
 
 type Trial = fn(&mut Stage) -> Result<Outcome>;
 
-/// The result of one trial.
+/// The result of one exactly-once test, in which an application's output is compared with the records expected from its
+/// input.
 pub struct Outcome {
-    /// Number of expected results.
+    /// The number of output records that the application should have produced.
     expected: usize,
     /// Number of times an application exited with an error and was restarted.
     given_up: usize,
@@ -54,7 +56,8 @@ pub struct Outcome {
     wrong: Vec<String>,
 }
 
-/// The environment in which a trial runs.
+/// The environment of one exactly-once test: its cluster, the `kafka-lab` binary, the Java launcher and the fault
+/// injector.
 pub struct Stage<'a> {
     cluster: Cluster,
     binary: &'a Path,
@@ -104,7 +107,8 @@ pub fn exactly_once(args: &[String]) -> Result<()> {
     if moves_money { money(&binary, options.seconds) } else { Ok(()) }
 }
 
-/// Runs the money transfer test, which prints its own metrics.
+/// Runs `native/tests/money.rs`, which transfers money between accounts in transactions, against `binary` for
+/// `seconds`. The test prints its own metrics.
 fn money(binary: &Path, seconds: u64) -> Result<()> {
     print_status(&format!("exactly-once: {MONEY}"));
     let sh = tools::shell()?;

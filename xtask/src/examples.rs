@@ -13,7 +13,8 @@ const OXLINT: &str = "oxlint@1.25.0";
 
 type Check = fn(&Shell, &Path) -> Result<()>;
 
-/// Each check, with its name and the programs that it needs.
+/// The checks of the examples and other non-Rust code, as (name, programs that must be installed, function that runs
+/// the check).
 pub const CHECKS: [(&str, &[&str], Check); 5] = [
     ("the Python example", &["python3"], python),
     ("the Java example", &["java", "javac", "mvn"], java),

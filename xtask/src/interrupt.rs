@@ -31,7 +31,7 @@ pub fn is_interrupted() -> bool {
     CAME.load(Ordering::SeqCst)
 }
 
-/// Returns an error if a signal has been received.
+/// Returns an "interrupted" error if SIGINT or SIGTERM has been received.
 pub fn check() -> Result<()> {
     ensure!(!is_interrupted(), "interrupted");
     Ok(())

@@ -115,8 +115,8 @@ fn check_dependencies() -> Result<()> {
     check_versions(&sh)
 }
 
-/// The crates that may appear in two versions, each with the dependency that causes it, so that entries can be removed
-/// after upgrades.
+/// The crates that may appear in two versions in the dependency tree, as (crate, reason). The reason shows which
+/// upgrade would make the entry unnecessary.
 const SECOND_VERSIONS: &[(&str, &str)] = &[
     ("block-buffer", "digest 0.10, see there"),
     ("cpufeatures", "digest 0.10, see there"),

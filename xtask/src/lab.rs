@@ -16,12 +16,13 @@ use crate::{
     tools::{self, print_status},
 };
 
-/// The purpose of a build.
+/// The kind of build of the `kafka-lab` binary and its web page, which determines the Cargo profile.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Build {
     /// For users of a checkout: optimized, and quick to build.
     Quick,
-    /// For tests: with debug assertions and mutations. It reads the page from `target/page` at run time.
+    /// For tests: with debug assertions and the injectable bugs of mutation testing. The binary reads the web page from
+    /// `target/page` at run time.
     Checked,
     /// For distribution and benchmarks: the smallest page and the fastest binary, regardless of build time.
     Dist,
@@ -88,7 +89,8 @@ pub fn build(build: Build) -> Result<PathBuf> {
     build_binary(&sh, build)
 }
 
-/// Builds the binary with the existing page, even if it is stale. For tasks that do not use a browser.
+/// Builds the `kafka-lab` binary for tasks that need no browser, and returns its path. The web page is built only if it
+/// is missing; a stale one is reused.
 pub fn build_for_clients(kind: Build) -> Result<PathBuf> {
     if !crate::root().join("target/page/index.html").exists() {
         return build(kind);

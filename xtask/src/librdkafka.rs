@@ -21,10 +21,11 @@ use crate::{
     tools::print_status,
 };
 
-/// The broker configuration that the suite's scenarios require (`tests/scenarios/*.json`).
+/// The broker settings that librdkafka's test suite requires (see its `tests/scenarios/*.json`).
 const CONFIG: [(&str, &str); 2] = [("num.partitions", "4"), ("default.replication.factor", "3")];
 const NODES: usize = 3;
-/// Tests set their own timeouts, which are at most 300 s including their final waits.
+/// The time limit for one run of librdkafka's test runner. The tests' own timeouts, including their final waits, are no
+/// longer than this.
 const LIMIT: Duration = Duration::from_secs(300);
 
 pub fn librdkafka(args: &[String]) -> Result<()> {
@@ -93,7 +94,8 @@ fn config(scenario: Scenario) -> Vec<(&'static str, &'static str)> {
     CONFIG.into_iter().chain([("auto.create.topics.enable", auto_create)]).collect()
 }
 
-/// Runs the tests and prints each result as it completes.
+/// Runs these librdkafka `tests` against the cluster at `bootstrap`, printing each result as it completes, and returns
+/// the outcomes by test name. `who` names the broker implementation in the output.
 fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], bootstrap: &str) -> Result<Outcomes> {
     print_status(&format!("librdkafka's tests on {NODES} nodes of {who}, scenario {}", scenario.name()));
     let mut outcomes = Outcomes::new();

@@ -77,7 +77,7 @@ fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Checks that the existing page is within its first-load size budget.
+/// Checks that the download needed to show the first screen of the already built web page is within its size budget.
 pub fn check_first_load() -> Result<()> {
     let target = crate::root().join("target");
     let build = if target.join("page.is-small").exists() { Build::Dist } else { Build::Quick };
@@ -146,8 +146,8 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
 /// A file of the page: its name and content.
 type Asset = (String, Vec<u8>);
 
-/// Compiles the page's program into a loader script and two WASM files. wasm-opt is not used because it does not reduce
-/// their compressed size.
+/// Compiles the web page's binary `bin` to WASM, and returns [loader script, WASM file needed for the first screen,
+/// WASM file loaded later]. wasm-opt is not used because it does not reduce their compressed size.
 fn program(sh: &Shell, target: &Path, bin: &str, profile: &str) -> Result<[Asset; 3]> {
     let cargo = cmd!(sh, "cargo build --package lab-web --bin {bin} --profile {profile} --target-dir {target}");
     cargo.args(["--target", tools::WASM]).quiet().run()?;

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::Names;
 use crate::tools;
 
-/// The crates whose paths are released.
+/// The library crates whose public paths must stay compatible between releases.
 const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
 /// The crates that `lab_core` re-exports.
 const REEXPORTED: [&str; 7] =
@@ -49,11 +49,13 @@ struct Item<'a> {
     json: &'a Value,
 }
 
-/// The members of an item by name and namespace. A member is `None` if it comes from outside the workspace.
+/// The members of a module or type, keyed by (name, whether it is a function, constant, static or macro). A member is
+/// `None` if it comes from outside the workspace.
 type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
 
 struct Workspace<'a> {
-    /// Every item by [`definition_key`], which is how one crate refers to the items of another.
+    /// Every item of the workspace's crates, keyed by kind and path (see [`definition_key`]), so that references
+    /// between crates can be resolved.
     definitions: BTreeMap<String, Item<'a>>,
 }
 
@@ -108,7 +110,8 @@ impl<'a> Workspace<'a> {
         members
     }
 
-    /// Returns what is declared inside an item. A type alias has the children of its type.
+    /// Returns the items declared inside a rustdoc item: the items of a module or trait, or the fields, variants and
+    /// inherent methods of a type. A type alias has the children of the aliased type.
     fn children(&self, Item { krate, json }: Item<'a>) -> Vec<Item<'a>> {
         let inner = &json["inner"];
         if let Some(id) = inner["type_alias"]["type"]["resolved_path"].get("id") {
@@ -129,7 +132,8 @@ impl<'a> Workspace<'a> {
     }
 }
 
-/// Identifies an entry of rustdoc's `paths` across crates.
+/// Returns a key, made of an item's kind and full path, that identifies it in every crate's rustdoc JSON. `summary` is
+/// an entry of that JSON's `paths` table.
 fn definition_key(summary: &Value) -> String {
     format!("{} {}", summary["kind"], summary["path"])
 }
@@ -145,7 +149,8 @@ mod tests {
 
     use super::*;
 
-    /// The facade has `pub use inner::*; pub use inner::New as Old; pub mod hidden {}`.
+    /// Uses the rustdoc JSON of a crate `facade` that contains `pub use inner::*; pub use inner::New as Old; pub mod
+    /// hidden {}`.
     #[test]
     fn reexports_keep_their_members_unless_they_are_shadowed() {
         let module = |name, items: &[u32]| json!({ "name": name, "inner": { "module": { "items": items } } });

@@ -14,12 +14,14 @@ const PARTITIONS: usize = 2;
 /// Number of records to copy, ten per transaction.
 const RECORDS: usize = 8_000;
 
-/// Runs one copier per partition, with manual assignment.
+/// Tests exactly-once copying with one `TransactionalMessageCopier` per input partition, using manual partition
+/// assignment.
 pub fn by_partition(stage: &mut Stage) -> Result<Outcome> {
     copy(stage, &[])
 }
 
-/// Runs the copiers in a consumer group, aborting some transactions on purpose.
+/// Tests exactly-once copying with `TransactionalMessageCopier` instances in a consumer group, which abort some
+/// transactions on purpose.
 pub fn in_a_group(stage: &mut Stage) -> Result<Outcome> {
     copy(stage, &["--group-mode", "--use-group-metadata", "--enable-random-aborts"])
 }

@@ -8,8 +8,8 @@ use super::instance::Instance;
 use crate::{peers::cluster::Cluster, tools::print_status};
 
 const NODES: usize = 3;
-/// Durations for which a node stays down. One exceeds the broker session timeout (9 s), so that its partitions fail
-/// over.
+/// The times for which a killed node stays down, used in rotation. One exceeds the broker session timeout (9 s), so
+/// that the node's partitions fail over.
 const DOWN: [Duration; 3] = [Duration::from_secs(2), Duration::from_secs(12), Duration::from_secs(5)];
 /// Time with all nodes up before the next one is killed.
 const UP: Duration = Duration::from_secs(6);
@@ -33,7 +33,8 @@ impl FaultInjector {
         self.down.is_none() && Instant::now() >= self.until
     }
 
-    /// Kills or restarts a node if one is due.
+    /// Injects the next fault if it is due: restarts the node that is down, or else kills the next one. With every
+    /// second node, it also kills and restarts one of the application `instances`.
     pub fn step(&mut self, cluster: &mut Cluster, instances: &mut [Instance]) -> Result<()> {
         if Instant::now() < self.next {
             return Ok(());

@@ -43,7 +43,8 @@ impl Java {
         command
     }
 
-    /// Starts a program. Its output goes to `NAME.log`, which restarts append to.
+    /// Starts the Java main class `class` with `args`. Its output, including that of later restarts, goes to
+    /// `{name}.log` in the log directory.
     pub fn start(&self, name: &str, class: &str, args: &[&str]) -> Result<Instance> {
         let log = self.folder.join(format!("{name}.log"));
         let _ = fs::remove_file(&log);

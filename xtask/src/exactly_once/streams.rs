@@ -20,9 +20,9 @@ use crate::interrupt;
 
 const PARTITIONS: usize = 3;
 const INSTANCES: usize = 2;
-/// Number of lines in each of the periodic writes.
+/// The number of records written to each input topic in one step, between pauses of `PAUSE`.
 const LINES: usize = 10;
-/// The minimum number of lines written to each input topic, so that a trial with few or no faults still has enough
+/// The minimum number of records written to each input topic, so that a test with few or no faults still has enough
 /// input.
 const MIN_LINES: usize = 1000;
 const PAUSE: Duration = Duration::from_millis(100);
@@ -33,7 +33,8 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 const SETTINGS: [&str; 3] =
     ["consumer.session.timeout.ms=10000", "replication.factor=3", "topic.min.insync.replicas=2"];
 
-/// Word count trial: each word must appear once with every count from 1 to its number of occurrences.
+/// Tests exactly-once processing with a Kafka Streams word count. For each word, the output must contain every count
+/// from 1 to its number of occurrences exactly once.
 pub fn word_count(stage: &mut Stage) -> Result<Outcome> {
     let line = |n: usize| format!("line-{n}:word-{} word-{} word-{}", n % 7, n % 31, n * n % 101);
     process(stage, "words", "counts", &[("lines", &line)], |inputs| {
@@ -48,7 +49,8 @@ pub fn word_count(stage: &mut Stage) -> Result<Outcome> {
     })
 }
 
-/// Join trial: each order has zero, one or two payments, which may arrive before or after it.
+/// Tests exactly-once processing with a Kafka Streams join of orders and payments. Each order has zero, one or two
+/// payments, which may arrive before or after it, and each pair must be output exactly once.
 pub fn join(stage: &mut Stage) -> Result<Outcome> {
     let order = |n: usize| format!("{n}:order-{n}");
     let payment = |n: usize| format!("{}:payment-{n}", n / 2 * 3 % 1000 + n / 2000 * 1000);
@@ -63,8 +65,9 @@ pub fn join(stage: &mut Stage) -> Result<Outcome> {
     })
 }
 
-/// Feeds the application while faults are injected, then waits for its last results. The expected output is computed
-/// from the contents of the input topics.
+/// Runs the Kafka Streams `application` while faults are injected, and compares the topic `output` with the records
+/// that `expected` computes from the input topics. Each of `inputs` is (topic, function that returns its nth
+/// `key:value` line).
 fn process(
     stage: &mut Stage,
     application: &str,

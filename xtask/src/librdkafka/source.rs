@@ -15,7 +15,7 @@ use crate::{
 /// The npm package that bundles librdkafka 2.15.1.
 const PACKAGE: &str = "@confluentinc/kafka-javascript@1.10.1";
 
-/// Fetches and builds whatever is missing.
+/// Returns librdkafka's test suite, first downloading and building it under `target/librdkafka` if necessary.
 pub fn prepare() -> Result<Suite> {
     let place = crate::root().join("target/librdkafka");
     let source = place.join("package/deps/librdkafka");
@@ -53,8 +53,8 @@ pub fn prepare() -> Result<Suite> {
     Suite::read(&source.join("tests"), kafka_path)
 }
 
-/// Creates a `$KAFKA_PATH` directory if Java is installed. A few tests call Kafka's scripts in its `bin`, or run small
-/// Java programs compiled against the jars in its `libs`.
+/// Creates the `$KAFKA_PATH` directory under `place` and returns it, or `None` if Java is not installed. Some
+/// librdkafka tests call Kafka's scripts in its `bin`, or run Java programs compiled against the jars in its `libs`.
 fn kafka_path(place: &Path) -> Result<Option<std::path::PathBuf>> {
     let Some(libs) = peer::jars()? else { return Ok(None) };
     let bin = place.join("kafka/bin");

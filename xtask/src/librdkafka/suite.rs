@@ -18,7 +18,7 @@ pub enum Scenario {
     NoAutoCreate,
 }
 
-/// A test that needs a broker.
+/// A test in librdkafka's suite that needs a broker, with the broker configuration (`scenario`) that it requires.
 #[derive(Clone, Debug)]
 pub struct Test {
     pub name: String,
@@ -89,7 +89,8 @@ impl Suite {
         self.tests.iter().filter(move |test| test.scenario == scenario).cloned()
     }
 
-    /// Runs the tests with this number and returns the name and outcome of each.
+    /// Runs the librdkafka tests whose names start with the four-digit `number` against the cluster at `bootstrap`,
+    /// killing the runner after `limit`. Returns the name and outcome of each.
     pub fn run(
         &self,
         number: &str,
@@ -122,8 +123,8 @@ impl Suite {
     }
 }
 
-/// Parses a test's outcome from the summary, whose lines are `| NAME | STATE | SECONDSs | why`. An aborted run has no
-/// summary.
+/// Returns the test's name and outcome, parsed from `said`, the output of librdkafka's test runner. A test that is
+/// missing from the summary table, as after an aborted run, counts as failed.
 fn outcome(test: &Test, said: &str) -> (String, Outcome) {
     let plain = plain(said);
     let mut row = plain.lines().filter_map(|line| {

@@ -7,12 +7,12 @@ use std::{fs, path::Path};
 
 use anyhow::{Result, ensure};
 
-/// A module path and a space-separated list of paths inside that module. A name that ends in `_` is a prefix, and `_`
-/// alone selects the code that serde derives.
+/// A set of Rust paths, as (module path, space-separated paths inside that module). A name that ends in `_` is a
+/// prefix, and `_` alone selects the code that serde derives.
 type Paths = (&'static str, &'static str);
 
-/// The code that the home page does not need in order to draw its cluster, play it and kill a broker. Functions that
-/// only this code calls are deferred with it.
+/// The code that goes into the second WASM file, which is loaded after the home page is shown. The home page does not
+/// need it to draw its cluster, play it and kill a broker. Functions that only this code calls are moved with it.
 const DEFERRED: &[Paths] = &[
     ("lab_common", "pattern"),
     ("lab_protocol", "assign::sticky"),
@@ -38,7 +38,7 @@ const DEFERRED: &[Paths] = &[
     ("lab_web::site", "articles course handbook reference search"),
 ];
 
-/// The parts of [`DEFERRED`] that the home page does need.
+/// The paths inside [`DEFERRED`] that the home page does need, and that therefore stay in the first WASM file.
 const EXCEPTIONS: &[Paths] = &[
     ("lab_storage::log::cleaner", "cleanable::cleaned_to swap::finish_or_undo"),
     ("lab_server", "broker::transactions transaction::queries"),
@@ -49,15 +49,16 @@ const EXCEPTIONS: &[Paths] = &[
     ("lab_web", "site::search::field"),
 ];
 
-/// Dependencies that the home page does not need.
+/// The third-party crates that the home page does not need, whose code goes into the WASM file that is loaded later.
 const DEFERRED_CRATES: [&str; 10] =
     ["lz4_flex", "miniz_oxide", "plotters", "regex_lite", "rs_fsrs", "ruzstd", "sha2", "snap::", "toml", "zlib_rs"];
 
-/// Private modules of serde and the standard library. They are not checked, because they vary with the user's compiler.
+/// Private modules of serde and the standard library whose code goes into the WASM file that is loaded later. `check`
+/// does not verify that they exist, because they vary with the user's compiler.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Name fragments of generic and derived functions. These are never deferred, because identical instances are merged
-/// under the name of an arbitrary one of their types.
+/// Name fragments of generic and derived functions that are never selected for the later-loaded WASM file. The compiler
+/// merges identical instances under the name of an arbitrary one, so the name does not show who needs the function.
 const MERGED: [&str; 8] = [
     "core::ptr::drop_in_place",
     "Default>::default",
@@ -69,7 +70,8 @@ const MERGED: [&str; 8] = [
     "PropsWrapper",
 ];
 
-/// Returns a predicate that takes a function's name and returns whether that function is deferred.
+/// Returns a predicate that takes a WASM function's name and returns whether it belongs in the second WASM file, which
+/// is loaded after the home page is shown.
 pub fn selector() -> impl Fn(&str) -> bool {
     let others = DEFERRED_CRATES.into_iter().chain(DEFERRED_INTERNALS).map(String::from);
     let deferred: Vec<String> = expand(DEFERRED).chain(others).collect();
@@ -81,7 +83,8 @@ pub fn selector() -> impl Fn(&str) -> bool {
     }
 }
 
-/// Fails if a listed module, item or dependency does not exist.
+/// Fails if a module, item or crate named in the lists that control the WASM split (`DEFERRED`, `EXCEPTIONS`,
+/// `DEFERRED_CRATES`) no longer exists.
 pub fn check() -> Result<()> {
     let mut missing: Vec<String> = expand(DEFERRED).chain(expand(EXCEPTIONS)).filter(|path| !exists(path)).collect();
     let lock = fs::read_to_string(crate::root().join("Cargo.lock"))?.replace('-', "_");
@@ -106,7 +109,8 @@ fn without_impl(name: &str) -> Option<String> {
     Some(format!("{module}{}", rest.rsplit_once(">::")?.1))
 }
 
-/// Whether the path leads to a module, or to items that are declared in a module's file.
+/// Whether a Rust path such as `lab_sim::sim::action::escape` exists in the workspace's sources, as a module or as an
+/// item declared in a module's file.
 fn exists(path: &str) -> bool {
     let mut segments = path.split("::").peekable();
     let mut directory = match segments.next().and_then(|krate| krate.strip_prefix("lab_")) {
