@@ -23,23 +23,27 @@ use crate::metadata::{
 /// The type of leader election (Kafka: `PartitionChangeBuilder.Election`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Election {
-    /// Elect the first replica in the assignment, if it is electable.
+    /// Elect the preferred replica, the first in the assignment, if it is live and has every committed record.
+    /// Otherwise behave like `Online`.
     Preferred,
-    /// Keep the current leader if possible, or else elect the first electable replica.
+    /// Keep the current leader if it can still lead, or else elect the first live replica that has every committed
+    /// record.
     Online,
     /// Like `Online`, but fall back to the first live replica, even if it is missing records.
     Unclean,
 }
 
-/// A builder for a partition's target state. Fields left at their initial values cause no change.
+/// A builder for a change to one partition's leader, ISR and replicas (Kafka: `PartitionChangeBuilder`). It starts from
+/// the current state; the caller sets the targets that should differ and calls `build`.
 pub(super) struct PartitionChange<'a> {
     pub partition: &'a PartitionRegistration,
     pub topic_id: Uuid,
     pub partition_id: i32,
     pub image: &'a MetadataImage,
-    /// Whether a broker is available to lead.
+    /// A predicate that tells whether a broker may become leader, which normally means that it is unfenced and not
+    /// shutting down.
     pub acceptable: &'a dyn Fn(NodeId) -> bool,
-    /// Effective `min.insync.replicas`.
+    /// The topic's effective `min.insync.replicas`, capped at its replication factor.
     pub min_isr: usize,
     pub elr_enabled: bool,
     pub election: Election,
@@ -51,7 +55,8 @@ pub(super) struct PartitionChange<'a> {
     pub unclean_shutdown: Option<NodeId>,
 }
 
-/// The rule by which the leader was chosen.
+/// The outcome of a partition leader election: the leader stays, no replica can lead, or the rule by which a new leader
+/// qualified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionResult {
     Stays,
@@ -75,7 +80,8 @@ impl ElectionResult {
     }
 }
 
-/// The reason that an election chose its leader. The caller adds the trigger of the change to form a `ChangeReason`.
+/// The explanation of why an election chose its leader, for the event log. `because` combines it with the trigger of
+/// the election into a `ChangeReason`.
 pub(super) struct ElectionReason {
     text: String,
     claim: Option<ElectionBasis>,
@@ -182,7 +188,8 @@ impl<'a> PartitionChange<'a> {
         true
     }
 
-    /// Adds the assignment changes to the record (`setAssignmentChanges`). Existing replicas keep their directories.
+    /// Sets the replica, directory, adding and removing lists of `record` wherever the target differs from the
+    /// partition's current state (`setAssignmentChanges`). Existing replicas keep their log directories.
     fn assign(&self, record: &mut PartitionChangeRecord) {
         let (before, target) = (self.partition, &self.target);
         let directory = |id: &NodeId| {
@@ -322,7 +329,8 @@ fn explain(leader: i32, found: ElectionResult, before: i32) -> String {
     }
 }
 
-/// Removes a broker from every ISR and moves its leaderships.
+/// Adds records to `batch` that remove `broker` from every ISR and elect new leaders for the partitions that it leads.
+/// `why` is the (trigger, description) to show in the event log.
 pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -337,9 +345,9 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// Removes a broker from every ISR that has another active member, and moves the leaderships of those partitions
-/// (KIP-858). The last active member stays in the ISR and keeps serving reads, unlike in Kafka's
-/// `ReplicationControlManager.handleDirectoriesOffline`.
+/// Adds records to `batch` that remove `broker`, whose disk is full, from every ISR that has another active member, and
+/// move those leaderships (KIP-858). As the last active member it stays and keeps serving reads, unlike in Kafka's
+/// `ReplicationControlManager.handleDirectoriesOffline`. `why` is the (trigger, description) to show in the event log.
 pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -354,8 +362,9 @@ pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, wh
     );
 }
 
-/// Removes a broker from every ISR and ELR after an unclean shutdown, because it may have lost acknowledged records
-/// (KIP-966; Kafka: `ReplicationControlManager.handleBrokerShutdown`).
+/// Adds records to `batch` that remove `broker` from every ISR and ELR after an unclean shutdown, because it may have
+/// lost acknowledged records (KIP-966; Kafka: `ReplicationControlManager.handleBrokerShutdown`). `why` is the (trigger,
+/// description) to show in the event log.
 pub(super) fn handle_unclean_shutdown(
     broker: NodeId,
     state: &State<'_>,
@@ -376,8 +385,9 @@ pub(super) fn handle_unclean_shutdown(
     );
 }
 
-/// Removes an unregistered broker from every ISR, and re-evaluates the partitions that have it in their ELR (Kafka:
-/// `ReplicationControlManager.handleBrokerUnregistered`).
+/// Adds records to `batch` that remove an unregistered `broker` from every ISR, and re-evaluates the partitions that
+/// have it in their ELR (Kafka: `ReplicationControlManager.handleBrokerUnregistered`). `why` is the (trigger,
+/// description) to show in the event log.
 pub(super) fn handle_broker_unregistered(
     broker: NodeId,
     state: &State<'_>,
@@ -396,8 +406,9 @@ pub(super) fn handle_broker_unregistered(
     );
 }
 
-/// Retries the election for leaderless partitions, treating `broker` as alive although the image still shows it as
-/// fenced.
+/// Retries the election for every leaderless partition and adds the changes to `batch`. `broker` is being unfenced, so
+/// it counts as alive although the metadata still shows it as fenced. `why` is the (trigger, description) to show in
+/// the event log.
 pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r == broker || state.image.is_active(r);
     for_partitions(
@@ -448,7 +459,8 @@ pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
 /// `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`).
 const MAX_ELECTIONS: usize = 1000;
 
-/// Calls `act` on each candidate that matches `concerned`, in order of topic name and partition.
+/// Calls `act` with (topic, partition index, partition state) for each partition in `candidates` that satisfies the
+/// predicate `concerned`. Partitions are visited in order of topic name and index.
 fn for_partitions(
     state: &State<'_>,
     candidates: impl Iterator<Item = index::Key>,

@@ -46,7 +46,8 @@ struct Opened {
     principal: String,
 }
 
-/// Unwraps an envelope. An error applies to the envelope, not to the enclosed request.
+/// Extracts the header, body and client principal of the request that a broker forwarded in `envelope`. An error is to
+/// be reported on the Envelope response, not on the enclosed request.
 fn open(envelope: &EnvelopeRequest) -> Result<Opened, ErrorCode> {
     let (head, body) = parse_request(&envelope.request_data).map_err(|_| ErrorCode::InvalidRequest)?;
     if !is_forwardable(head.api_key) {

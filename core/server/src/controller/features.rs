@@ -18,8 +18,9 @@ use crate::metadata::{
     record::MetadataRecord,
 };
 
-/// Checks that every finalized level is in the node's supported range. A feature that the node does not list is
-/// supported only at level 0 (Kafka: `ClusterControlManager.processRegistrationFeature`).
+/// Checks that a node supports every feature level that the cluster has finalized (Kafka:
+/// `ClusterControlManager.processRegistrationFeature`). `supported` returns the node's range for a feature name; a
+/// feature that it does not list is supported only at level 0.
 pub(super) fn check_supported(
     image: &MetadataImage,
     supported: impl Fn(&str) -> Option<RangeInclusive<i16>>,
@@ -28,8 +29,9 @@ pub(super) fn check_supported(
     if image.features().all(fits) { Ok(()) } else { Err(ErrorCode::UnsupportedVersion) }
 }
 
-/// Returns the records needed to enable ELR: a cluster-wide `min.insync.replicas` and no per-broker overrides, which
-/// would break its guarantee (Kafka: `ConfigurationControlManager.maybeGenerateElrSafetyRecords`).
+/// Returns the config records that must accompany enabling eligible leader replicas (ELR). They set a cluster-wide
+/// `min.insync.replicas` if there is none, and delete per-broker values, which would break the ELR guarantee (Kafka:
+/// `ConfigurationControlManager.maybeGenerateElrSafetyRecords`).
 pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     let record = |resource_name: String, value: Option<String>| ConfigRecord {
@@ -49,8 +51,9 @@ pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
     batch
 }
 
-/// Returns a new cluster's first records as one metadata transaction: the bootstrap checkpoint, plus the ELR safety
-/// records (Kafka: `ActivationRecordsGenerator`).
+/// Returns a new cluster's first metadata records as one transaction: the bootstrap `records`, plus the config that
+/// eligible leader replicas need if they are enabled (Kafka: `ActivationRecordsGenerator`). Returns an empty batch if
+/// `image` is already initialized.
 pub(super) fn bootstrap(image: &MetadataImage, records: &[MetadataRecord], config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     if image.feature_level(configs::METADATA_VERSION) > 0 {

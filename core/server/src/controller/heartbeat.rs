@@ -28,7 +28,7 @@ use crate::metadata::{image::MetadataImage, registration::BrokerRegistration};
 /// rebuilds it.
 #[derive(Clone, Debug)]
 pub(super) struct Session {
-    /// The broker epoch of its registration.
+    /// The broker epoch of the registration to which this session belongs.
     pub epoch: i64,
     /// The time of the last heartbeat. `None` if the broker is registered but has not contacted this controller.
     pub last_contact: Option<Time>,
@@ -110,7 +110,8 @@ impl Sessions {
         })
     }
 
-    /// The lowest metadata offset among the active brokers.
+    /// Returns the metadata offset that every active broker has replayed, which is the lowest one that their heartbeats
+    /// report. `i64::MAX` if no broker is active.
     fn lowest_active_offset(&self, image: &MetadataImage) -> i64 {
         let active = image.brokers().filter(|b| b.is_active());
         active.filter_map(|b| self.brokers.get(&b.id)).map(|s| s.metadata_offset).min().unwrap_or(i64::MAX)
@@ -227,8 +228,9 @@ impl NextState for BrokerHeartbeatRequest {
     }
 }
 
-/// Takes the broker out of every ISR, moves its leaderships, and then fences it
-/// (Kafka: `ReplicationControlManager.handleBrokerFenced`).
+/// Adds records to `batch` that take the broker out of every ISR, move its leaderships, and then fence it (Kafka:
+/// `ReplicationControlManager.handleBrokerFenced`). `how` is the reason for the event log, and follows "broker N", as
+/// in "shut down cleanly".
 pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch, how: &str) {
     let why = format!("broker {} {how}", broker.id);
     if !bug!(FencedInIsr) {

@@ -23,7 +23,8 @@ pub(super) struct Index {
     led: BTreeMap<i32, BTreeSet<Key>>,
     /// The partitions that are not led by their preferred replica, including leaderless ones.
     imbalanced: BTreeSet<Key>,
-    /// The topic names that contain `.` or `_`, grouped by the name that metrics use for them.
+    /// The names of the topics that contain `.` or `_`, keyed by the name with each `.` replaced by `_`. Topics with
+    /// the same key would have colliding metric names.
     alike: BTreeMap<String, BTreeSet<String>>,
 }
 
@@ -54,8 +55,8 @@ impl Index {
         self.imbalanced.iter().copied()
     }
 
-    /// Returns another topic whose metrics would have the same name, if there is one (Kafka: `Topic.hasCollisionChars`,
-    /// `unifyCollisionChars`).
+    /// Returns an existing topic whose name differs from `name` only in `.` versus `_`, if there is one. Their metric
+    /// names would collide (Kafka: `Topic.hasCollisionChars`, `unifyCollisionChars`).
     pub(super) fn colliding(&self, name: &str) -> Option<&str> {
         self.alike.get(&unified(name)?)?.iter().map(String::as_str).find(|other| *other != name)
     }
@@ -141,7 +142,8 @@ fn take<K: Ord>(sets: &mut BTreeMap<K, BTreeSet<Key>>, of: &K, key: Key) {
     }
 }
 
-/// Returns the name as metrics spell it, or `None` if it has no collision characters.
+/// Returns a topic name with each `.` replaced by `_`, as in metric names. Returns `None` if it contains neither
+/// character, and so cannot collide with another name.
 fn unified(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }

@@ -51,7 +51,8 @@ pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(),
     Ok(())
 }
 
-/// Builds a new partition from a manual assignment, which must be valid and include a live broker.
+/// Builds the initial state of partition `id` from the replica list `brokers` that a client chose. Fails if the list is
+/// invalid, has no live broker, or does not have the replication `factor` of the topic's other partitions.
 pub(super) fn assigned_partition(
     id: i32,
     brokers: &[i32],

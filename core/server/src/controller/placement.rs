@@ -14,7 +14,8 @@ use super::api::{ApiError, State, error};
 /// The partition count above which Kafka runs out of memory while placing one topic, before it can reject the request.
 pub(super) const MAX_PLACEABLE_PARTITIONS: usize = 100_000_000;
 
-/// Returns one replica list per partition.
+/// Chooses the brokers for `partitions` new partitions, spread over racks, and returns one replica list for each,
+/// preferred leader first. Fails if all brokers are fenced or there are fewer than `replication_factor`.
 pub(super) fn place(
     partitions: usize,
     replication_factor: usize,
@@ -53,7 +54,8 @@ struct Rack {
     fenced: Ring,
 }
 
-/// A circular list of brokers whose starting point advances by one with each epoch.
+/// The fenced or the unfenced brokers of one rack, as a circular list for round-robin replica placement. Its starting
+/// point advances by one for each new partition (`epoch`) that takes a broker from it.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,

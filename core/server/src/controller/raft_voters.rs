@@ -23,7 +23,7 @@ use lab_runtime::{
 
 use super::{Controller, api::top_level_message};
 
-/// The listener for which a voter must provide an endpoint.
+/// The name of the controller listener. A request to add or update a quorum voter must give an endpoint for it.
 const LISTENER: &str = "CONTROLLER";
 
 type Refusal = (ErrorCode, String);
@@ -97,8 +97,8 @@ impl Controller {
         Some(())
     }
 
-    /// Sends the response. If this node is not the leader, a forwarding broker gets NOT_CONTROLLER and finds the leader
-    /// itself.
+    /// Sends the `response` to an AddRaftVoter or RemoveRaftVoter request whose result is `error`. If this node is not
+    /// the quorum leader, a forwarding broker gets NOT_CONTROLLER instead, so that it retries with the leader.
     fn respond_voter_change<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -197,7 +197,8 @@ impl Controller {
     }
 }
 
-/// Whether the node ID and directory ID form a valid voter key.
+/// Whether `id` and `directory` can identify a quorum voter: the node ID must not be negative, and the directory ID
+/// must not be zero.
 fn is_voter_key(id: i32, directory: Uuid) -> bool {
     id >= 0 && !directory.is_zero()
 }

@@ -24,8 +24,8 @@ impl Reassignment {
         }
     }
 
-    /// Starts a reassignment from `present` to `target`. The target replicas come first, followed by those to be
-    /// removed.
+    /// Returns the state at the start of a reassignment from the replicas `present` to the replicas `target`. Its
+    /// replica list holds the target replicas, followed by those to be removed.
     pub(super) fn to(present: &[NodeId], target: &[NodeId]) -> Self {
         let without = |from: &[NodeId], other: &[NodeId]| {
             let mut rest: Vec<NodeId> = from.iter().filter(|id| !other.contains(id)).copied().collect();
@@ -37,7 +37,8 @@ impl Reassignment {
         Self { replicas, adding: without(target, present), removing }
     }
 
-    /// Returns the final replicas and ISR, if all target replicas are in sync.
+    /// Returns the (replicas, ISR) that result from completing the reassignment, given the current `isr`. Returns
+    /// `None` if no reassignment is in progress or a target replica is not yet in sync.
     pub(super) fn complete(&self, isr: &[NodeId]) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
         if self.adding.is_empty() && self.removing.is_empty() {
             return None;
@@ -50,7 +51,8 @@ impl Reassignment {
         done.then_some((replicas, isr))
     }
 
-    /// Returns the replicas from before the reassignment, and those of them that are in `isr`.
+    /// Returns the (replicas, ISR) that result from cancelling the reassignment, given the current `isr`. Both lack the
+    /// replicas that were being added.
     pub(super) fn revert(&self, isr: &[NodeId]) -> (Vec<NodeId>, Vec<NodeId>) {
         let old = |ids: &[NodeId]| ids.iter().filter(|id| !self.adding.contains(id)).copied().collect();
         (old(&self.replicas), old(isr))

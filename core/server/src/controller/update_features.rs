@@ -22,7 +22,8 @@ use crate::metadata::{
     registration::SupportedFeature,
 };
 
-/// The upgrade types of a feature update (Kafka: `FeatureUpdate.UpgradeType`).
+/// The `upgrade_type` of an UpdateFeatures request that raises a feature level. This and the next two constants are
+/// Kafka's `FeatureUpdate.UpgradeType`.
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
@@ -31,7 +32,7 @@ const UNSAFE_DOWNGRADE: i8 = 3;
 /// unsupported downgrade, not as an unsupported level.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
-/// The supported range of a feature that a node does not know.
+/// The range of levels assumed for a feature that a node does not list: only level 0, which means disabled.
 const DISABLED: RangeInclusive<i16> = 0..=0;
 
 impl Command for UpdateFeaturesRequest {
@@ -84,7 +85,8 @@ impl Command for UpdateFeaturesRequest {
     }
 }
 
-/// Validates one update, with Kafka's order of checks and its messages, which clients show to users.
+/// Checks that the feature `name` may be changed to `level` with the given `upgrade_type`. The checks and error
+/// messages follow Kafka's, because clients show the messages to users.
 fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<(), String> {
     let invalid = |why: &str| Err(format!("Invalid update version {level} for feature {name}. {why}"));
     if !(UPGRADE..=UNSAFE_DOWNGRADE).contains(&upgrade_type) {

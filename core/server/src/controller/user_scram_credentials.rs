@@ -136,7 +136,8 @@ fn mac<M: Mac + KeyInit>(key: &[u8], text: &[u8]) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    /// The expected keys are those that Kafka 4.3.1 wrote to its log for the salted password `password`.
+    /// Tests the derivation of SCRAM keys against those that Kafka 4.3.1 wrote to its log for the salted password
+    /// `password`.
     #[test]
     fn keys_are_those_that_kafka_keeps() {
         let hex = |bytes: &Bytes| bytes.iter().map(|b| format!("{b:02x}")).collect::<String>();
