@@ -29,7 +29,8 @@ impl Controller {
         ControllerView { tail: self.tail(disk, newest), ..self.brief_view(now) }
     }
 
-    /// Returns the state without the log's records.
+    /// Returns a cheaper version of `view` that needs no disk reads, because it omits the newest records of the
+    /// metadata log.
     pub fn brief_view(&self, now: Now) -> ControllerView {
         let mut view = self.bare_view(now);
         if let (Some(view), Some(active)) = (&mut view.active, &self.active) {
@@ -38,7 +39,8 @@ impl Controller {
         view
     }
 
-    /// Returns only the state whose cost does not depend on the number of partitions.
+    /// Returns a minimal view of the controller: its quorum state and, if it is active, the registered brokers. It
+    /// omits partitions and log records, so its cost does not grow with the number of partitions.
     pub fn bare_view(&self, now: Now) -> ControllerView {
         let raft = self.raft.view();
         ControllerView {

@@ -20,7 +20,8 @@ use crate::metadata::{
 /// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`, `MAX_RECORDS_PER_USER_OP`).
 pub(super) const MAX_RECORDS: usize = 10_000;
 
-/// Records that are appended atomically, unless they exceed the maximum batch size.
+/// The metadata records that one controller operation produces, each with an explanation for the event log. They are
+/// appended atomically unless they exceed the maximum batch size.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Batch {
     records: Vec<MetadataRecord>,
@@ -82,9 +83,9 @@ impl Batch {
         })
     }
 
-    /// Applies the records to `image`, starting at `base_offset`, and traces the changes. Broker events are traced
-    /// first because they cause the partition events, although the fencing record follows the partition changes in the
-    /// log, as in Kafka.
+    /// Applies the records, the first of which has `base_offset`, to `image` and `index`, and emits a trace event for
+    /// each change. Broker events come first because they cause the partition events, although the log has the fencing
+    /// record last, as in Kafka. `session_ms` is the broker session timeout to report in a fencing event.
     pub(super) fn apply(
         &self,
         image: &mut MetadataImage,
@@ -111,7 +112,8 @@ impl Batch {
         self.trace_others(&changes, image, out);
     }
 
-    /// Traces the topic, partition and config changes, all with the same cause.
+    /// Emits trace events for the `changes` other than broker registration and fencing, such as those to topics,
+    /// partitions and configs. All of them get the current trace event as their cause.
     fn trace_others(&self, changes: &[Change], image: &MetadataImage, out: &mut Outbox) {
         let mut new_partitions: BTreeMap<Uuid, i32> = BTreeMap::new();
         for change in changes {

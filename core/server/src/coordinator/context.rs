@@ -16,7 +16,8 @@ use super::{Append, CoordinatorRecord, CoordinatorShard, Env, WriteKind, error::
 pub struct CoordinatorContext<S: CoordinatorShard> {
     pub leader_epoch: i32,
     pub shard: S,
-    /// Set until the whole log has been replayed.
+    /// The progress of loading the coordinator's state from this partition's log. `None` once the whole log has been
+    /// replayed.
     loading: Option<Loading>,
     writes: VecDeque<Write<S::Then>>,
     /// The log end offset after the last write.
@@ -32,7 +33,8 @@ pub struct Loading {
     pub since: Time,
 }
 
-/// A write whose continuation runs when the high watermark reaches `required_offset`.
+/// A coordinator write that was appended but is not yet committed. Its follow-up action `then`, such as sending a
+/// response, runs when the high watermark reaches `required_offset`.
 #[derive(Clone, Debug)]
 struct Write<Then> {
     required_offset: i64,
@@ -53,7 +55,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Whether the shard is loaded and can serve requests.
+    /// Whether the coordinator has finished loading this partition's log and can serve requests.
     pub fn is_active(&self) -> bool {
         self.loading.is_none()
     }
@@ -72,7 +74,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.writes.front().map(|write| write.deadline)
     }
 
-    /// Replays the next batches of the log. `end` is true if they are the last.
+    /// Applies the next `batches` of the partition's log to the coordinator state that is being loaded. `end` is true
+    /// if they are the last, which completes the load.
     pub(super) fn replay(&mut self, env: &mut Env<S>, batches: &[Batch], end: bool) {
         let Some(loading) = &mut self.loading else { return };
         loading.records += replay(&mut self.shard, batches, env.ctx.now.wall_ms);
@@ -87,8 +90,9 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Handles the result of an append. `end` is the new log end offset or the error. `Ok(None)` means there were no
-    /// records, so the operation only waits for earlier writes.
+    /// Handles the broker's result for `append`: applies its records to the coordinator's state and waits for them to
+    /// be committed. `end` is the new log end offset or the error. `Ok(None)` means there were no records, so the
+    /// operation only waits for earlier writes.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {
@@ -140,8 +144,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Unloads the shard after this broker lost leadership, and fails its pending writes. `unwritten` holds the writes
-    /// that were not yet appended.
+    /// Discards the coordinator's state for this partition after the broker lost its leadership. Fails all pending
+    /// writes with NOT_COORDINATOR, including those in `unwritten`, which were not yet appended.
     pub(super) fn unload(mut self, env: &mut Env<S>, unwritten: Vec<Append<S>>) {
         self.shard.unload(env);
         let waiting = std::mem::take(&mut self.writes).into_iter().map(|write| (write.then, write.cause));
@@ -151,14 +155,15 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Runs the continuation of a write that was committed or has failed. A log error is first converted to a client
-    /// error.
+    /// Runs a write's follow-up action `then`, such as sending the response, once the write is committed or has failed.
+    /// A log error in `result` is first converted to one that clients expect.
     fn complete_write(&mut self, env: &mut Env<S>, then: S::Then, result: Result<(), ErrorCode>) {
         self.shard.go_on(env, then, result.map_err(client_error));
     }
 }
 
-/// Builds a shard from a log, treating all of it as committed. This is the state that a new coordinator would load.
+/// Rebuilds a coordinator's state for one partition from the log's `batches`, treating all of them as committed. This
+/// is the state that a new coordinator would load.
 pub fn of_log<S: CoordinatorShard>(batches: &[Batch]) -> S {
     let mut shard = S::default();
     replay(&mut shard, batches, -1);
@@ -166,7 +171,8 @@ pub fn of_log<S: CoordinatorShard>(batches: &[Batch]) -> S {
     shard
 }
 
-/// Replays batches in order and returns the number of records. Undecodable records are skipped, as in Kafka.
+/// Applies the records and transaction markers in `batches` to `shard`, a coordinator's state for one partition.
+/// Returns the number of records read. Undecodable records are skipped, as in Kafka.
 fn replay<S: CoordinatorShard>(shard: &mut S, batches: &[Batch], now_ms: i64) -> u64 {
     let mut records = 0;
     for batch in batches {

@@ -10,33 +10,36 @@ use lab_runtime::seam::{Ctx, Time};
 use super::{CoordinatorRecord, CoordinatorShard, timers::Timers};
 use crate::metadata::image::MetadataImage;
 
-/// The services available to every shard operation.
+/// The context of a coordinator operation on one partition. It gives access to the clock, metadata and config, and lets
+/// the operation append records, set timers and send responses.
 pub struct Env<'a, 'c, S: CoordinatorShard> {
     pub ctx: &'a mut Ctx<'c>,
     /// This broker's current view of the cluster metadata.
     pub image: &'a MetadataImage,
     pub config: &'a NodeConfig,
     pub rng: &'a mut fastrand::Rng,
-    /// Partition of the coordinator's topic.
+    /// The index of the partition of the coordinator's internal topic on which this operation runs.
     pub partition: i32,
     pub(super) timers: &'a mut Timers<S::Timer>,
     pub(super) effects: &'a mut Vec<Effect<S>>,
 }
 
-/// An action for the broker to perform. Effects are performed in order.
+/// An action that a coordinator asks the broker to perform, because coordinators do no I/O themselves. The broker
+/// performs them in order.
 #[derive(Clone, Debug)]
 pub enum Effect<S: CoordinatorShard> {
     Append(Append<S>),
-    /// An effect specific to this coordinator.
+    /// An action specific to this kind of coordinator, such as sending a response or transaction markers.
     Own(S::Effect),
 }
 
-/// The transactional context of a write.
+/// The relation of a coordinator write to a producer's transaction: outside any (`Nothing`), part of one, or the marker
+/// that ends one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteKind {
     Nothing,
-    /// The records take effect when this producer's transaction commits. `guard` is set if the partition was verified
-    /// with the transaction coordinator.
+    /// The records take effect when this producer's transaction commits. `guard` is the token from verifying the
+    /// partition with the transaction coordinator, if that was done.
     Transaction {
         producer_id: i64,
         producer_epoch: i16,
@@ -49,7 +52,8 @@ pub enum WriteKind {
     },
 }
 
-/// Records to append to a partition's log, and the continuation to run once they are committed.
+/// A coordinator's request to append `records` to a partition of its internal topic. `then` is the follow-up action,
+/// such as a response, to run once they are committed.
 #[derive(Clone, Debug)]
 pub struct Append<S: CoordinatorShard> {
     pub partition: i32,
@@ -64,21 +68,22 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.ctx.now.mono
     }
 
-    /// Appends records, and resumes with `then` once they are committed (`CoordinatorRuntime.scheduleWriteOperation`).
-    /// If there are no records, `then` still waits for all earlier writes, so that no response exposes state that could
-    /// be lost.
+    /// Appends `records` to the coordinator's log, and runs the follow-up action `then` once they are committed or the
+    /// write fails (`CoordinatorRuntime.scheduleWriteOperation`). If there are no records, `then` still waits for all
+    /// earlier writes, so that no response exposes state that could be lost.
     pub fn append(&mut self, records: Vec<S::Record>, then: S::Then) {
         self.append_within(WriteKind::Nothing, records, then);
     }
 
-    /// Appends transactional records or a transaction marker, and resumes with `then` once they are committed
-    /// (`scheduleTransactionalWriteOperation`, `scheduleTransactionCompletion`).
+    /// Like `append`, but `within` can make the records part of a producer's transaction, or make the write the marker
+    /// that ends it (`scheduleTransactionalWriteOperation`, `scheduleTransactionCompletion`).
     pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
         let (partition, cause) = (self.partition, self.ctx.out.cause());
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));
     }
 
-    /// Emits an effect immediately, without waiting for pending writes.
+    /// Asks the broker to perform `effect`, such as sending a response, without waiting for pending writes to be
+    /// committed.
     pub fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
@@ -92,7 +97,7 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.timers.cancel(self.partition, timer);
     }
 
-    /// Cancels all timers that match `about`.
+    /// Cancels each of this partition's timers for which the predicate `about` returns true.
     pub fn cancel_timers(&mut self, about: impl Fn(&S::Timer) -> bool) {
         self.timers.cancel_all(self.partition, about);
     }

@@ -2,7 +2,8 @@
 
 use lab_common::hash::java_hash;
 
-/// Returns the partition for `key`. As in `Utils.abs`, a hash of `i32::MIN` becomes 0.
+/// Returns which of an internal topic's `partitions` stores `key`, a group ID or transactional ID. This is the absolute
+/// value of its Java hash code modulo the partition count; as in `Utils.abs`, a hash of `i32::MIN` becomes 0.
 pub fn partition_for(key: &str, partitions: i32) -> i32 {
     java_hash(key).checked_abs().unwrap_or(0) % partitions.max(1)
 }

@@ -29,13 +29,15 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
 
     // --- Operations from the service ---
 
-    /// Returns the partition for a key, such as a group ID or a transactional ID.
+    /// Returns the partition of the coordinator's internal topic that stores `key`, such as a group ID or a
+    /// transactional ID.
     pub fn partition_for(&self, image: &MetadataImage, key: &str) -> i32 {
         // If the topic does not exist, this yields partition 0, which no broker leads.
         placement::partition_for(key, image.topic(S::TOPIC).map_or(0, |topic| topic.partitions.len() as i32))
     }
 
-    /// Returns a partition's shard for reading. Fails if this broker is not the leader or the shard is still loading.
+    /// Returns the coordinator's state for `partition`, for reading. Fails with NOT_COORDINATOR if this broker does not
+    /// lead the partition, or with COORDINATOR_LOAD_IN_PROGRESS while it is loading.
     pub fn active(&self, partition: i32) -> Result<&S, ErrorCode> {
         match self.contexts.get(&partition) {
             None => Err(ErrorCode::NotCoordinator),
@@ -44,7 +46,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         }
     }
 
-    /// Runs an operation on a shard (`scheduleWriteOperation`). Fails in the same cases as [`Self::active`].
+    /// Runs the operation `step` on the coordinator's state for `partition` (`scheduleWriteOperation`). Fails without
+    /// running it if this broker does not lead the partition or is still loading it.
     pub fn serve(
         &mut self,
         ctx: &mut Ctx,
@@ -57,14 +60,15 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         Ok(())
     }
 
-    /// Runs an operation on every loaded shard (`scheduleWriteAllOperation`).
+    /// Runs the operation `step` on the coordinator's state for each partition that this broker leads and has loaded
+    /// (`scheduleWriteAllOperation`).
     pub fn serve_all(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut step: impl FnMut(&mut S, &mut Env<S>)) {
         for partition in self.partitions(CoordinatorContext::is_active) {
             self.with_context(ctx, image, partition, |context, env| step(&mut context.shard, env));
         }
     }
 
-    /// Emits an effect that does not involve a shard.
+    /// Queues an action for the broker, such as sending a response, that does not depend on any partition's state.
     pub fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
@@ -103,18 +107,19 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.timers.cancel_all(partition, |_| true);
     }
 
-    /// The partitions that are loading, each with the next offset to replay.
+    /// Returns (partition, next offset to replay) for each partition whose log the coordinator is still loading.
     pub fn loading(&self) -> Vec<(i32, i64)> {
         self.contexts().filter_map(|(partition, context)| Some((partition, context.loading()?.next_offset))).collect()
     }
 
-    /// Replays the next batches of a partition's log. `end` is true if they are the last.
+    /// Applies the next `batches` of a loading partition's log to the coordinator's state. `end` is true if they are
+    /// the last, which completes the load.
     pub fn replay(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, batches: &[Batch], end: bool) {
         self.with_context(ctx, image, partition, |context, env| context.replay(env, batches, end));
     }
 
-    /// Reports the result of an [`Effect::Append`]: the new log end offset, `None` if there were no records, or the
-    /// error.
+    /// Reports to the coordinator the result of an [`Effect::Append`] that the broker performed. `end` is the new log
+    /// end offset, `Ok(None)` if there were no records, or the error.
     pub fn appended(
         &mut self,
         ctx: &mut Ctx,
@@ -125,7 +130,7 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.with_context(ctx, image, append.partition, |context, env| context.appended(env, append, end));
     }
 
-    /// The partitions with writes above the high watermark.
+    /// Returns the partitions that have uncommitted writes, and so need to be told when their high watermark advances.
     pub fn waiting(&self) -> Vec<i32> {
         self.partitions(CoordinatorContext::is_waiting)
     }
@@ -134,7 +139,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.with_context(ctx, image, partition, |context, env| context.update_high_watermark(env, high_watermark));
     }
 
-    /// Takes the pending effects, in order.
+    /// Removes and returns the queued actions that the broker must perform for the coordinator, such as log appends and
+    /// responses, in order.
     pub fn take_effects(&mut self) -> Vec<Effect<S>> {
         std::mem::take(&mut self.effects)
     }
@@ -166,7 +172,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.contexts().filter(|(_, context)| which(context)).map(|(partition, _)| partition).collect()
     }
 
-    /// Runs `step` on a partition's context, if it is loaded or loading.
+    /// Calls `step` with the coordinator's state for `partition`, even if it is still loading. Does nothing if this
+    /// broker does not lead the partition.
     fn with_context(
         &mut self,
         ctx: &mut Ctx,

@@ -42,24 +42,27 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
 
     type Record: CoordinatorRecord;
 
-    /// The continuation of a write: the pending response, or the state change to complete.
+    /// The follow-up action attached to a write, such as the response to send. It is passed to `go_on` once the write
+    /// is committed or has failed.
     type Then: Clone + fmt::Debug;
 
     /// The key that identifies a timer. Setting the same key again reschedules the timer. Any other state that the
     /// timer needs is in the shard.
     type Timer: Clone + fmt::Debug + Ord;
 
-    /// An effect other than a write for the broker to perform, usually sending a response.
+    /// An action other than a log append that this coordinator asks the broker to perform, usually sending a response.
     type Effect: Clone + fmt::Debug;
 
     /// The timeout for replicating a write to all in-sync replicas.
     fn write_timeout_ms(config: &NodeConfig) -> u64;
 
-    /// Applies the record at `offset` while the shard is loading. `now_ms` is the wall-clock time.
+    /// Applies the record at `offset` to the coordinator's state while it is being loaded from the log. `now_ms` is the
+    /// wall-clock time.
     fn replay(&mut self, offset: i64, record: Self::Record, now_ms: i64);
 
-    /// Applies a record that this shard just appended and that is not committed yet. A shard that updates its state
-    /// before writing skips the records it has already applied (`CoordinatorResult.replayRecords`).
+    /// Applies a record that the coordinator has just appended and that is not committed yet. A coordinator that
+    /// updates its state before writing overrides this to skip the records it has already applied
+    /// (`CoordinatorResult.replayRecords`).
     fn written(&mut self, env: &mut Env<Self>, offset: i64, record: Self::Record) {
         self.replay(offset, record, env.ctx.now.wall_ms);
     }
@@ -70,25 +73,25 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
         self.replay(offset, record, now_ms);
     }
 
-    /// Handles the marker at `offset`, which ends the producer's transaction.
+    /// Handles the transaction marker at `offset`, which commits or aborts the transaction of `producer_id`.
     fn transaction_ended(&mut self, _offset: i64, _producer_id: i64, _committed: bool) {}
 
-    /// Notifies the shard that all records before `high_watermark` are committed. A shard that responds without waiting
-    /// for writes uses this to track which state is committed.
+    /// Notifies the coordinator that all records before `high_watermark` are committed. A coordinator that responds
+    /// without waiting for writes uses this to track which of its state is committed.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
     /// Called once the whole log (`records` records) has been replayed, before the first request. The shard sets its
     /// timers and resumes any work that the previous coordinator left unfinished.
     fn loaded(&mut self, env: &mut Env<Self>, records: u64);
 
-    /// Runs the continuation `then` once its write is committed or has failed. An error in `result` is suitable for
-    /// clients.
+    /// Runs a write's follow-up action `then`, such as sending the response, once the write is committed or has failed.
+    /// An error in `result` is suitable for clients.
     ///
     /// Records that the log rejected were never passed to [`Self::written`]. Records that timed out were passed to it,
     /// and may still be committed.
     fn go_on(&mut self, env: &mut Env<Self>, then: Self::Then, result: Result<(), ErrorCode>);
 
-    /// Handles a timer that is due. Its effects are traced to the event that set the timer.
+    /// Handles the expiry of `timer`. Trace events emitted here get the event that set the timer as their cause.
     fn timer_due(&mut self, env: &mut Env<Self>, timer: Self::Timer);
 
     /// Called when this broker loses the partition's leadership. The shard must respond with

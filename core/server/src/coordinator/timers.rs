@@ -51,7 +51,8 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.by_name.get(&(partition, name.clone())).map(|&(at, _)| at)
     }
 
-    /// Removes the earliest timer if it is due. Returns its partition and name, and the event that set it.
+    /// Removes the earliest timer if it is due at `now`. Returns ((partition, timer name), trace event that set the
+    /// timer).
     pub fn pop(&mut self, now: Time) -> Option<((i32, Name), Option<EventId>)> {
         self.deadline().filter(|at| *at <= now)?;
         let (_, id) = self.due.pop_first()?;

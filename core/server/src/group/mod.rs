@@ -71,7 +71,7 @@ impl Env<'_, '_> {
         self.emit(Effect::Answer(reply, response.into()));
     }
 
-    /// Generates a new member id (`ClassicGroup.generateMemberId`).
+    /// Generates a new member id of the form `prefix-UUID` (`ClassicGroup.generateMemberId`).
     pub fn member_id(&mut self, prefix: &str) -> String {
         let mut bytes = [0_u8; 16];
         self.rng.fill(&mut bytes);

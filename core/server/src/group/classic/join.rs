@@ -145,7 +145,8 @@ impl ClassicGroup {
         self.fail_join_on_error(env, &request.member_id, begun);
     }
 
-    /// Fails the member's JoinGroup if that request ended the join phase but the new generation could not start.
+    /// Responds to the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if `begun`, the result of starting the new
+    /// generation, is an error. The member still counts as joined.
     fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
@@ -169,7 +170,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Handles a static member that rejoins without a member id: it replaces its previous incarnation (KIP-345,
+    /// Handles a static member that rejoins without a member id, such as after a restart. Replaces its member id `old`
+    /// with `new`, which needs no rebalance if the group is stable and its protocol is unchanged (KIP-345,
     /// `updateStaticMemberThenRebalanceOrCompleteJoin`).
     fn rejoin_static(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest, old: &str, new: &str) {
         let instance_id = request.group_instance_id.clone().expect("a static member has an instance id");

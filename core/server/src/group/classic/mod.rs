@@ -58,7 +58,8 @@ impl State {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InitialDelay {
     pub delay_ms: u64,
-    /// The remaining time by which the delay can be extended.
+    /// The total time, in milliseconds, by which the initial rebalance delay can still be extended as more members
+    /// join.
     pub remaining_ms: u64,
 }
 
@@ -171,7 +172,8 @@ impl ClassicGroup {
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Removes a member or a pending member.
+    /// Removes a member from the group, and picks another leader if it was the leader. Returns the member, or `None` if
+    /// the id is unknown or belongs to a client that has yet to rejoin with it.
     pub(super) fn remove(&mut self, member_id: &str) -> Option<Member> {
         let removed = self.members.remove(member_id);
         if let Some(instance_id) = removed.as_ref().and_then(|m| m.instance_id.as_ref()) {
@@ -201,7 +203,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Validates the instance id and the member id, in Kafka's order (`ClassicGroup.validateMember`).
+    /// Checks that `member_id` is in the group and, for a static member, is the current id of `instance_id`
+    /// (`ClassicGroup.validateMember`). Fails with UNKNOWN_MEMBER_ID or FENCED_INSTANCE_ID.
     pub(super) fn validate_member(&self, member_id: &str, instance_id: Option<&str>) -> Result<(), ErrorCode> {
         if let Some(instance_id) = instance_id {
             match self.static_members.get(instance_id) {
@@ -232,8 +235,9 @@ impl ClassicGroup {
         times
     }
 
-    /// Returns the protocols that every member supports. If duplicate entries disqualify every protocol, the duplicates
-    /// are ignored. Kafka fails in that case and never responds.
+    /// Returns the protocols (assignors) that every member supports. A protocol that a member lists twice is normally
+    /// left out, as in Kafka. If that leaves none, duplicates are ignored instead, whereas Kafka fails and never
+    /// responds.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
@@ -336,7 +340,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Builds the group's metadata record with these assignments (`newGroupMetadataRecord`).
+    /// Builds the (key, value) of the group's record in `__consumer_offsets` (`newGroupMetadataRecord`). `assignments`
+    /// maps each member id to the encoded assignment to store.
     pub(super) fn to_record(&self, assignments: &BTreeMap<String, Bytes>) -> (GroupMetadataKey, GroupMetadataValue) {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         bug!(AssignmentNotLogged => assignments = &BTreeMap::new());
