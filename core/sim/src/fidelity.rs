@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::seam::Listener;
 
-/// One difference from Kafka.
+/// One documented way in which Kafka Lab behaves differently from Apache Kafka.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Simplification {
     pub area: Area,
@@ -272,7 +272,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
 ];
 
-/// Returns the entries of one area, in order.
+/// Returns the description of each documented difference from Apache Kafka in `area`, in order.
 pub fn of_area(area: Area) -> impl Iterator<Item = &'static str> {
     SIMPLIFICATIONS.iter().filter(move |s| s.area == area).map(|s| s.text)
 }
@@ -284,7 +284,8 @@ pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)>
     MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES)).iter().map(|(apis, text)| (apis.as_str(), *text))
 }
 
-/// Merges adjacent rows that have the same description, and drops the conditions after the API names.
+/// Parses `table`, the `|`-separated text of `known_differences.txt`, into (comma-separated API names, description)
+/// pairs. Adjacent rows with the same description are merged, and any `:condition` after an API name is dropped.
 fn merge_rows(table: &str) -> Vec<(String, &str)> {
     let rows = table.lines().filter(|line| !line.starts_with('#'));
     let rows: Vec<(&str, &str)> =

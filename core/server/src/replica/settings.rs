@@ -70,7 +70,8 @@ impl Settings {
     }
 }
 
-/// Parses `compression.type`. `None` keeps the producer's codec (`BrokerCompressionType`).
+/// Parses `name`, a value of `compression.type`; `level` returns the configured level of a codec. Returns `None` if
+/// batches keep the producer's codec (`BrokerCompressionType`).
 fn compression(name: &str, level: impl Fn(Codec) -> i32) -> Option<Compression> {
     if name == "uncompressed" {
         return Some(Compression { codec: Codec::None, level: -1 });

@@ -5,14 +5,14 @@ use lab_runtime::seam::Time;
 
 use super::PartitionKey;
 
-/// Partitions visited in one step.
+/// The maximum number of partitions that a periodic scan visits at a time, before it pauses for other work.
 pub(super) const STEP: usize = 500;
-/// The pause between steps, which lets other work run.
+/// The pause between two batches of a periodic scan of the partitions, which lets other work run.
 const PAUSE_MS: u64 = 20;
 
 #[derive(Clone, Debug)]
 pub(super) struct Walk {
-    /// When the next step is due.
+    /// The time at which the scan visits its next batch of partitions.
     pub next: Time,
     /// The last partition visited; `None` starts from the beginning.
     pub after: Option<PartitionKey>,
@@ -23,8 +23,9 @@ impl Walk {
         Self { next, after: None }
     }
 
-    /// Records a step that visited `visited` partitions, ending at `last`, and schedules the next step. If the scan is
-    /// complete, the next one starts after `interval_ms`.
+    /// Records that a periodic scan has visited a batch of `visited` partitions, ending with `last`. A full batch is
+    /// followed by another after a short pause. A smaller one ends the scan, and the next scan starts after
+    /// `interval_ms`.
     pub(super) fn stepped(&mut self, last: Option<PartitionKey>, visited: usize, now: Time, interval_ms: u64) {
         self.after = last.filter(|_| visited == STEP);
         self.next = now.plus_ms(if self.after.is_some() { PAUSE_MS } else { interval_ms });

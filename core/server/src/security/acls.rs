@@ -7,7 +7,8 @@ use lab_protocol::wire::{
     error::ErrorCode,
 };
 
-/// The UNKNOWN enum code. Kafka fails to parse a request that contains it (`DescribeAclsRequest` and its siblings).
+/// The code for UNKNOWN in the ACL enums: resource type, pattern type, operation and permission type. Kafka fails to
+/// parse a request that contains it (`DescribeAclsRequest` and its siblings).
 const UNKNOWN: i8 = 0;
 
 fn error_message(error: ErrorCode) -> Option<String> {

@@ -29,7 +29,8 @@ use lab_runtime::{
     seam::{Listener, Part},
 };
 
-/// The context of a security request.
+/// The context for responding to an ACL, SASL or delegation token request: the request's sender, the node's
+/// configuration, and the kind of listener that received it.
 #[derive(Clone, Copy, Debug)]
 pub struct SecurityContext<'a> {
     pub reply: &'a Reply,
@@ -60,7 +61,8 @@ pub const APIS: [ApiKey; 9] = [
     ApiKey::DescribeDelegationToken,
 ];
 
-/// Returns the response frame. Returns `None` if the request is malformed, is invalid in a way that makes Kafka close
+/// Decodes `body` as an ACL, SASL or delegation token request, and returns the encoded response, which rejects it
+/// because security is disabled. Returns `None` if the request is malformed, is invalid in a way that makes Kafka close
 /// the connection, or belongs to another API.
 pub fn respond(asked: SecurityContext<'_>, body: &Bytes) -> Option<Vec<Part>> {
     match asked.reply.api_key {

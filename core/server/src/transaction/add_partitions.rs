@@ -71,7 +71,8 @@ impl Shard {
         }
     }
 
-    /// Verifies that the partition is in the producer's transaction (KIP-890).
+    /// Checks that `partition` is in the open transaction of the transactional ID `id`, and that `producer` is that
+    /// ID's current producer (KIP-890).
     pub fn verify(&self, id: &str, producer: Producer, partition: &TopicPartition) -> Result<(), ErrorCode> {
         let Entry { transaction, .. } = self.validated_entry(id, producer)?;
         if transaction.state.is_prepared() {

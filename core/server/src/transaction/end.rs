@@ -19,7 +19,8 @@ pub struct End {
     pub transaction_version: i16,
 }
 
-/// The way to handle a valid EndTxn request.
+/// The coordinator's decision on a valid EndTxn request: end the transaction, or repeat the response to a request that
+/// has already completed.
 enum Decision {
     /// The request is a retry of a completed one. Respond with this producer ID and epoch.
     Known(Producer),
@@ -64,9 +65,9 @@ impl Shard {
         Ok(())
     }
 
-    /// Aborts the open transaction and fences its producer with an epoch bump (`prepareFenceProducerEpoch`). From
-    /// transaction version 2 the abort itself bumps the epoch. In earlier versions the epoch is bumped first, to a
-    /// value that no producer receives.
+    /// Aborts the open transaction of the transactional ID `id`, and fences its producer with an epoch bump
+    /// (`prepareFenceProducerEpoch`). Once the abort is replicated, `asker` gets a response, which is the error
+    /// `refusal` if that is set. `ids` supplies a new producer ID if the epochs are exhausted.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,
@@ -95,7 +96,8 @@ impl Shard {
     }
 }
 
-/// Returns a newly allocated producer ID if this epoch bump exhausts the epochs, or -1 otherwise.
+/// Returns the producer ID to switch to once the `current` transaction ends, or -1 to keep the same one. A new ID is
+/// taken from `ids` only if the epochs are exhausted and the transaction `version` is at least 2.
 fn next_producer_id(current: &Transaction, version: i16, ids: ProducerIds) -> Result<i64, ErrorCode> {
     if version >= EPOCH_BUMP && Transaction::is_epoch_exhausted(current.producer.epoch) {
         ids().ok_or(ErrorCode::CoordinatorLoadInProgress)
@@ -112,8 +114,8 @@ fn check_producer(current: &Transaction, producer: Producer) -> Result<(), Error
     }
 }
 
-/// Validates the producer under transaction version 2, and returns whether the request is a retry. Every EndTxn bumps
-/// the epoch, so a retry carries the previous one.
+/// Checks the producer ID and epoch of an EndTxn request under transaction version 2. Returns `Ok(true)` if the request
+/// is a retry, which carries the previous epoch because every EndTxn bumps it, and `Ok(false)` if it is new.
 fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorCode> {
     let Producer { id, epoch } = current.producer;
     let before_bump = epoch.checked_sub(1) == Some(producer.epoch);
@@ -132,8 +134,9 @@ fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorC
     if is_valid { Ok(before_bump || before_rotation) } else { Err(ErrorCode::ProducerFenced) }
 }
 
-/// Decides how to handle EndTxn under transaction version 2, following the state table at
-/// `TransactionCoordinator.endTransaction`. An empty transaction can be aborted but not committed.
+/// Decides whether an EndTxn request under transaction version 2 ends the transaction, repeats an earlier response or
+/// fails. `comes_again` is set if the request is a retry. Follows the state table at
+/// `TransactionCoordinator.endTransaction`.
 fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
     match (current.state, end.committed) {
@@ -145,8 +148,9 @@ fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decisio
     }
 }
 
-/// Decides how to handle EndTxn under transaction versions below 2. There a retry looks like a new request, so a
-/// delayed EndTxn can end the next transaction (KIP-890).
+/// Decides whether an EndTxn request under transaction version 0 or 1 ends the transaction, repeats an earlier response
+/// or fails. In these versions a retry looks like a new request, so a delayed EndTxn can end the next transaction
+/// (KIP-890).
 fn decide_with_v1(current: &Transaction, end: &End) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Ongoing, PrepareAbort, PrepareCommit};
     match (current.state, end.committed) {

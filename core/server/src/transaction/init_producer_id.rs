@@ -61,7 +61,8 @@ impl Shard {
     }
 }
 
-/// Whether `expected` is the current producer ID, or the previous one of a producer that missed the ID rotation
+/// Whether the producer ID that an InitProducerId request sent in `expected` is acceptable. It must be the current ID,
+/// or the previous one if that ran out of epochs. Any ID is accepted before the first initialization
 /// (`isValidProducerId`).
 fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
     current.producer.epoch == -1

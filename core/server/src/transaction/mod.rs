@@ -60,7 +60,8 @@ impl Producer {
 #[derive(Clone, Debug)]
 pub enum Requester {
     Client(Reply),
-    /// One transaction within a batched request.
+    /// One transaction in a request that covers several. `gather` is the id of the pending response, and `transaction`
+    /// is this transaction's index in it.
     Gathered {
         gather: u64,
         transaction: usize,
@@ -88,8 +89,9 @@ pub struct Markers {
     pub partitions: BTreeSet<TopicPartition>,
 }
 
-/// An allocator of new producer IDs, which returns `None` if none are available yet.
+/// A function that allocates a new producer ID. It returns `None` if the broker has no IDs available yet.
 pub type ProducerIds<'a> = &'a mut dyn FnMut() -> Option<i64>;
 
-/// The context passed to every shard operation.
+/// The context for an operation on one `__transaction_state` partition. It gives access to the metadata and
+/// configuration, and lets the operation append records, set timers and emit effects.
 pub(crate) type Env<'a, 'c> = coordinator::Env<'a, 'c, Shard>;

@@ -33,7 +33,8 @@ impl TransactionCoordinator {
         }
     }
 
-    /// Returns the partitions that this broker coordinates, including those still loading.
+    /// Returns the index and coordinator state of each `__transaction_state` partition that this broker leads,
+    /// including those still loading.
     pub fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<Shard>)> {
         self.runtime.contexts()
     }
@@ -53,7 +54,8 @@ impl TransactionCoordinator {
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
-    /// Handles the confirmation that the partitions in `known` have written a transaction's marker.
+    /// Records that the partitions in `known` have written the commit or abort marker described by `of`. The
+    /// transaction completes once all its partitions have.
     pub fn handle_markers_written(
         &mut self,
         ctx: &mut Ctx,

@@ -42,7 +42,7 @@ impl Entry {
     }
 }
 
-/// The operation to complete once a write is replicated to the ISR or fails.
+/// The action to take when a write to `__transaction_state` is replicated to the ISR or fails.
 #[derive(Clone, Debug)]
 pub enum PendingOperation {
     Transition(Box<Transition>),
@@ -66,7 +66,8 @@ impl Shard {
         self.entries.iter().map(|(id, entry)| (id.as_str(), &entry.transaction))
     }
 
-    /// Starts a state transition by appending its record.
+    /// Starts changing the state of a transactional ID by appending the new state to `__transaction_state`. The change
+    /// takes effect once the record is replicated, and blocks other changes until then.
     pub(super) fn begin_transition(&mut self, env: &mut Env, mut transition: Transition) {
         let Some(entry) = self.entries.get_mut(&transition.transactional_id) else { return };
         let (from, to) = (entry.transaction.state, transition.next.state);
@@ -100,8 +101,8 @@ impl Shard {
         }
     }
 
-    /// Sends markers to the partition leaders once the outcome is replicated. The final record is written when all of
-    /// them have confirmed.
+    /// Has the broker send the commit or abort markers of a prepared transaction to the leaders of its partitions. A
+    /// transaction without partitions is completed immediately.
     fn send_markers(&mut self, env: &mut Env, transactional_id: &str) {
         let Some(Entry { transaction, pending, .. }) = self.entries.get_mut(transactional_id) else { return };
         let committed = transaction.state == TransactionState::PrepareCommit;
@@ -118,8 +119,9 @@ impl Shard {
         }));
     }
 
-    /// Records that these partitions have written the transaction's marker or no longer exist. Completes the
-    /// transaction once no partition remains.
+    /// Records that `partitions` have written the commit or abort marker of the transactional ID `id`, or no longer
+    /// exist. Completes the transaction once no partition remains. Ignored if `producer` shows that the marker belongs
+    /// to an earlier transaction.
     pub fn handle_markers_written(
         &mut self,
         env: &mut Env,
@@ -185,7 +187,8 @@ impl CoordinatorShard for Shard {
         };
     }
 
-    /// Does nothing, because the shard applies its own records only once they are replicated.
+    /// Does nothing when a record is appended, because a transaction's state changes only once its record is
+    /// replicated.
     fn written(&mut self, _env: &mut Env, _offset: i64, _record: TransactionRecord) {}
 
     /// Resumes the commits and aborts that the previous coordinator had prepared

@@ -26,8 +26,7 @@ impl TransactionState {
         Self::iter().find(|state| *state as i8 == code)
     }
 
-    /// Whether this state may follow `before` (`TransactionState.validPreviousStates`). A transaction without
-    /// partitions can only be aborted, and only under transaction version 2.
+    /// Whether a transaction may move from the state `before` to this state (`TransactionState.validPreviousStates`).
     pub fn may_follow(self, before: Self) -> bool {
         use TransactionState::{
             CompleteAbort, CompleteCommit, Dead, Empty, Ongoing, PrepareAbort, PrepareCommit, PrepareEpochFence,
@@ -93,8 +92,9 @@ impl Transaction {
         epoch >= i16::MAX - 1
     }
 
-    /// Returns this transaction moved to `PrepareCommit` or `PrepareAbort` (`prepareAbortOrCommit`). From transaction
-    /// version 2 the markers carry the bumped epoch, which fences late writes of this transaction.
+    /// Returns a copy of this transaction in the state `PrepareCommit` if `committed` is set, and otherwise
+    /// `PrepareAbort` (`prepareAbortOrCommit`). From transaction `version` 2 the epoch is also bumped, which fences
+    /// late writes. `next_producer_id` is the ID to switch to on completion, or -1.
     pub fn ended(&self, committed: bool, version: i16, next_producer_id: i64, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = if committed { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };
@@ -111,7 +111,8 @@ impl Transaction {
         next
     }
 
-    /// Returns the state after all markers have been written (`prepareComplete`).
+    /// Returns a copy of this prepared transaction in the state `CompleteCommit` or `CompleteAbort`, which it reaches
+    /// once all its markers have been written (`prepareComplete`).
     pub fn completed(&self, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = match self.state {

@@ -11,10 +11,12 @@ use super::{
     paths::{Object, PropertyArgs},
 };
 
-/// The budget cost of one function call or property access. Many of these scan the whole view.
+/// The cost of one function call or property access, charged against the limit on the work of evaluating an expression.
+/// It is high because many of them scan the whole cluster state.
 const CALL_WORK: usize = 20;
 
-/// The evaluation context: the evidence, the variable bindings and the work budget.
+/// The context for evaluating a goal expression: the observed cluster state and events, the variable bindings, and the
+/// remaining limit on work.
 #[derive(Clone)]
 pub struct Scope<'a> {
     pub(super) evidence: &'a Evidence,
@@ -33,7 +35,7 @@ impl<'a> Scope<'a> {
         self
     }
 
-    /// Evaluates the positional arguments.
+    /// Evaluates the positional arguments of a call and returns their values in order. Named arguments are skipped.
     pub(super) fn values(&self, args: &[Arg]) -> Result<Vec<Value>, GoalError> {
         args.iter().filter(|a| a.name.is_none()).map(|a| a.value.value(self)).collect()
     }
@@ -44,7 +46,8 @@ impl Expr {
         self.value(&Scope { budget: Budget::default(), ..scope.clone() })
     }
 
-    /// Evaluates a part of an expression, within the budget that the scope has left.
+    /// Evaluates this expression as part of a larger one. Unlike `eval`, it draws on the work limit that remains in
+    /// `scope` instead of starting with a new one.
     pub(super) fn value(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
         eval_object(self, scope).map(Object::plain)
     }
@@ -59,7 +62,8 @@ impl Expr {
     }
 }
 
-/// Evaluates one node and charges its result to the budget, which bounds both time and memory.
+/// Evaluates `expr` to a plain value or a cluster object, such as a topic. The cost is charged against the work limit
+/// in `scope`, which bounds time and memory; exceeding it is an error.
 pub(super) fn eval_object<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Object<'a>, GoalError> {
     if matches!(expr.node, Node::Call { .. } | Node::Field(..)) {
         scope.budget.spend(CALL_WORK)?;
@@ -161,7 +165,8 @@ fn binary(at: usize, op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>) -> Result<Va
     }
 }
 
-/// Evaluates a comparison, or returns `None` if `op` is not one. An ordering comparison with `none` is false.
+/// Returns the result of `left op right`, or `None` if `op` is not a comparison or `in`. An ordering comparison with
+/// the goal language's `none` value is false.
 fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
     let order = left.order(right);
     Some(match op {
@@ -180,7 +185,8 @@ fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
     })
 }
 
-/// Whether `fact` matches an event pattern with this name and these conditions.
+/// Whether the event `fact` is called `name` and satisfies all `conditions`. Each condition is paired with the value to
+/// which it compares a field of the event.
 pub(super) fn matches_pattern(fact: &Fact, name: &str, conditions: &[(&Condition, Value)]) -> bool {
     let holds = |(c, wanted): &(&Condition, Value)| compare(c.op, &fact.field(&c.field), wanted) == Some(true);
     fact.name == name && conditions.iter().all(holds)

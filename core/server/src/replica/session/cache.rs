@@ -20,7 +20,8 @@ use lab_runtime::seam::Time;
 use super::Requester;
 use crate::replica::{PartitionKey, fetch::PlannedPartition};
 
-/// Topic id (or name, if fetched by name) and partition index.
+/// Identifies a partition within a fetch session: (topic id, topic name, partition index). The name is empty if topics
+/// are fetched by id, and the id is zero if they are fetched by name.
 type CacheKey = (Uuid, Arc<str>, i32);
 
 #[derive(Clone, Debug)]
@@ -33,7 +34,8 @@ pub(super) struct Session {
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
     last_order: u64,
-    /// The partitions to read on the next fetch; all others are idle.
+    /// The keys in `order` of the partitions to read on the next fetch. All others are idle: the fetcher is up to date
+    /// on them, so they are skipped until they change.
     awake: BTreeSet<u64>,
     resting: BTreeMap<PartitionKey, u64>,
 }
@@ -69,13 +71,15 @@ impl Session {
         self.asker.replica.map(|replica| replica.id)
     }
 
-    /// Returns the cache key. A topic requested by id is keyed by its id alone.
+    /// Returns the key under which this fetch session stores the partition. The topic name is left empty if the session
+    /// fetches by topic id.
     fn key(&self, planned: &PlannedPartition) -> CacheKey {
         let name = if self.by_id { Arc::from("") } else { Arc::clone(&planned.topic) };
         (planned.topic_id, name, planned.index)
     }
 
-    /// Adds a partition or updates its fetch position. Returns its key if it was idle.
+    /// Adds a partition to the fetch session, or updates its fetch position, so that the next fetch reads it. Returns
+    /// its key if the session had been skipping it as idle, and `None` otherwise.
     pub(super) fn put(&mut self, planned: PlannedPartition) -> Option<PartitionKey> {
         let key = self.key(&planned);
         if let Some(&order) = self.index.get(&key)
@@ -100,7 +104,8 @@ impl Session {
         None
     }
 
-    /// Removes a partition. Returns its key if it was idle.
+    /// Removes a partition from the fetch session. Returns its key if the session had been skipping it as idle, and
+    /// `None` otherwise.
     pub(super) fn remove(&mut self, topic_id: Uuid, name: &Arc<str>, index: i32) -> Option<PartitionKey> {
         let order = self.index.remove(&(topic_id, Arc::clone(name), index))?;
         let key = self.order.remove(&order)?.planned.key.ok();
@@ -109,7 +114,8 @@ impl Session {
         rested
     }
 
-    /// Returns the partitions to read, in order, resolving each topic again.
+    /// Returns the partitions that this fetch must read, in response order, leaving out those that are idle (unchanged
+    /// and fully read). `resolve` is first called on each to look up its topic in the current metadata.
     pub(super) fn awake(&mut self, mut resolve: impl FnMut(&mut PlannedPartition)) -> Vec<PlannedPartition> {
         let Self { order, awake, .. } = self;
         let cached = awake.iter().filter_map(|place| {
@@ -120,15 +126,16 @@ impl Session {
         cached.collect()
     }
 
-    /// Reactivates a partition that may have changed. Returns it if it was idle.
+    /// Makes the session read partition `key` again, because it may have changed. Returns its fetch parameters if the
+    /// session had been skipping it as idle, and `None` otherwise.
     pub(super) fn wake(&mut self, key: PartitionKey) -> Option<&PlannedPartition> {
         let order = self.resting.remove(&key)?;
         self.awake.insert(order);
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Reactivates all partitions if the requester changed, since the new requester may see different data. Returns the
-    /// partitions that were idle.
+    /// Records `asker` as the session's client. If it differs from the previous one, which may have seen different
+    /// data, every partition that was skipped as idle is read again. Returns those partitions.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();
@@ -139,7 +146,8 @@ impl Session {
         rested.into_keys().collect()
     }
 
-    /// Marks a partition as idle because the fetcher is up to date. Returns whether it became idle.
+    /// Marks a partition as idle, so that fetches skip it until it changes. Returns false if it was already idle or is
+    /// not in the session.
     pub(super) fn mark_idle(&mut self, planned: &PlannedPartition, key: PartitionKey) -> bool {
         let order = self.index.get(&self.key(planned)).copied();
         let order = order.filter(|order| self.awake.remove(order));
@@ -166,7 +174,8 @@ impl Session {
         self.order.values().map(|cached| &cached.planned)
     }
 
-    /// Records the state being sent and returns whether the response must include the partition
+    /// Returns whether an incremental fetch response must include the partition: it has records (`bytes` is their
+    /// size), an error, a diverging epoch or changed offsets. Records the offsets in `data` as sent
     /// (`FetchSession.CachedPartition.maybeUpdateResponseData`).
     pub(super) fn maybe_update_response_data(
         &mut self,
