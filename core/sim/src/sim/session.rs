@@ -13,7 +13,8 @@ use super::{
     limits::{MAX_LINK_ACTIONS, MAX_LINK_BYTES, excerpt},
 };
 
-/// A compact, shareable description of a run.
+/// Everything needed to replay a simulation run: the scenario, the random seed, the timed actions and the playback
+/// position. It can be encoded as a shareable link.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Session {
     /// The scenario text, as [`Scenario::parse`] accepts it.
@@ -21,7 +22,7 @@ pub struct Session {
     pub seed: u64,
     /// The actions in time order.
     pub actions: Vec<(Time, Action)>,
-    /// The time that the user was viewing.
+    /// The playback position: the simulated time that the user was viewing, at which the link opens.
     pub cursor: Time,
 }
 
@@ -55,7 +56,8 @@ impl Session {
         Self { scenario: scenario.into(), seed, actions: Vec::new(), cursor: Time::ZERO }
     }
 
-    /// The text of the link, without `#s=`.
+    /// Encodes this session as link text, which goes after `#s=` in the web page's URL. The result does not include
+    /// that prefix.
     pub fn to_link(&self) -> String {
         let mut text = format!("1/{}/{}/c{}", escape(&self.scenario), self.seed, self.cursor.0);
         for (at, action) in &self.actions {
@@ -105,7 +107,8 @@ impl Session {
     }
 }
 
-/// Parses a time. It is capped because opening a link replays the whole run.
+/// Parses a simulated time in microseconds from a session link; `what` names the field in the error. Times beyond two
+/// hours are rejected, because opening a link replays the whole run.
 fn time(what: &'static str, text: &str) -> Result<Time, LinkError> {
     let at = Time(number(what, text)?);
     if at > FARTHEST { Err(LinkError::TooFar) } else { Ok(at) }
@@ -115,7 +118,8 @@ fn number(what: &'static str, text: &str) -> Result<u64, LinkError> {
     text.parse().map_err(|_| LinkError::Number { what, text: text.chars().take(40).collect() })
 }
 
-/// Returns four hexadecimal digits of CRC-32C, enough to detect truncation and typos.
+/// Returns the checksum that ends a session link: the low 16 bits of the CRC-32C of `text`, as four hexadecimal digits.
+/// This is enough to detect truncation and typos.
 fn check_digits(text: &str) -> String {
     format!("{:04x}", crc32c::crc32c(text.as_bytes()) & 0xffff)
 }

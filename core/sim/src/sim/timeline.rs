@@ -17,44 +17,49 @@ use super::{
     world::RetainedHistory,
 };
 
-/// The interval between keyframes, before thinning.
+/// The simulated time between keyframes, the snapshots of the simulation from which a rewind replays. Some are dropped
+/// later, once there are too many.
 const KEYFRAME_MS: u64 = 5000;
-/// The maximum number of keyframes per branch. Extra keyframes are dropped mostly far from the cursor, so seeking there
-/// replays more.
+/// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Extra ones are dropped mostly far
+/// from the playback position, so seeking there replays more.
 const MAX_KEYFRAMES: usize = 24;
-/// The minimum simulated time to replay when a seek has to rebuild evicted events.
+/// The minimum simulated time that is replayed before the target of a rewind, if the events there were evicted and must
+/// be rebuilt.
 const REPLAY_MS: u64 = 30_000;
 
-/// One line of history. Branch 0 is the original; others start from an action in the past or a changed setting.
+/// One alternative history of a simulation run. Branch 0 is the original; another is created when the user rewinds and
+/// acts, or reruns with a changed setting.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Branch {
-    /// The parent branch and the time of the fork.
+    /// The (index of the branch that this one forked from, simulated time of the fork). `None` for the original branch.
     pub parent: Option<(usize, Time)>,
-    /// The number of events before the fork.
+    /// The number of simulation events that had occurred when this branch forked from its parent.
     pub seen: u64,
     pub actions: Vec<(Time, Action)>,
     /// The furthest time to which the branch has run.
     pub head: Time,
-    /// The change that this branch makes to its parent's cluster, if it is a rerun: a setting in scenario syntax, or
-    /// the summary from [`Scenario::unlike`].
+    /// The configuration change, if this branch reruns its parent from the start with a different cluster. It is a
+    /// setting in scenario syntax, or the summary from [`Scenario::unlike`].
     pub setting: Option<String>,
 }
 
-/// A world that can be rewound.
+/// A simulation that can be rewound and replayed. Applying an action after a rewind starts a new branch of history, and
+/// the old one is kept.
 #[derive(Clone)]
 pub struct Timeline {
     world: World,
     branches: Vec<Branch>,
-    /// Each branch's keyframes in time order, starting with the initial world. Keyframes omit the event history,
-    /// because they could not share its memory.
+    /// For each branch, snapshots of the simulation in time order, from which a rewind replays. The first is the
+    /// initial state. Snapshots omit the event history, because they could not share its memory.
     keyframes: Vec<Vec<Rc<World>>>,
-    /// Each branch's event history as of its furthest point.
+    /// For each branch, the recent events and network frames as of the furthest time to which it has run.
     memories: Vec<RetainedHistory>,
     current: usize,
 }
 
 impl Timeline {
-    /// Opens a session and runs it to its cursor or, if it has none, to the scenario's opening time.
+    /// Creates a timeline from `session`, and runs it to the session's playback position. If that is zero, runs it to
+    /// the scenario's opening time instead. Fails if the scenario does not parse.
     pub fn new(session: &Session) -> Result<Self, String> {
         let (mut timeline, cursor) = Self::at_start(session)?;
         timeline.seek(cursor);
@@ -82,22 +87,24 @@ impl Timeline {
         }
     }
 
-    /// The world at the cursor.
+    /// Returns the simulation's state at the current playback position.
     pub fn world(&self) -> &World {
         &self.world
     }
 
-    /// The cursor.
+    /// Returns the current playback position, in simulated time.
     pub fn now(&self) -> Time {
         self.world.now()
     }
 
-    /// The furthest time to which the current branch has run: the right end of the slider.
+    /// Returns the furthest simulated time to which the current branch has run. The web page uses it as the right end
+    /// of the time slider.
     pub fn head(&self) -> Time {
         self.branches[self.current].head
     }
 
-    /// Moves the cursor to any time, even beyond the head. The same time always gives the same state.
+    /// Moves the playback position to the simulated time `to`, rewinding or running the simulation as needed. `to` may
+    /// be later than the simulation has run so far. The same time always gives the same state.
     pub fn seek(&mut self, to: Time) {
         if to < self.now() {
             self.save_history();
@@ -106,7 +113,8 @@ impl Timeline {
         self.run(to, &mut usize::MAX.clone(), None);
     }
 
-    /// Saves the current branch's event history before the cursor leaves it.
+    /// Saves the simulation's recent events for the current branch, if they go further than those already saved. Called
+    /// before a rewind or a change of branch, which would lose them.
     fn save_history(&mut self) {
         let known = &mut self.memories[self.current];
         if known.events.len() < self.world.events.len() {
@@ -114,7 +122,8 @@ impl Timeline {
         }
     }
 
-    /// Restores the current branch from a keyframe at or before `at`.
+    /// Resets the simulation to a saved snapshot of the current branch at or before time `at`; the caller then runs it
+    /// forward. Picks an earlier snapshot if evicted events must be rebuilt by replay.
     fn restore(&mut self, at: Time) {
         let (frames, memory) = (&self.keyframes[self.current], &self.memories[self.current]);
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
@@ -125,15 +134,16 @@ impl Timeline {
         self.world.restore_history(memory);
     }
 
-    /// Runs towards `to` for at most `max_steps` steps, to fit a frame's budget. Returns true if `to` was reached or
-    /// the world has halted.
+    /// Runs the simulation towards time `to`, but for at most `max_steps` steps, so that the work fits in one animation
+    /// frame. Returns `true` if `to` was reached or the simulation has halted.
     pub fn play(&mut self, to: Time, max_steps: usize) -> bool {
         let mut budget = max_steps;
         self.run(to, &mut budget, None);
         self.world.halted().is_some() || self.now() >= to && self.world.next_at().is_none_or(|at| at > to)
     }
 
-    /// Applies `action` at the cursor. If the cursor is in the branch's past, this forks a new current branch.
+    /// Applies `action` at the current playback position. If the user has rewound, this starts a new branch of history
+    /// and switches to it, so the old future is kept. Fails if the action is rejected.
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         let (done, seen) = (self.world.actions().len(), self.world.events.len() as u64);
         self.world.act(action)?;
@@ -148,7 +158,8 @@ impl Timeline {
         Ok(())
     }
 
-    /// Forks a new branch at the cursor. The parent branch keeps its future.
+    /// Starts a new branch of history at the current playback position, and switches to it. The parent branch keeps its
+    /// later actions and events.
     pub fn fork(&mut self) {
         self.save_history();
         self.branch_off(self.world.actions().len(), self.world.events.len() as u64);
@@ -165,8 +176,8 @@ impl Timeline {
         Ok(())
     }
 
-    /// Like [`Self::vary`], but leaves the cursor at the start so that the caller can replay a long run incrementally.
-    /// Returns the time to run to.
+    /// Starts a new branch that reruns the same seed and actions with one changed `setting`, like [`Self::vary`], but
+    /// does not run it. Returns the previous playback position, so that the caller can replay up to it incrementally.
     ///
     /// # Errors
     /// Fails if the setting is unknown or changes nothing.
@@ -176,8 +187,8 @@ impl Timeline {
         Ok(self.rerun(scenario, actions, setting.trim().into()))
     }
 
-    /// Starts a new branch that reruns the same seed and actions in the scenario given by `text`. Leaves the cursor at
-    /// the start, and returns the time to run to.
+    /// Starts a new branch that reruns the same seed and actions in the scenario given by `text`, but does not run it.
+    /// Returns the previous playback position, for the caller to replay up to.
     ///
     /// # Errors
     /// Fails if the text does not parse or describes the same cluster.
@@ -203,8 +214,8 @@ impl Timeline {
         now
     }
 
-    /// Returns the branch that the current one reruns with changed settings, or `None` if neither the current branch
-    /// nor an ancestor is a rerun.
+    /// If the current branch is a rerun with changed settings, or descends from one, returns the index of the branch
+    /// that was rerun. Otherwise returns `None`.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -213,7 +224,8 @@ impl Timeline {
         branch.parent.map(|(original, _)| original)
     }
 
-    /// Creates a new current branch that shares the first `done` actions with its parent.
+    /// Creates a branch at the current playback position and switches to it. It inherits the first `done` actions of
+    /// its parent, and `seen` is the number of events before the fork.
     fn branch_off(&mut self, done: usize, seen: u64) {
         let (now, current) = (self.now(), self.current);
         let actions = self.branches[current].actions[..done].to_vec();
@@ -225,9 +237,9 @@ impl Timeline {
         self.current = self.branches.len() - 1;
     }
 
-    /// Moves the cursor to the next event that satisfies `wanted` (see [`super::visible`], [`super::interesting`]) and
-    /// returns that event. Returns `None` if there is none within `limit_ms` of simulated time; the cursor then stays
-    /// where it was, unless the world halted.
+    /// Runs the simulation to the next event that satisfies `wanted` (see [`super::visible`], [`super::interesting`]),
+    /// and returns that event. Returns `None` if there is none within `limit_ms` of simulated time; the playback
+    /// position is then unchanged, unless the simulation halted.
     pub fn next_event(&mut self, wanted: fn(&Event) -> bool, limit_ms: u64) -> Option<Event> {
         let (before, head) = (self.world.clone(), self.head());
         let found = self.run(self.now().plus_ms(limit_ms), &mut usize::MAX.clone(), Some(wanted));
@@ -238,7 +250,8 @@ impl Timeline {
         found
     }
 
-    /// Moves the cursor back to the latest earlier event that satisfies `wanted`, and returns that event.
+    /// Rewinds to the most recent event before the playback position that satisfies `wanted`, and returns that event.
+    /// Returns `None`, without moving, if there is none.
     pub fn previous_event(&mut self, wanted: fn(&Event) -> bool) -> Option<Event> {
         let now = self.now();
         let find = |world: &World| world.events().iter().rev().find(|e| e.at < now && wanted(e)).cloned();
@@ -248,7 +261,8 @@ impl Timeline {
         Some(found)
     }
 
-    /// Returns the facts and bytes of a frame, replaying to rebuild them if they were evicted.
+    /// Returns the summary and raw bytes of the request or response whose `Sent` event has the id `event`. Replays the
+    /// current branch to rebuild them if they were evicted, and returns `None` if there is no such frame.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         if let Some(found) = self.world.frame(event) {
             return Some(found);
@@ -258,8 +272,8 @@ impl Timeline {
             .or_else(|| self.replay_intervals(self.head()).find_map(|world| world.frame(event)))
     }
 
-    /// Replays the intervals between keyframes up to `to`, newest first. Each returned world holds the events of its
-    /// interval.
+    /// Lazily replays the current branch up to time `to`, one interval between saved snapshots at a time, newest first.
+    /// Yields the simulation at the end of each interval, which holds that interval's events.
     fn replay_intervals(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {
@@ -278,7 +292,8 @@ impl Timeline {
         self.current
     }
 
-    /// Switches to another branch, with the cursor at `at`, capped at the branch's head.
+    /// Makes the branch with index `branch` current, and moves the playback position to `at`, or to the furthest time
+    /// that branch has run if that is earlier. Fails if there is no such branch.
     pub fn switch(&mut self, branch: usize, at: Time) -> Result<(), String> {
         let head = self.branches.get(branch).ok_or_else(|| format!("there is no branch {branch}"))?.head;
         self.save_history();
@@ -288,8 +303,8 @@ impl Timeline {
         Ok(())
     }
 
-    /// Returns a branch's world at `at`, run forward without further actions if that is beyond its head. The timeline
-    /// is unchanged.
+    /// Returns a copy of the simulation at time `at` in the branch with index `branch`, leaving the timeline unchanged.
+    /// If the branch has not run that far, the copy runs on with no further actions.
     pub fn world_of(&self, branch: usize, at: Time) -> Result<World, String> {
         let mut other = self.clone();
         other.switch(branch, at)?;
@@ -316,14 +331,16 @@ impl Timeline {
         a.iter().find_map(common).unwrap_or(Time::ZERO)
     }
 
-    /// Returns the current branch and cursor as a session.
+    /// Returns a replayable session with the scenario, the seed, all actions of the current branch and the playback
+    /// position.
     pub fn session(&self) -> Session {
         let actions = self.branches[self.current].actions.clone();
         Session { scenario: self.world.scenario().name.clone(), seed: self.world.seed(), actions, cursor: self.now() }
     }
 
-    /// Runs forward to `to`, applying the branch's actions and taking keyframes. Stops early if `budget` runs out or a
-    /// `wanted` event occurs. Returns that event, after finishing its instant.
+    /// Runs the simulation forward to `to`, applying the branch's recorded actions and saving snapshots. `budget` is
+    /// the number of steps left; it is decremented, and the run stops at zero. If an event satisfies `wanted`, stops at
+    /// the end of that instant and returns the event.
     fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
         while self.world.halted().is_none() {
             self.keep_keyframe();
@@ -365,7 +382,8 @@ impl Timeline {
         Time::from_ms((self.now().as_ms() / KEYFRAME_MS + 1) * KEYFRAME_MS)
     }
 
-    /// Takes a keyframe if one is due at the current time and does not exist yet.
+    /// Saves a snapshot of the simulation for later rewinds, if one is due at the current time and does not exist yet.
+    /// Drops another snapshot if the branch then has too many.
     fn keep_keyframe(&mut self) {
         let now = self.now();
         let frames = &mut self.keyframes[self.current];

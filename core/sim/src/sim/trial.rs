@@ -14,20 +14,21 @@ use lab_runtime::{
 
 use super::{Draft, ExternalResponse, Line, Scenario, Session, World, scenario::TopicSpec, write};
 
-/// The time by which every client must be served.
+/// The simulated time by which a scenario's trial run must have a working cluster that serves every client.
 const DEADLINE: Time = Time::from_ms(40_000);
-/// The interval between checks.
+/// The simulated time between checks of whether the cluster in a trial run serves every client yet.
 const CHECK_INTERVAL_MS: u64 = 500;
-/// The timeout for a response.
+/// The simulated time that a trial run waits for the CreateTopics response that explains why a topic is missing.
 const RESPONSE_TIMEOUT_MS: u64 = 5000;
-/// The step limit: about a few seconds of work in a browser.
+/// The maximum number of simulator steps in a scenario's trial run, which is a few seconds of work in a browser.
 const MOST_STEPS: usize = 400_000;
 
-/// The message when no single setting is the cause. The fuzzer has never triggered it.
+/// The hint shown when a scenario fails its trial run and no single setting can be blamed. The fuzzer has never
+/// triggered it.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
-/// Runs the trial and returns a session whose cursor is at or after the time at which the cluster starts serving. The
-/// error is a sentence that names what to change.
+/// Tests that the scenario `text` gives a working cluster, by running it once without its scheduled faults. Returns a
+/// session that opens once the cluster serves every client. The error is a sentence that tells the user what to change.
 pub fn begin(text: &str, seed: u64) -> Result<Session, String> {
     if let Some(wrong) = Draft::new(text).wrong() {
         return Err(wrong.into());
@@ -44,13 +45,15 @@ pub fn begin(text: &str, seed: u64) -> Result<Session, String> {
 }
 
 enum Unserved {
-    /// A description of the node, topic or client that is not served.
+    /// The cluster did not start working. The text says which node, topic or client failed, or which limit was
+    /// exceeded.
     Somebody(String),
     /// The cluster's error message for a topic that it rejected.
     Refused(String),
 }
 
-/// Runs the scenario and returns the time at which every client is served.
+/// Runs the scenario without its scheduled faults. Returns the simulated time at which all brokers, topics and clients
+/// are first seen working, or the reason why that did not happen in time.
 fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
     let mut world = World::new(Scenario { accidents: Vec::new(), ..scenario.clone() }, seed);
     world.set_tracing(false);
@@ -80,7 +83,8 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
     }
 }
 
-/// Sends a validate-only CreateTopics for the missing topics, to obtain the cluster's error message.
+/// Returns the cluster's reason for not creating one of the scenario's topics, obtained by sending a validate-only
+/// CreateTopics request for each missing topic. Returns `None` if no request yields an error message.
 fn topic_creation_error(world: &mut World, scenario: &Scenario) -> Option<String> {
     const VERSION: i16 = 5;
     let view = world.view();
@@ -125,7 +129,8 @@ fn unserved(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     unwritten(view, scenario).or_else(|| unread(view, scenario))
 }
 
-/// Returns each producer and topic that has traffic during the trial.
+/// Returns a (producer's node id, topic) pair for each stream of generated records that starts before the trial run's
+/// deadline.
 fn sends(scenario: &Scenario) -> impl Iterator<Item = (lab_common::id::NodeId, &str)> {
     let traffic = scenario.traffic.iter().filter(|traffic| traffic.from < DEADLINE);
     let traffic = traffic.flat_map(|traffic| traffic.producers.iter().map(|id| (*id, traffic.topic.as_str())));
@@ -161,8 +166,9 @@ fn unread(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     None
 }
 
-/// Finds the setting that keeps the cluster from serving, and returns a hint to change it. Bisects for the shortest
-/// prefix of the explicit settings whose removal lets the cluster serve, and blames the last setting in that prefix.
+/// Finds the setting that keeps the scenario's cluster from working, and returns a hint such as "Change rf=3 of topic
+/// orders". It bisects by rerunning the scenario with more or fewer of its explicit settings removed. Returns `None` if
+/// removing them does not help.
 fn blamed(scenario: &Scenario, seed: u64) -> Option<String> {
     let lines = scenario.lines();
     let choices = lines.iter().enumerate().flat_map(|(i, line)| (0..line.choices.len()).map(move |j| (i, j)));

@@ -89,7 +89,8 @@ impl World {
         }
     }
 
-    /// Saves the process's view before it exits or is paused.
+    /// Saves a snapshot of node `ix`'s displayed state (for a tool, its output) before its process exits or is paused,
+    /// so that it can still be shown.
     pub(super) fn save_last_view(&mut self, ix: NodeIndex) {
         let belief = self.live_node_view(ix);
         let node = &mut self.nodes[ix];

@@ -8,21 +8,23 @@ use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Ti
 /// How long a run continues after the last action, so that broker sessions can expire and new leaders be elected.
 const AFTERMATH_MS: u64 = 20_000;
 
-/// Compares a scenario with and without one changed setting. Both runs replay the session's actions at the same
-/// instants, wherever they are applicable.
+/// An experiment that runs a scenario with and without one changed setting. Both runs replay a session's actions at the
+/// same simulated times, skipping any that no longer apply.
 #[derive(Clone, Debug)]
 pub struct WhatIf {
     as_it_is: Scenario,
     changed: Scenario,
     actions: Vec<(Time, Action)>,
-    /// The same actions, rewritten so that they do not override the new setting.
+    /// The actions for the run with the changed setting. They equal `actions`, except that any action that sets the
+    /// same config uses the new value.
     overruled: Vec<(Time, Action)>,
     until: Time,
 }
 
 impl WhatIf {
-    /// Creates a comparison for `setting`, given in scenario syntax: `min.insync.replicas=1`. Runs end at the session's
-    /// cursor, or later if an action came shortly before it.
+    /// Prepares to compare `session` with and without `setting`, given in scenario syntax such as
+    /// `min.insync.replicas=1`. Both runs end at the session's playback position, or 20 seconds after its last action
+    /// if that is later.
     ///
     /// # Errors
     /// Fails if the setting does not exist or changes nothing.
@@ -35,7 +37,7 @@ impl WhatIf {
         Ok(Self { as_it_is, changed, actions: session.actions.clone(), overruled, until })
     }
 
-    /// Runs both variants with `seed` and returns their outcomes, the baseline first.
+    /// Runs the scenario twice with `seed`, and returns the metrics as `[without the changed setting, with it]`.
     pub fn run(&self, seed: u64) -> [Outcome; 2] {
         [(&self.as_it_is, &self.actions), (&self.changed, &self.overruled)].map(|(scenario, actions)| {
             let mut timeline = Timeline::of(World::new(scenario.clone(), seed), actions.clone());
@@ -45,8 +47,8 @@ impl WhatIf {
     }
 }
 
-/// Rewrites `actions` so that `setting` stays in force: `kafka-configs --add-config KEY=VALUE` and similar actions get
-/// the new value.
+/// Returns a copy of `actions` in which none overrides `setting`, given as `KEY=VALUE`. Any action that sets the same
+/// config, such as `kafka-configs --add-config`, gets the new value instead.
 pub(super) fn override_in_actions(actions: &[(Time, Action)], setting: &str) -> Vec<(Time, Action)> {
     let setting = normalize(setting);
     let Some((key, new)) = setting.split_once('=') else { return actions.to_vec() };

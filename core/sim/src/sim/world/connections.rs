@@ -68,8 +68,8 @@ impl World {
         self.push_at(key, side, Item::Frame { bytes, sent }, arrives_at);
     }
 
-    /// Concatenates the parts of a frame. Returns `None` if a file changed after it was sliced, which would tear the
-    /// frame.
+    /// Concatenates the `parts` of an outgoing frame, reading file slices from node `ix`'s disk. Returns `None` if a
+    /// file changed after it was sliced or cannot be read, since the frame would be corrupt.
     fn assemble_frame(&self, ix: NodeIndex, mut parts: Vec<Part>) -> Option<Bytes> {
         if let [Part::Bytes(bytes)] = &mut parts[..] {
             return Some(std::mem::take(bytes));
@@ -98,7 +98,8 @@ impl World {
         self.net.conns.get(&key)?.ends.iter().position(|end| end.node == node && end.id == id)
     }
 
-    /// Sends `item` from end `side` of the connection.
+    /// Queues `item` for delivery on connection `key` after the link's latency. `side` is the sending end: 0 for the
+    /// node that opened the connection, 1 for the other. `extra_bytes` adds the time to transmit that many bytes.
     pub(super) fn push(&mut self, key: ConnKey, side: usize, item: Item, extra_bytes: usize) {
         let Some(conn) = self.net.conns.get(&key) else { return };
         let (from, to) = conn.path(side);
@@ -116,7 +117,8 @@ impl World {
         self.schedule(key, side);
     }
 
-    /// Schedules the arrival of a flow's first item, unless it is already scheduled.
+    /// Schedules the arrival of the oldest item that end `side` of connection `key` has sent (0 is the end that opened
+    /// it). Does nothing if no item is queued or an arrival is already scheduled.
     pub(in crate::sim) fn schedule(&mut self, key: ConnKey, side: usize) {
         let now = self.now;
         let Some(conn) = self.net.conns.get_mut(&key) else { return };
@@ -191,8 +193,8 @@ impl World {
         }
     }
 
-    /// Handles an arriving SYN. The kernel accepts it even for a paused process, and rejects it if the process is down
-    /// or not yet listening.
+    /// Handles the TCP SYN of connection `key` at its target. The connection is accepted even if the process is paused,
+    /// and refused if it is down or not yet listening. On a cut link the SYN is retried until the attempt times out.
     pub(super) fn handle_syn(&mut self, key: ConnKey) {
         let Some((from, to)) = self.net.conns.get(&key).map(|c| c.path(0)) else { return };
         let cut = self.net.link(from, to).cut || self.net.link(to, from).cut;
@@ -234,7 +236,8 @@ impl World {
         }
     }
 
-    /// Closes one end, which receives nothing further. The peer sees the close after all earlier frames have arrived.
+    /// Closes node `ix`'s end of connection `conn`, which receives nothing further. The peer sees the close after all
+    /// earlier frames have arrived. `cause` is the event that led to the close.
     pub(in crate::sim) fn close(&mut self, ix: NodeIndex, conn: ConnId, cause: Option<EventId>) {
         let Some(key) = self.nodes[ix].conns.remove(&conn) else {
             self.complete_external_request(conn, ExternalResponse::Closed);

@@ -8,7 +8,7 @@ use lab_storage::disk::MemDisk;
 use super::{World, queue::ScheduledTask};
 use crate::sim::network::NodeIndex;
 
-/// The outcome of an external request.
+/// The outcome of a request sent directly to a server with `World::request`, without a simulated client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExternalResponse {
     Frame(Bytes),
@@ -20,17 +20,18 @@ pub enum ExternalResponse {
     Nothing,
 }
 
-/// The pending external request.
+/// A request sent directly to a server with `World::request`: its connection, and its response once there is one.
 #[derive(Clone, Debug)]
 pub(super) struct ExternalRequest {
     pub(super) conn: ConnId,
     pub(super) answer: ExternalResponse,
 }
 
-/// How long an external client keeps its connection open.
+/// The simulated time after which the connection of a fire-and-forget request (`World::post`) is closed.
 const EXTERNAL_TIMEOUT_MS: u64 = 30_000;
 
-/// The base of external connection IDs, far above those that the world allocates.
+/// The base of the connection ids for requests sent directly to a server, without a simulated client. It is far above
+/// the ids of simulated connections, so they cannot collide.
 const FIRST_CONN: u64 = 1 << 40;
 
 impl World {
@@ -72,7 +73,8 @@ impl World {
         answer
     }
 
-    /// Sends a request like [`Self::request`], but does not wait for the response. The connection closes after a timeout.
+    /// Sends a request `frame` directly to server `ix`, like [`Self::request`], but returns at once and discards the
+    /// response. `cause` is the event that led to the request. The connection closes after a timeout.
     pub(in crate::sim) fn post(&mut self, ix: NodeIndex, frame: Bytes, cause: Option<EventId>) {
         let listener = self.nodes[ix].role.listener();
         self.asked += 1;
@@ -95,7 +97,8 @@ impl World {
         Ok(&mut self.nodes[ix].disk)
     }
 
-    /// Stores a server's response to the pending external request.
+    /// Stores `answer` as the outcome of the request that `World::request` is waiting for. Does nothing if `conn` is
+    /// not that request's connection, or if it already has an outcome.
     pub(super) fn complete_external_request(&mut self, conn: ConnId, answer: ExternalResponse) {
         if self.outside.as_ref().is_some_and(|o| o.conn == conn && o.answer == ExternalResponse::Nothing) {
             self.outside = Some(ExternalRequest { conn, answer });

@@ -15,13 +15,16 @@ use crate::{
     sim::{network::Item, node::Node},
 };
 
-/// The sustained limit on steps per simulated millisecond. A burst may exceed it by `BURST_STEPS` in total. A cluster
-/// handling 1,000 records per second takes about five steps per millisecond.
+/// The highest sustained number of simulator steps per simulated millisecond; a run that exceeds it by more than
+/// `BURST_STEPS` in total is halted. A cluster handling 1,000 records per second takes about five steps per
+/// millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
-/// The number of bytes sent that count as one extra step, since sending them takes about as long.
+/// The number of bytes sent on the simulated network that count as one extra simulator step in a step budget, since
+/// sending them takes about as much real time.
 const STEP_BYTES: u64 = 2048;
-/// The memory limit for logs and queued records. `MAX_TIMELINE_MIB` is lower, because a timeline runs in a browser.
+/// The memory in MiB that logs and queued records may use before the simulation is halted. A rewindable timeline has
+/// the lower limit `MAX_TIMELINE_MIB`, because it runs in a browser.
 const MAX_MIB: u64 = 1024;
 const MAX_TIMELINE_MIB: u64 = 512;
 /// The limit on files across all disks. A replica starts with about four files, and each further segment adds about
@@ -29,19 +32,23 @@ const MAX_TIMELINE_MIB: u64 = 512;
 const MAX_FILES: usize = 100_000;
 /// The limit on replicas across all partitions, however they were created.
 const MAX_REPLICAS: usize = 20_000;
-/// The number of steps between replica counts. It is small because one request can create thousands of replicas.
+/// The number of simulator steps between checks of the cluster's replica count against its limit. It is small because
+/// one request can create thousands of replicas.
 const COUNT_STEPS: u64 = 32;
-/// The size limit on frames kept for inspection. Beyond it they are dropped, and replay restores them.
+/// The maximum total size of the network frames kept for inspection. Beyond it they are all dropped; replaying the run
+/// can rebuild them.
 const MAX_KEPT_FRAME_BYTES: usize = 64 << 20;
 /// The estimated memory of a queued input or record, without its payload.
 const ITEM_BYTES: usize = 200;
 /// Memory is measured every `MEASURE_STEPS` steps or `MEASURE_BYTES` bytes sent, whichever comes first.
 const MEASURE_STEPS: u64 = 4096;
 const MEASURE_BYTES: u64 = 8 << 20;
-/// Replica files are deduplicated each time the disks have grown by this much.
+/// The growth of the simulated disks, in bytes, after which the replicas' identical files are deduplicated again to
+/// save memory.
 const SHARE_BYTES: u64 = 64 << 20;
 
-/// The reason why a world halted permanently.
+/// The time at which, and the reason why, a simulation was stopped permanently, for example for exceeding a memory or
+/// step limit.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("the simulation stopped at {} ms: {why}", at.as_ms())]
 pub struct Halt {
@@ -52,9 +59,11 @@ pub struct Halt {
 #[derive(Clone, Default)]
 pub(super) struct Guard {
     pub halt: Option<Halt>,
-    /// Whether keyframes hold on to old segments, so that retention frees no memory.
+    /// Whether a timeline has saved snapshots of this world. They keep deleted log segments alive, so retention frees
+    /// no memory.
     pub has_keyframes: bool,
-    /// Steps taken beyond [`STEPS_PER_MS`], as of `counted_ms`.
+    /// The backlog of simulator steps taken beyond the allowed rate of [`STEPS_PER_MS`], as of the simulated
+    /// millisecond `counted_ms`.
     excess_steps: u64,
     counted_ms: u64,
     /// The metadata offset at which replicas were last counted.
@@ -86,7 +95,8 @@ impl World {
         self.guard.halt.as_ref()
     }
 
-    /// Takes a step and returns its cost in steps, which is higher when it sent large frames.
+    /// Runs one simulator step, and returns its cost for step budgets: 1, plus 1 for every `STEP_BYTES` bytes that it
+    /// sent on the network.
     pub(in crate::sim) fn weighed_step(&mut self) -> usize {
         let before = self.guard.sent_bytes;
         self.step();
@@ -97,7 +107,8 @@ impl World {
         self.guard.halt.get_or_insert(Halt { at: self.now, why });
     }
 
-    /// Accounts for the step that was just taken.
+    /// Counts the simulator step that was just taken, and halts the simulation if simulated time has stopped advancing.
+    /// Also periodically checks the limits on memory, files and replicas.
     pub(super) fn guard_step(&mut self) {
         let (guard, ms) = (&mut self.guard, self.now.as_ms());
         let allowed = (ms - guard.counted_ms).saturating_mul(STEPS_PER_MS);
@@ -156,7 +167,8 @@ impl World {
         }
     }
 
-    /// The size of all files, with the replicas of a file counted once.
+    /// Returns the total size of the files on all simulated disks. A path that exists on several disks, as with
+    /// replicas, counts once at its largest size.
     fn distinct_disk_bytes(&self) -> u64 {
         let mut longest: BTreeMap<&str, u64> = BTreeMap::new();
         for (path, len) in self.nodes.iter().flat_map(|node| node.disk.files()) {

@@ -18,11 +18,13 @@ use crate::{
     },
 };
 
-/// The number of inputs between checks that a process left no work pending.
+/// The number of node inputs between runs of the check that a server finished all work for its last input, and would
+/// produce no output if woken again.
 const DRAIN_CHECK_INTERVAL: u64 = 499;
 
 impl World {
-    /// Passes the node's new state to the checkers. Client results are drained even when checking is off.
+    /// Runs the invariant checkers on node `ix` after it has handled an input. Also takes a client's delivery reports
+    /// and consumed records, even when checking is off, so that they do not accumulate.
     pub(super) fn check(&mut self, ix: NodeIndex) {
         let now = self.clock();
         let node = &mut self.nodes[ix];
@@ -62,8 +64,8 @@ impl World {
         self.check_drained(ix);
     }
 
-    /// Checks that an input was processed completely: a state machine with no deadline due must produce no output when
-    /// woken immediately. The check runs periodically, on a clone.
+    /// Checks that server `ix` finished all work for its last input: unless a deadline is due, waking it again must
+    /// produce no output. Runs only every `DRAIN_CHECK_INTERVAL` calls, and on a clone of the server.
     fn check_drained(&mut self, ix: NodeIndex) {
         self.checked += 1;
         let node = &self.nodes[ix];
@@ -96,7 +98,8 @@ impl World {
         }
     }
 
-    /// Checks a response that a server sends.
+    /// Passes the response `frame` that server `ix` sends on `conn` to the invariant checkers and the coverage
+    /// counters, and records any violations.
     pub(super) fn check_response(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
         let node = &self.nodes[ix];
         if let Some(reach) = &mut self.reach {
@@ -108,7 +111,8 @@ impl World {
         self.report_findings(ix, None, found);
     }
 
-    /// Records the checkers' findings for a node as events.
+    /// Records what the invariant checkers `found` on node `ix`: violations and lost records become events, and skipped
+    /// checks and coverage are noted. `cause` is the event that led to the findings.
     pub(super) fn report_findings(&mut self, ix: NodeIndex, cause: Option<EventId>, found: Findings) {
         if let Some(reach) = &mut self.reach {
             found.came_by.iter().for_each(|what| reach.cover(what));

@@ -66,7 +66,8 @@ const DISK_BYTES_PER_EVENT: u64 = 128;
 /// The minimum number of events retained, regardless of log size.
 const MIN_KEPT_EVENTS: usize = 20_000;
 
-/// One simulated cluster. `Clone` forks it; the forks share their older data.
+/// One deterministic simulation of a Kafka cluster, with its nodes, clients, network, disks and clock. A clone
+/// continues independently, and shares older data with the original to save memory.
 #[derive(Clone)]
 pub struct World {
     pub(in crate::sim) scenario: Arc<Scenario>,
@@ -86,7 +87,7 @@ pub struct World {
     frames: History<(EventId, Bytes)>,
     pub(in crate::sim) tracing: bool,
     hash: Fold,
-    /// Whether newly started processes are recorded.
+    /// Whether each process that starts gets a recorder, whose output `recordings` returns.
     recording: bool,
     /// The recordings of processes that have exited.
     recordings: Vec<Bytes>,
@@ -97,21 +98,26 @@ pub struct World {
     /// The time at which each violation was found.
     violated_at: Vec<Time>,
     frames_delivered: u64,
-    /// The number of external requests sent so far.
+    /// The number of requests injected so far from outside the simulated network. It gives each one a unique connection
+    /// id.
     asked: u64,
     outside: Option<external::ExternalRequest>,
     pub(in crate::sim) topic_names: TopicNames,
     /// The invariant checkers, or `None` if checking is off.
     pub(in crate::sim) checks: Option<Box<Checks>>,
     records_lost: u64,
-    /// The names of the exemptions that have waived a check.
+    /// The names of the known cases in which an invariant check was skipped during this run, because Kafka makes no
+    /// guarantee there.
     pub(in crate::sim) exempted: std::collections::BTreeSet<&'static str>,
-    /// The coverage of this run, or `None` if it is not collected.
+    /// Counts of the situations that this run reached (event kinds, API error codes and invariant cases), or `None` if
+    /// fuzzer coverage is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
-    /// The number of inputs checked so far.
+    /// The number of node inputs after which the invariant checkers have run. It is used to run one expensive check
+    /// only periodically.
     checked: u64,
     guard: guard::Guard,
-    /// Records per second and record size of each active load, by producer and topic.
+    /// The active streams of generated records. Maps (producer's node index, topic) to (records per second, bytes per
+    /// record).
     pub(in crate::sim) loads: BTreeMap<(NodeIndex, String), (u32, u32)>,
     /// A buffer for a state machine's outputs, reused between steps.
     outputs: Vec<Output>,
@@ -125,7 +131,8 @@ pub(in crate::sim) struct RetainedHistory {
 }
 
 impl RetainedHistory {
-    /// Returns the facts and bytes of a retained frame, identified by its `Sent` event.
+    /// Returns the summary and raw bytes of the request or response whose `Sent` event has the id `event`, or `None` if
+    /// it is not retained.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
@@ -144,8 +151,8 @@ impl World {
         RetainedHistory { events: self.events.clone(), frames: self.frames.clone() }
     }
 
-    /// Drops old events to offset the memory of growing logs. Log bytes cannot be discarded, whereas replay restores
-    /// events.
+    /// Lowers the number of retained events and frames as the simulated disks grow, to bound memory; replay can rebuild
+    /// them. Also deduplicates the replicas' files. The timeline calls this before it saves a snapshot.
     pub(in crate::sim) fn trim_history(&mut self) {
         self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
@@ -160,7 +167,8 @@ impl World {
         Self { events: self.events.forgotten(), frames: self.frames.forgotten(), ..self.clone() }
     }
 
-    /// Restores retained events and frames from a later state of the same run, up to this world's position.
+    /// Refills this world's evicted events and frames from `later`, the history of the same run at a later time.
+    /// Anything that happened after this world's current state is left out.
     pub(in crate::sim) fn restore_history(&mut self, later: &RetainedHistory) {
         if later.events.first() < self.events.first() {
             self.events = later.events.until(self.events.len());
@@ -257,7 +265,8 @@ impl World {
         world
     }
 
-    /// Replays a session's actions up to its cursor. Fails if the world halts before the cursor.
+    /// Creates the simulation that `session` describes, and replays its actions up to its playback position. Fails if
+    /// the scenario does not parse or the simulation halts on the way.
     pub fn from_session(session: &Session) -> Result<Self, String> {
         let mut world = Self::new(Scenario::parse(&session.scenario)?, session.seed);
         for (at, action) in session.actions.iter().filter(|(at, _)| *at <= session.cursor) {
@@ -302,7 +311,8 @@ impl World {
         self.events.iter().rev().find(|event| event.id == id)
     }
 
-    /// Returns the facts and bytes of a recently sent frame, identified by its `Sent` event.
+    /// Returns the summary and raw bytes of the request or response whose `Sent` event has the id `event`, or `None` if
+    /// it is no longer retained.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
@@ -331,7 +341,8 @@ impl World {
         &self.violations
     }
 
-    /// Returns when the given invariant was first found violated.
+    /// Returns the simulated time of the first violation of the invariant named `promise`, or `None` if there is none.
+    /// The name is the part of a violation message before the colon.
     pub fn broken_at(&self, promise: &str) -> Option<Time> {
         let first = self.violations.iter().position(|violation| violation.split(':').next() == Some(promise));
         first.map(|first| self.violated_at[first])
@@ -362,7 +373,9 @@ impl World {
         self.events.push(event);
     }
 
-    /// Records an event on behalf of `node`. The event ID advances even when tracing is off.
+    /// Records an event that the simulator itself generates for `node`, such as a fault, and returns its id. `cause` is
+    /// the event that led to it. With tracing off, `kind` is not called and nothing is stored, but an id is still
+    /// allocated.
     pub(in crate::sim) fn record_event(
         &mut self,
         node: NodeIndex,
