@@ -26,8 +26,8 @@ pub struct Group {
     pub members: Vec<Member>,
     /// Partitions that are assigned or have a committed offset, but that no member is reading.
     pub unread: Vec<PartitionProgress>,
-    /// A stopped consumer configured for this group, which the user could start to add a member. Always `None` for a
-    /// live cluster.
+    /// A stopped consumer configured for this group, which the user could start to add a member. Not known for a live
+    /// cluster.
     pub spare: Option<NodeId>,
 }
 

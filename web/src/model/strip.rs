@@ -69,7 +69,7 @@ pub struct Strip {
 /// A marker for the position of one or more consumers in a log.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pin {
-    /// The consumers' initials.
+    /// The first letter of the name of each consumer at this position, concatenated.
     pub names: String,
     pub position: i64,
     /// The committed offset, or -1 if there is none.
