@@ -1,6 +1,6 @@
 //! The page's routes: maps the URL fragment to the page that it opens.
 
-/// The address of the Sandbox.
+/// The URL fragment that opens the Sandbox.
 pub(crate) const SANDBOX: &str = "sandbox";
 
 /// An entry of the main navigation.
@@ -14,7 +14,8 @@ pub(crate) enum Section {
 }
 
 impl Section {
-    /// Returns the section that an address belongs to. An unknown address opens the Sandbox with an error message.
+    /// Returns the navigation section that the URL fragment `address` belongs to. An unknown fragment belongs to the
+    /// Sandbox, which opens with an error message.
     pub(crate) fn of(address: &str) -> Self {
         let address = address.trim_start_matches('#');
         match address.split_once('=').map_or(address, |(name, _)| name) {

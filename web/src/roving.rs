@@ -38,8 +38,8 @@ pub fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
     true
 }
 
-/// Returns the index of the nearest cell in the next non-empty row, downwards (1) or upwards (-1). Each cell's
-/// `data-cell` is `row,column`.
+/// Returns the index of the grid cell nearest to `items[at]` in the next non-empty row below (`by` is 1) or above (-1),
+/// or -1 if there is none. Each cell's `data-cell` attribute is `row,column`.
 fn below(items: &[HtmlElement], at: usize, by: isize) -> isize {
     let place = |item: &HtmlElement| {
         let cell = item.get_attribute("data-cell")?;

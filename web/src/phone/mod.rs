@@ -82,7 +82,7 @@ pub fn Phone(props: &PhoneProps) -> Html {
     }
 }
 
-/// A row for each producer, and for each consumer without a group.
+/// Renders the phone layout's client list: a row for each producer, and for each consumer without a group.
 fn clients(view: &ClusterView) -> Html {
     let producers = view.writers().map(|p| {
         let kind = if view.producers().any(|it| it.id == p.id) { "producer" } else { "application" };
@@ -105,7 +105,7 @@ fn clients(view: &ClusterView) -> Html {
     html! { <>{ for producers }{ for consumers }</> }
 }
 
-/// Returns a one-line summary of the counters in the desktop's producer table.
+/// Returns a producer's counters as one line, such as `acked 5, waiting 0, retries 1, failed 0`.
 fn counts(p: &ProducerView) -> String {
     format!("acked {}, waiting {}, retries {}, failed {}", p.acked, p.waiting, p.retries, p.failed)
 }
@@ -150,7 +150,7 @@ fn More(props: &MoreProps) -> Html {
     }
 }
 
-/// The bottom sheet, with the lesson, the inspector and the console.
+/// Renders the phone layout's expandable bottom panel, which holds the lesson, the inspector and the console.
 #[component]
 fn Bottom(props: &PhoneProps) -> Html {
     let choose = use_choose();

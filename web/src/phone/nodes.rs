@@ -31,7 +31,8 @@ pub fn Quorum(props: &NodesProps) -> Html {
     }
 }
 
-/// Every process with its buttons, by rack: brokers first, then controllers.
+/// Renders the phone layout's list of nodes with their control buttons, grouped by rack: brokers first, then
+/// controllers.
 #[component]
 pub fn Nodes(props: &NodesProps) -> Html {
     let view = &props.view;

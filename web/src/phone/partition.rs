@@ -20,7 +20,8 @@ use crate::{
 pub struct PartitionProps {
     pub view: Rc<ClusterView>,
     pub headline: Headline,
-    /// Whether this is the inspected partition, which is larger and has the caption.
+    /// Whether this is the partition that the user is inspecting. It is drawn larger, with `children` as a caption
+    /// below it.
     pub big: bool,
     pub children: Html,
 }

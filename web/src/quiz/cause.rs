@@ -12,7 +12,8 @@ pub(super) struct CauseProps {
     pub question: Question,
 }
 
-/// The bonus question. One click answers it, and each option then shows when its event happened.
+/// Renders the unscored bonus question that asks which event decided the outcome. One click answers it, and each option
+/// then shows when its event happened.
 #[component]
 pub(super) fn Cause(props: &CauseProps) -> Html {
     let chosen = use_state(|| None::<usize>);

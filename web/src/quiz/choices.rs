@@ -37,7 +37,8 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     }
 }
 
-/// Returns the verdict label of an option. `is_computed` is whether the answer came from a simulation.
+/// Returns the label shown on an answer option after submission, such as "Your answer". `right` is whether the option
+/// is correct, `chosen` whether the learner selected it, and `is_computed` whether the answer came from a simulation.
 fn verdict_label(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static str {
     match (right, chosen) {
         (true, false) if kind.takes_several() => "Correct, but you did not select it",
@@ -50,7 +51,8 @@ fn verdict_label(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'
     }
 }
 
-/// Renders the verdict label and the explanation below an option, once the answer is locked in.
+/// Renders the feedback below an answer option after submission: the label `told`, such as "Correct answer", and the
+/// option's explanation.
 pub(super) fn reason(option: &AnswerOption, told: &str) -> Html {
     html! { <><span class="verdict">{ told.to_owned() }</span><span class="because">{ filled(&option.why) }</span></> }
 }

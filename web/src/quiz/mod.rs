@@ -31,12 +31,14 @@ pub struct QuestionFormProps {
     /// interview, but has no answer yet.
     #[prop_or_default]
     pub sure: Option<Option<bool>>,
-    /// Whether the form is in a scene lesson, where the lesson's primary button locks the answer in.
+    /// Whether the form is embedded in a lesson's text pane. The pane's primary button then submits the answer, so the
+    /// form omits its own "Lock in" button.
     #[prop_or_default]
     pub is_framed: bool,
 }
 
-/// The props of every answer component.
+/// The props shared by the input components for each kind of answer: the question on screen, and the learner's answer
+/// so far.
 #[derive(Properties, PartialEq)]
 struct AnswerProps {
     asked: ActiveQuestion,
@@ -104,7 +106,8 @@ fn printed_line(line: &str) -> Html {
     html! { <span>{ for line.split_inclusive('\t').map(|field| html! { <span>{ field }</span> }) }</span> }
 }
 
-/// Scrolls "Lock in" into view after a single-choice answer, because a long question can hide it.
+/// Returns a ref for the "Lock in" button, and scrolls the button into view once a single-choice answer is selected. A
+/// long question could otherwise hide it.
 #[hook]
 fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     let button = use_node_ref();
@@ -134,7 +137,7 @@ fn use_focus_after(locked: bool, next: &NodeRef) {
     });
 }
 
-/// Enlarges the partition that the question is about.
+/// Enlarges the partition that the question mentions, if any, in the cluster diagram.
 #[hook]
 fn use_subject(asked: &ActiveQuestion) {
     let choose = use_choose();
@@ -145,7 +148,8 @@ fn use_subject(asked: &ActiveQuestion) {
     });
 }
 
-/// Renders whether the answer was correct, where the correct answer comes from, and a way to watch it.
+/// Renders the result of a submitted answer: whether it was correct, where the correct answer comes from, and a button
+/// to watch it happen. `next` is attached to the element that should get the focus.
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;

@@ -8,7 +8,8 @@ use crate::{
     lab::{Lab, Offered, QuestionDelay},
 };
 
-/// Asks the question and focuses it, since it may be out of view.
+/// Shows the lesson's question called `name`. Then uses `focus`, which takes a CSS selector, to focus the question's
+/// input, since it may be out of view.
 fn ask(lab: &Lab, name: &str, focus: &Callback<String>) {
     lab.ask(name);
     focus.emit("form.question :is(input, textarea, .move)".into());
@@ -79,7 +80,7 @@ pub fn Questions(props: &QuestionsProps) -> Html {
     }
 }
 
-/// Groups questions by the key `of`, in order of first appearance.
+/// Groups `questions` by the key that `of` returns. Returns (key, questions) pairs in order of first appearance.
 fn grouped<'a>(questions: &[&'a Offered], of: impl Fn(&'a Offered) -> &'a str) -> Vec<(&'a str, Vec<&'a Offered>)> {
     let mut groups: Vec<(&str, Vec<&Offered>)> = Vec::new();
     for question in questions {

@@ -54,7 +54,8 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     }
 }
 
-/// Renders a move button. At either end of the list it is only `aria-disabled`, so that it can keep the focus.
+/// Renders the button that moves an option of an ordering question down (`later`) or up. If it cannot move (`can` is
+/// false), the button is only `aria-disabled`, so that it keeps the focus.
 fn arrow(option: &AnswerOption, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
     let way = way(later);
     html! {

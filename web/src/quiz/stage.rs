@@ -9,8 +9,8 @@ use yew::prelude::*;
 use super::{AnswerProps, choices::Choices};
 use crate::context::use_lab;
 
-/// The CSS selector of the node cards that can be selected. `ACTS` matches the buttons inside them, which keep their
-/// usual action.
+/// The CSS selector for the diagram's node boxes, which the learner can click to answer a question. `ACTS` matches the
+/// buttons inside them, which keep their usual action.
 const CARDS: &str = "#cluster [data-node]";
 const ACTS: &str = ".act";
 
@@ -59,7 +59,8 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
     }
 }
 
-/// Returns the option that corresponds to the card containing the clicked element.
+/// Returns the index of the answer option for the diagram node that contains the clicked element, `pressed`. `nodes`
+/// holds each option's node id. Returns `None` for a click on one of the node's buttons.
 fn option_of(pressed: &Element, nodes: &[Option<i64>]) -> Option<usize> {
     if pressed.closest(ACTS).ok()?.is_some() {
         return None;

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::icon::Glyph;
 
-/// The maximum number of chips shown for a batch in flight.
+/// The maximum number of individual records drawn for a batch in flight. The rest are shown as `+N`.
 const BATCH_CHIPS: usize = 3;
 
 #[derive(Default)]
@@ -20,20 +20,22 @@ pub(super) struct Canvas {
     wires: Vec<Html>,
     marks: Vec<Html>,
     flying: Vec<Html>,
-    /// The nodes that have a card.
+    /// The nodes that have been drawn as a box in the diagram.
     pub nodes: Vec<NodeId>,
-    /// A description of the current activity, for the status line.
+    /// A sentence for the status line that describes what the diagram is animating, such as "A record is on the way to
+    /// orders-0."
     pub note: Option<String>,
 }
 
-/// A box of the scene.
+/// A box in a lesson diagram, such as a broker, a partition or a producer: its position, CSS class and accessible name.
 #[derive(Default)]
 pub(super) struct Card {
-    /// The part name that lessons use for this card. Unique within a scene.
+    /// The identifier by which lessons refer to this box in order to highlight it, such as `consumer:A`. Unique within
+    /// a diagram.
     pub part: String,
     pub rect: Rect,
     pub class: Classes,
-    /// The card's accessible name and description.
+    /// The box's (name, description) for screen readers.
     pub name: Option<(String, String)>,
     pub node: Option<NodeId>,
 }
@@ -55,7 +57,7 @@ impl Card {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Line {
     Idle,
-    /// Carries traffic.
+    /// A connection that is currently carrying traffic.
     Flowing,
     Broken,
 }
@@ -74,12 +76,13 @@ impl Canvas {
         });
     }
 
-    /// Adds a card whose markup the caller provides. The markup must have a `key`.
+    /// Adds a box to the diagram's bottom layer, using HTML that the caller provides. The HTML must have a Yew `key`.
     pub(super) fn custom(&mut self, card: Html) {
         self.cards.push(card);
     }
 
-    /// Adds a label or marker above the wires. It moves smoothly when its rectangle changes.
+    /// Adds a label or marker at `rect`, in the layer above the connecting lines. `part` is its unique identifier, by
+    /// which lessons highlight it. It moves smoothly when `rect` changes.
     pub(super) fn mark(&mut self, cx: &Cx<'_>, part: &str, rect: Rect, class: &'static str, content: Html) {
         self.marks.push(html! {
             <div key={part.to_owned()} class={classes!("sc-placed", class, cx.lit(part))} style={rect.style()} data-part={part.to_owned()}>{ content }</div>
@@ -98,20 +101,22 @@ impl Canvas {
         }
     }
 
-    /// Draws a broken wire, with an icon and the reason at its midpoint.
+    /// Draws the connection `wire` as broken, with the icon `glyph` and the text `why` at its midpoint. `key` must be
+    /// unique among the diagram's broken connections.
     pub(super) fn broken(&mut self, cx: &Cx<'_>, key: &str, wire: &Wire, glyph: &'static str, why: &str) {
         self.wire(wire, Line::Broken);
         let content = html! { <><Glyph name={glyph} />if !why.is_empty() { <b>{ why.to_owned() }</b> }</> };
         self.mark(cx, &format!("fault:{key}"), Rect::around(wire.at(0.5), (24.0, 24.0)), "sc-fault", content);
     }
 
-    /// Draws a message in flight on `wire`. The wire is solid behind the message and dotted ahead of it.
+    /// Draws `content` as a message at its current position along the connecting line `wire`. The line is solid behind
+    /// the message and dotted ahead of it.
     pub(super) fn fly(&mut self, cx: &Cx<'_>, flight: &Flight, wire: &Wire, content: Html) {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// Draws a message in flight on `wire`. The message first passes through the points `before`, and after the wire
-    /// continues to `end`, if given.
+    /// Draws `content` as a message travelling along the connecting line `wire`, with a longer route. It first passes
+    /// through the points `before`, and after the line continues to `end`, if given.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,
@@ -133,7 +138,7 @@ impl Canvas {
         self.fly_bare(cx, flight, &route, content);
     }
 
-    /// Draws a message in flight along `route` without highlighting a wire.
+    /// Draws `content` as a message at its current position along `route`, without drawing the route itself.
     pub(super) fn fly_bare(&mut self, cx: &Cx<'_>, flight: &Flight, route: &Wire, content: Html) {
         let t = eased(flight);
         let ((x, y), tilt) = (route.at(t), (-24.0 * t * (1.0 - t)) as i32);
@@ -141,7 +146,8 @@ impl Canvas {
         self.flying.extend(cx.has_motion.then(|| html! { <div class="sc-flying" {style}>{ content }</div> }));
     }
 
-    /// Marks the slot in which a message in flight will land.
+    /// Outlines `slot`, the position in a log at which records in flight will be appended. Does nothing if animation is
+    /// off.
     pub(super) fn target(&mut self, cx: &Cx<'_>, slot: Rect) {
         if cx.has_motion {
             self.flying.insert(0, html! { <div class="sc-target" style={slot.style()}></div> });
@@ -161,13 +167,14 @@ impl Canvas {
     }
 }
 
-/// Returns the flight's progress, eased in and out.
+/// Returns how far a message has travelled along its path, from 0 to 1, smoothed so that it starts and ends slowly.
 fn eased(flight: &Flight) -> f64 {
     let t = flight.progress.clamp(0.0, 1.0);
     t * t * (3.0 - 2.0 * t)
 }
 
-/// Renders records in flight: a single record as one chip of the given size, or a batch as several small chips.
+/// Renders `count` records in flight, of which `chips` are the drawable ones. A single record is drawn at the given
+/// size, and a batch as several small tiles.
 pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> Html {
     if let ([chip], ..=1) = (chips, count) {
         let style = format!("width:{}px;height:{}px", width as i32, height as i32);
@@ -176,13 +183,15 @@ pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> 
     html! { <div class="sc-batch">{ letters(chips, count, BATCH_CHIPS) }</div> }
 }
 
-/// Renders at most `limit` chips of a batch, followed by `+N` for the remaining records.
+/// Renders a batch of `count` records as at most `limit` small tiles from `chips`, followed by `+N` for the remaining
+/// records.
 pub(super) fn letters(chips: &[Chip], count: u32, limit: usize) -> Html {
     let more = (count as usize).saturating_sub(chips.len().min(limit));
     html! { <>{ for chips.iter().take(limit).map(|chip| chip.inline(Shape::Letter)) }if more > 0 { <small>{ format!("+{more}") }</small> }</> }
 }
 
-/// Renders a message in flight that carries no records.
+/// Renders the label for a message in flight that carries no records, such as a JoinGroup request: the icon `glyph`,
+/// followed by `text`.
 pub(super) fn message(glyph: &'static str, text: impl Into<AttrValue>, class: &'static str) -> Html {
     html! { <span class={classes!("sc-message", class)}><Glyph name={glyph} />{ text.into() }</span> }
 }

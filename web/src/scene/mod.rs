@@ -40,14 +40,16 @@ use crate::{
     shell::HealthLine,
 };
 
-/// A scene that has more space than this is magnified instead of spread out.
+/// The largest (width, height), in CSS pixels, at which a lesson diagram is laid out. Given more space, the diagram is
+/// magnified instead of spread out.
 const FULL_SIZE: (f64, f64) = (1100.0, 740.0);
-/// Layouts assume at least this width. In less space a scene is cut off.
+/// The minimum width, in CSS pixels, at which a lesson diagram is laid out. In less space the diagram is clipped.
 const MIN_WIDTH: f64 = 300.0;
-/// Space around a scene for outlines and shadows.
+/// The space, in CSS pixels, left around a lesson diagram for outlines and shadows.
 const MARGIN: f64 = 8.0;
 
-/// The scene to draw and the partition that it shows.
+/// Specifies a lesson diagram: its kind (`scene`), such as replication or consumer group, and the partition that it
+/// shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Subject {
     pub scene: Scene,
@@ -69,16 +71,19 @@ pub(crate) struct SceneViewProps {
     pub subject: Subject,
     #[prop_or_default]
     pub highlights: Vec<Part>,
-    /// The part that is hovered or focused, in the scene or in the text.
+    /// The diagram element that the user is hovering over or has focused, either directly or through a linked term in
+    /// the lesson text.
     #[prop_or_default]
     pub pointed: Option<Part>,
-    /// The verbs of [`lab_lessons::SCENE_VERBS`] that get buttons.
+    /// The commands, such as `kill` and `start`, that get a button in the diagram. A subset of
+    /// [`lab_lessons::SCENE_VERBS`].
     #[prop_or_default]
     pub verbs: Vec<&'static str>,
-    /// If not empty, restricts the buttons to nodes of the same kinds as these.
+    /// The nodes on which the lesson step expects the learner to act. If not empty, only nodes of the same kinds, such
+    /// as brokers, get buttons.
     #[prop_or_default]
     pub targets: Vec<NodeId>,
-    /// Whether the health line is shown above the scene.
+    /// Whether the one-line summary of the cluster's health is shown above the diagram.
     #[prop_or(true)]
     pub has_status: bool,
 }
@@ -136,7 +141,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     }
 }
 
-/// Draws the selected scene and returns its height.
+/// Draws the kind of lesson diagram that `cx.subject` selects onto `canvas`. Returns its height in CSS pixels.
 fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let needs_partition = cx.subject.scene != Scene::Quorum;
     if cx.view.nodes.is_empty() || needs_partition && cx.partition(&cx.subject.partition).is_none() {

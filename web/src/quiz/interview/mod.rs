@@ -63,8 +63,8 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
     page(body, has_scene)
 }
 
-/// Renders the interview page around `body`. Without a scene, the whole page is `#cluster`, the target of the skip
-/// link.
+/// Renders the interview page around `body`. `has_scene` is whether `body` includes a cluster diagram; if not, the main
+/// element gets the id `cluster`, which the skip link targets.
 fn page(body: Html, has_scene: bool) -> Html {
     html! {
         <div class="ui-site iv-site">
@@ -93,7 +93,8 @@ fn Unavailable(ViewProps { interview }: &ViewProps) -> Html {
 #[derive(Properties, PartialEq)]
 struct FooterProps {
     sitting: Sitting,
-    /// The follow-up question, if it can be shown in advance.
+    /// The text of the follow-up question, if it is known in advance. It is previewed once the current question is
+    /// answered.
     #[prop_or_default]
     follow_up: Option<String>,
     /// The primary button while the question is unanswered.
@@ -101,7 +102,7 @@ struct FooterProps {
     children: Html,
 }
 
-/// The buttons below a question.
+/// Renders the buttons below an interview question: skip it, go to its follow-up, or go to the next question.
 #[component]
 fn Footer(FooterProps { sitting, follow_up, children }: &FooterProps) -> Html {
     let lab = use_lab();

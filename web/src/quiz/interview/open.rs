@@ -112,7 +112,7 @@ fn Comparison(ComparisonProps { model, outcome }: &ComparisonProps) -> Html {
     }
 }
 
-/// The learner's answer, unless it was spoken or skipped.
+/// Renders the learner's answer to an interview question, or nothing if it was spoken aloud or skipped.
 pub(super) fn given(outcome: &Outcome) -> Html {
     html! {
         if !outcome.given.is_empty() {

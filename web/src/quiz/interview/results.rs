@@ -11,7 +11,7 @@ use crate::{
     memory::{Memory, Outcome, Sitting},
 };
 
-/// How many earlier questions and lessons are listed beside a question.
+/// The maximum number of recent results, and of lessons to review, listed beside an interview question.
 const RECENT: usize = 4;
 
 #[component]
@@ -83,7 +83,8 @@ pub(super) fn Results(ViewProps { interview }: &ViewProps) -> Html {
     }
 }
 
-/// A question with its answer, expanded if points were missed.
+/// Renders one question of the results page as a collapsible entry, with the learner's answer and the expected one. It
+/// starts expanded if points were missed.
 fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
     let missed: Vec<&str> =
         outcome.points.iter().filter(|(text, is_covered)| !is_covered && !text.is_empty()).map(|it| &*it.0).collect();
@@ -114,7 +115,8 @@ fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
     }
 }
 
-/// Renders the "Review next" list: the lessons for the questions on which points were missed, at most `limit` of them.
+/// Renders the "Review next" list: at most `limit` lessons for the questions on which points were missed. `is_kept`
+/// adds a note that the results are saved in this browser.
 fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
     let mut rows: Vec<(&Outcome, &Entry)> = Vec::new();
     for outcome in outcomes.iter().filter(|outcome| !outcome.is_complete()) {
