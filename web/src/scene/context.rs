@@ -27,13 +27,14 @@ pub(super) struct Cx<'a> {
     pub headlines: Vec<Headline>,
     pub flights: Vec<Flight>,
     pub width: f64,
-    /// The height to fill. A scene that needs more makes the page scroll.
+    /// The height available to the diagram, in CSS pixels. A diagram that needs more makes the page scroll.
     pub height: f64,
     pub highlights: &'a [Part],
     pub pointed: Option<&'a Part>,
-    /// The verbs that have buttons.
+    /// The commands, such as `kill` and `start`, that get a button in the diagram.
     pub verbs: &'a [&'static str],
-    /// The nodes that the step's action is about.
+    /// The nodes on which the lesson step expects the learner to act. If not empty, only nodes of the same kinds get
+    /// buttons.
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
     /// Records that a group skipped or processed twice.
@@ -43,7 +44,7 @@ pub(super) struct Cx<'a> {
     pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
 }
 
-/// Below this width a scene is laid out vertically.
+/// The width, in CSS pixels, below which a diagram uses its narrow, vertical layout.
 const NARROW: f64 = 700.0;
 
 impl<'a> Cx<'a> {
@@ -61,18 +62,20 @@ impl<'a> Cx<'a> {
         self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
     }
 
-    /// Returns the first highlighted part of this kind. Hovered parts are excluded, because only highlights may change
-    /// what a scene contains.
+    /// Returns the first diagram element of this `kind`, such as `group`, that the lesson step highlights. Hovered
+    /// elements are excluded, because hovering must not change what the diagram contains.
     pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
         self.highlights.iter().find(|part| part.kind == kind)
     }
 
-    /// Returns the CSS class for a highlighted part.
+    /// Returns the CSS class `is-lit` if the diagram element named `part`, such as `consumer:A`, is highlighted or
+    /// hovered.
     pub(super) fn lit(&self, part: &str) -> Option<&'static str> {
         self.is_lit(part).then_some("is-lit")
     }
 
-    /// Fades a record's chip if the step highlights only other keys, and highlights the chip if its key is hovered.
+    /// Applies key highlighting to a record's tile (`chip`). The tile is faded if the lesson step highlights only other
+    /// keys, and highlighted if its key is hovered.
     pub(super) fn styled(&self, chip: Chip) -> Chip {
         let is_its = |part: &Part| part.kind == "key" && part.name.is_some() && part.name == chip.key;
         let mut keys = self.highlights.iter().filter(|part| part.kind == "key").peekable();
@@ -95,16 +98,16 @@ impl<'a> Cx<'a> {
         of_leader.or_else(|| replicas.max_by_key(|replica| (replica.log_end_offset, replica.high_watermark)))
     }
 
-    /// Returns the number of records in flight to a log. The log scrolls as soon as they are sent, so that their slots
-    /// are free on arrival.
+    /// Returns the number of records in Produce requests that are on their way to the partition. The drawn log scrolls
+    /// as soon as they are sent, so that there is space for them on arrival.
     pub(super) fn incoming(&self, name: &TopicPartition) -> i64 {
         let arrives = |flight: &&Flight| !flight.is_past && !is_cut(self.view, flight.frame.from, flight.frame.to);
         let flights = self.flying(Hop::Produce).filter(arrives).filter(|flight| flight.payload.name == *name);
         flights.map(|flight| i64::from(flight.payload.count)).sum()
     }
 
-    /// Returns the start and end offsets to draw for a log. The end includes the incoming records and `free` empty
-    /// slots.
+    /// Returns the half-open (start, end) range of offsets to draw for the partition's log. The end leaves space for
+    /// records in flight and for `free` more.
     pub(super) fn extent(&self, name: &TopicPartition, free: i64) -> (i64, i64) {
         self.log(name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset + self.incoming(name) + free))
     }
@@ -114,20 +117,22 @@ impl<'a> Cx<'a> {
         tail.binary_search_by_key(&offset, |record| record.offset).ok().map(|index| &tail[index])
     }
 
-    /// Returns the chip for the record at `offset`. If the log no longer has the record, it is looked up in the Produce
-    /// request that wrote it.
+    /// Returns the tile to draw for the record at `offset` in the partition. If the log's view no longer has the
+    /// record, it is looked up in the Produce request that wrote it.
     pub(super) fn chip_at(&self, name: &TopicPartition, offset: i64) -> Option<Chip> {
         let produced =
             || self.produced.get_or_init(|| produced(self.events)).get(&(name, offset)).map(|it| Chip::preview(it));
         self.record(name, offset).map(Chip::of).or_else(produced).map(|chip| self.styled(chip))
     }
 
-    /// Returns the flights of one kind that have started.
+    /// Returns the animated messages of kind `hop`, such as Produce requests, omitting those whose animation has not
+    /// started yet.
     pub(super) fn flying(&self, hop: Hop) -> impl Iterator<Item = &Flight> {
         self.flights.iter().filter(move |flight| flight.hop == hop && flight.progress >= 0.0)
     }
 
-    /// The records that a flight carries.
+    /// Returns tiles for the records that the message `flight` carries, or one placeholder tile if their contents are
+    /// unknown.
     pub(super) fn cargo(&self, flight: &Flight) -> Vec<Chip> {
         let payload = &flight.payload;
         let chips: Vec<Chip> = match flight.hop {
@@ -141,7 +146,8 @@ impl<'a> Cx<'a> {
         if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
     }
 
-    /// The offset at which the records of a Produce request land.
+    /// Returns the offset at which the first record of the animated Produce request is drawn arriving: its actual
+    /// offset if it is already appended, otherwise the log end offset.
     pub(super) fn destination(&self, flight: &Flight) -> i64 {
         let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
         let first = flight.payload.records.first().filter(|_| flight.is_past);
@@ -149,7 +155,8 @@ impl<'a> Cx<'a> {
         stored.map_or(log.log_end_offset, |record| record.offset)
     }
 
-    /// Whether a record is still drawn in flight to a node that has already received it.
+    /// Whether the record at `offset` is still being animated on its way to `node`, although the node has in fact
+    /// received it.
     pub(super) fn is_arriving(&self, node: NodeId, name: &TopicPartition, offset: i64) -> bool {
         let is_consumer = || self.view.consumers().any(|consumer| consumer.id == node);
         let carries = |flight: &Flight| match flight.hop {
@@ -165,8 +172,8 @@ impl<'a> Cx<'a> {
             && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
     }
 
-    /// Returns the index in `among` of the consumer that receives a Fetch response. A live broker identifies clients
-    /// only by name, so on a live cluster this is the consumer that reads the partition.
+    /// Returns the index in `among` of the consumer that receives the Fetch response `flight`. If the recipient's id is
+    /// unknown, as on a live cluster, picks the consumer that reads the response's partition.
     pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
         let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
         let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);
@@ -177,7 +184,8 @@ impl<'a> Cx<'a> {
         }
     }
 
-    /// Returns the last `limit` records that a consumer has received since it started, oldest first.
+    /// Returns (partition, offset) for the last `limit` records that `consumer` has received since it started, oldest
+    /// first. Only partitions that `is_wanted` accepts are included.
     pub(super) fn received(
         &self,
         consumer: &'a ConsumerView,
@@ -200,7 +208,7 @@ impl<'a> Cx<'a> {
         received
     }
 
-    /// Returns the value of `find` for the newest event that it matches, and that event's age in milliseconds.
+    /// Finds the newest event for which `find` returns a value. Returns (that value, the event's age in milliseconds).
     pub(super) fn last<T>(&self, find: impl Fn(&'a Event) -> Option<T>) -> Option<(T, u64)> {
         self.events.iter().rev().find_map(|event| Some((find(event)?, self.view.at.ms_since(event.at))))
     }

@@ -10,8 +10,8 @@ use yew::prelude::*;
 use super::context::Cx;
 use crate::icon::Glyph;
 
-/// Renders the buttons for a process. `name`, such as `broker 1`, is appended to their labels. If there is only one
-/// button, the whole card is clickable.
+/// Renders the buttons, such as Kill or Start, that the lesson step allows for `node` in its current `state`. `name`,
+/// such as `broker 1`, is appended to their labels. If there is only one button, the node's whole box is clickable.
 pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState) -> Html {
     let runs = state != ProcessState::Down;
     let buttons = [
@@ -51,7 +51,8 @@ pub(super) fn process(cx: &Cx<'_>, node: NodeId, name: &str, state: ProcessState
     html! { <div class={classes!("sc-controls", is_single.then_some("is-single"))}>{ for buttons }</div> }
 }
 
-/// The button that starts one more member of a group.
+/// Renders the button that performs `action` to add a consumer to a group, or nothing if `action` is `None`. `label` is
+/// its accessible name.
 pub(super) fn add_consumer(cx: &Cx<'_>, action: Option<Action>, label: String) -> Html {
     html! { if let Some(action) = action { <div class="sc-add">{ button(cx, action, label, "plus", Some(cx.pick("Add consumer", "Add"))) }</div> } }
 }

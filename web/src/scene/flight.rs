@@ -16,14 +16,16 @@ use super::Subject;
 use crate::model::health::is_cut;
 
 const METADATA_TOPIC: &str = "__cluster_metadata";
-/// The maximum number of flights drawn at once. More would be unreadable.
+/// The maximum number of in-flight messages animated at once. More would be unreadable.
 const MAX_FLIGHTS: usize = 24;
-/// The fraction of its wire that a frame travels when the link is cut.
+/// The fraction of its path that an animated message travels before it stops, if the network link is cut.
 const BEFORE_CUT: f64 = 0.35;
-/// The most hops that one record makes in a scene.
+/// The maximum number of consecutive messages that a diagram animates for one record, such as produce, replicate and
+/// acknowledge.
 const MAX_HOPS: f64 = 3.0;
 
-/// The role of a frame in a scene.
+/// The kind of a protocol message that a lesson diagram animates, such as a Produce request or a Fetch response to a
+/// follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Hop {
     Produce,
@@ -53,7 +55,8 @@ impl Hop {
 }
 
 impl Subject {
-    /// The hops that the scene draws, in the order in which one record makes them.
+    /// Returns the kinds of message that this diagram animates, grouped by stage of a record's journey, earliest stage
+    /// first.
     fn hops(&self) -> &'static [&'static [Hop]] {
         match self.scene {
             Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
@@ -75,7 +78,8 @@ impl Subject {
         }
     }
 
-    /// Returns the frame's role and the number of hops before it, if the scene draws it.
+    /// Returns (kind of message, 0-based stage in a record's journey) for `frame`, or `None` if this diagram does not
+    /// animate it. `brokers` distinguishes follower fetches from consumer fetches.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
@@ -87,12 +91,13 @@ impl Subject {
         (self.scene, hop) != (Scene::Group, Hop::Consume)
     }
 
-    /// Whether simulated time is slowed while this frame is on the network.
+    /// Whether playback slows down while the message `frame` is in flight, so that this diagram can animate it.
+    /// `brokers` distinguishes follower fetches from consumer fetches.
     pub(crate) fn slows_for(&self, frame: &FrameFacts, brokers: &[NodeId]) -> bool {
         self.drawn(frame, brokers).is_some_and(|(hop, _)| self.is_slowed(hop))
     }
 
-    /// Milliseconds on screen that a hop takes at normal speed.
+    /// Returns the wall-clock milliseconds that a message takes to cross this diagram at normal playback speed.
     pub(crate) fn hop_ms(&self) -> f64 {
         match self.scene {
             // Two hops in one: through the partitioner, and on to the log.
@@ -103,16 +108,20 @@ impl Subject {
     }
 }
 
-/// One frame, or the part of it that concerns one partition.
+/// A protocol message that is being animated between two nodes. A message with data for several partitions has one
+/// `Flight` per partition.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Flight {
     pub hop: Hop,
     pub frame: FrameFacts,
-    /// The frame's data for this partition. Empty for frames without records.
+    /// The message's data for the one partition that this animation represents. Empty if the message has no partition
+    /// data.
     pub payload: Payload,
-    /// The progress along the wire, from 0 to 1. Negative until the previous hop has finished.
+    /// The fraction of its path that the message has travelled, from 0 to 1. Negative while it waits for the animation
+    /// of the record's previous message to finish.
     pub progress: f64,
-    /// Whether the frame has in fact arrived, so that the view already shows its effect.
+    /// Whether the message has already arrived and is animated after the fact, so that the cluster view already shows
+    /// its effect.
     pub is_past: bool,
 }
 
@@ -122,8 +131,8 @@ impl Flight {
     }
 }
 
-/// Returns the frames to draw in flight at the current time. `events` contains the events up to now, and `speed` is the
-/// playback speed while the simulation is waiting.
+/// Returns the messages to animate in the diagram `subject` at the current time. `events` is the history up to now, and
+/// `speed` is the playback speed between messages. On a live cluster (`is_live`), messages are animated after the fact.
 pub(super) fn flights(
     subject: &Subject,
     view: &ClusterView,

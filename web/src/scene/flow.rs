@@ -23,17 +23,20 @@ use crate::{
     model::health::{count, runs},
 };
 
-/// Number of earlier records that a consumer's list searches for a duplicate delivery.
+/// The number of earlier records that are searched to detect a duplicate delivery in a consumer's list of received
+/// records.
 const REPEATS_WITHIN: usize = 200;
 
-/// One partition and its wires.
+/// The layout of one partition in the flow diagram: its box, its offset axis, and the route of its line from the
+/// partitioner.
 struct Lane {
     name: TopicPartition,
     card: Rect,
     axis: Axis,
-    /// The point at which the partition's wire leaves the partitioner.
+    /// The point at which this partition's connecting line leaves the partitioner's box.
     port: Point,
-    /// The point at which the wire from the partitioner turns towards the partition, in a wide scene.
+    /// The point at which the connecting line from the partitioner turns towards the partition. Used only in the wide
+    /// layout.
     turn: Point,
 }
 
@@ -182,7 +185,8 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
     }
 }
 
-/// Renders how the partition of the newest record was chosen.
+/// Renders the partitioner's box, which shows how the newest record's partition was chosen. `last` is that record's
+/// (key, partition), and `partitions` is the topic's partition count.
 fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, partitions: usize) -> Html {
     let title = widgets::title("split", "Partitioner", Html::default());
     let Some((key, name)) = last else { return html! { <>{ title }<small>{ "No record yet" }</small></> } };
@@ -211,7 +215,7 @@ fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, parti
     html! { <>{ title }<small>{ first }</small><code>{ value }</code><small>{ second }</small><b class="sc-big">{ name.partition }</b></> }
 }
 
-/// Draws the partition of each recent key.
+/// Draws a list in `area` that shows which partition each recently produced key went to.
 fn key_map(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect) {
     let mut keys: Vec<(&str, &TopicPartition)> = Vec::new();
     for (key, partition) in placements(cx).filter_map(|(key, partition)| Some((key?, partition))) {
@@ -238,7 +242,7 @@ impl Lane {
         self.axis.slot(offset).within(self.card)
     }
 
-    /// Returns the wire from the partitioner to just before the slot of `offset`.
+    /// Returns the connecting line from the partitioner to the position of `offset` in this partition's drawn log.
     fn wire_in(&self, cx: &Cx<'_>, offset: i64) -> Wire {
         let slot = self.slot(offset);
         if cx.is_narrow() {

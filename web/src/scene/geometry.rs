@@ -38,26 +38,27 @@ impl Rect {
         Self { x: outer.x + self.x, y: outer.y + self.y, ..self }
     }
 
-    /// Splits the rectangle into `count` equal columns and returns the one at `index`.
+    /// Splits the rectangle into `count` equal columns, `gap` pixels apart, and returns the one at `index`.
     pub(super) fn column(self, index: usize, count: usize, gap: f64) -> Self {
         let w = (self.w - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
         Self { x: self.x + index as f64 * (w + gap), w, ..self }
     }
 
-    /// Splits the rectangle into `count` equal rows and returns the one at `index`.
+    /// Splits the rectangle into `count` equal rows, `gap` pixels apart, and returns the one at `index`.
     pub(super) fn row(self, index: usize, count: usize, gap: f64) -> Self {
         let h = (self.h - gap * (count.max(1) - 1) as f64) / count.max(1) as f64;
         Self { y: self.y + index as f64 * (h + gap), h, ..self }
     }
 
-    /// Returns the CSS style. The position is a translation, so that a change can be animated without layout.
+    /// Returns the inline CSS that places an element at this rectangle. The position is a translation, so that a change
+    /// can be animated without layout.
     pub(super) fn style(self) -> String {
         let [x, y, w, h] = self.pixels();
         format!("translate:{x}px {y}px;width:{w}px;height:{h}px")
     }
 
-    /// Returns the CSS style without a translation, so that a card's buttons can stack above its neighbours, wires and
-    /// marks.
+    /// Returns the inline CSS that places an element at this rectangle with `left` and `top`. Unlike a translation,
+    /// this creates no stacking context, so the element's buttons can appear above neighbouring elements.
     pub(super) fn unstacked_style(self) -> String {
         let [x, y, w, h] = self.pixels();
         format!("left:{x}px;top:{y}px;width:{w}px;height:{h}px")
@@ -68,14 +69,15 @@ impl Rect {
     }
 }
 
-/// A path as a list of points, so that any part of it can be drawn and any place on it found.
+/// A connecting line in a diagram. It is stored as a list of points, so that it can be split or sampled at any
+/// distance.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Wire(Vec<Point>);
 
 const CORNER_RADIUS: f64 = 16.0;
 
 impl Wire {
-    /// Straight lines through the points, with rounded corners.
+    /// Creates a path of straight segments through `corners`, with the corners rounded.
     pub(super) fn through(corners: &[Point]) -> Self {
         let mut points: Vec<Point> = corners.first().copied().into_iter().collect();
         for window in corners.windows(3) {
@@ -89,7 +91,7 @@ impl Wire {
         Self(points)
     }
 
-    /// A cubic Bézier curve.
+    /// Creates a cubic Bézier curve from `a` to `d`, with the control points `b` and `c`.
     pub(super) fn curve([a, b, c, d]: [Point; 4]) -> Self {
         let at = |t| {
             let (ab, bc, cd) = (mix(a, b, t), mix(b, c, t), mix(c, d, t));
@@ -138,7 +140,7 @@ impl Wire {
         (self.clone(), Self(Vec::new()))
     }
 
-    /// Returns the point at this fraction of the length.
+    /// Returns the point at the fraction `share`, from 0 to 1, of the way along this line.
     pub(super) fn at(&self, share: f64) -> Point {
         self.split(self.length() * share).0.0.last().copied().unwrap_or_default()
     }
@@ -147,7 +149,7 @@ impl Wire {
         self.0.first().copied().unwrap_or_default()
     }
 
-    /// SVG path data.
+    /// Returns the line as the `d` attribute of an SVG path, in tenths of a pixel.
     pub(super) fn path(&self) -> String {
         let mut data = String::new();
         for (index, (x, y)) in self.0.iter().enumerate() {
@@ -178,28 +180,29 @@ fn distance(a: Point, b: Point) -> f64 {
     ((a.0 - b.0).powi(2) + (a.1 - b.1).powi(2)).sqrt()
 }
 
-/// Maps the offsets of a log to slots on screen. A record keeps its slot until all slots are used, and then the whole
-/// log scrolls.
+/// Maps a log's offsets to slots, the rectangles in which its records are drawn. A record keeps its slot until all
+/// slots are used, and then the whole log scrolls.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Axis {
     pub first: i64,
     pub slots: i64,
-    /// The slot of `first`, relative to the log's card.
+    /// The rectangle in which the record at offset `first` is drawn, relative to the log's box.
     pub origin: Rect,
-    /// The displacement from one slot to the next.
+    /// The (x, y) distance in pixels from one record's rectangle to the next.
     pub step: Point,
 }
 
 impl Axis {
-    /// Lays out slots of width `slot_width` from left to right in `area`. If `start..end` does not fit, its last
-    /// offsets are shown.
+    /// Creates a horizontal axis that fills `area` with record slots, `slot_width` wide and `gap` apart. If the offsets
+    /// `start..end` do not fit, the last ones are shown.
     pub(super) fn across(area: Rect, slot_width: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.w + gap) / (slot_width + gap)) as i64).max(2);
         let origin = Rect { w: slot_width, ..area };
         Self { first: start.max(end - slots), slots, origin, step: (slot_width + gap, 0.0) }
     }
 
-    /// Lays out slots of height `slot_height` from the bottom of `area` upwards.
+    /// Creates a vertical axis that fills `area` from the bottom with record slots, `slot_height` high and `gap` apart.
+    /// If the offsets `start..end` do not fit, the last ones are shown.
     pub(super) fn upwards(area: Rect, slot_height: f64, gap: f64, (start, end): (i64, i64)) -> Self {
         let slots = (((area.h + gap) / (slot_height + gap)) as i64).max(2);
         let origin = Rect { y: area.bottom() - slot_height, h: slot_height, ..area };
@@ -210,7 +213,7 @@ impl Axis {
         self.first..self.first + self.slots
     }
 
-    /// The slot of an offset, or the nearest one if it has scrolled out of view.
+    /// Returns the rectangle in which the record at `offset` is drawn, or the nearest one if the offset is out of view.
     pub(super) fn slot(&self, offset: i64) -> Rect {
         let index = (offset - self.first).clamp(0, self.slots - 1) as f64;
         Rect { x: self.origin.x + index * self.step.0, y: self.origin.y + index * self.step.1, ..self.origin }

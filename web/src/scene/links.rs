@@ -6,7 +6,8 @@ use yew::prelude::*;
 use super::{canvas::Canvas, context::Cx, geometry::Rect};
 use crate::{icon::Glyph, model};
 
-/// Draws a label at `place` that lists the faulty links between `node` and the peers that `is_shown` accepts.
+/// Draws a label at `place` that lists the cut or slow network links of `node`. Only links to peers for which
+/// `is_shown` returns `true` are listed.
 pub(super) fn label(cx: &Cx<'_>, canvas: &mut Canvas, node: NodeId, place: Rect, is_shown: impl Fn(NodeId) -> bool) {
     let mut faults: Vec<(String, Vec<NodeId>)> = Vec::new();
     for link in cx.view.links.iter().filter(|link| (link.cut || link.extra_ms > 0) && [link.a, link.b].contains(&node))

@@ -28,7 +28,8 @@ pub(super) struct GroupBox<'a> {
     pub area: Rect,
 }
 
-/// The groups that read the topic, and those whose consumers have yet to start.
+/// Returns the consumer groups to draw, at most `MAX_GROUPS`: those that read the diagram's topic, and those that have
+/// no partitions yet.
 pub(super) fn groups(cx: &Cx<'_>) -> Vec<Group> {
     let mut groups = model::group::groups(cx.view, cx.events);
     for consumer in cx.view.consumers().filter(|consumer| consumer.process == ProcessState::Down) {
@@ -103,7 +104,8 @@ pub(super) fn arrange(cx: &Cx<'_>, boxes: &mut [GroupBox<'_>], area: Rect) -> Re
     Rect { h: area.h.max(y - gap - area.y), ..area }
 }
 
-/// Draws the broker that coordinates the group, if the step highlights it.
+/// Draws the broker that coordinates `group` at the top of `column`. Does nothing unless the lesson step highlights the
+/// coordinator.
 pub(super) fn coordinator(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, column: Rect) {
     if cx.highlight("coordinator").is_none() {
         return;

@@ -48,13 +48,15 @@ pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>
 }
 
 impl Member<'_> {
-    /// Returns the rectangle of the first row in the card's partition list, or `None` if the list does not fit.
+    /// Returns the rectangle of the first row in the list of assigned partitions, relative to the member's box. Returns
+    /// `None` if the list does not fit.
     fn lines(&self, cx: &Cx<'_>) -> Option<Rect> {
         let height = ((self.card.h - HEADER - STATUS - 4.0) / self.partitions.len().max(1) as f64).min(42.0);
         (height >= 24.0 && !cx.is_narrow()).then(|| rect(14.0, HEADER + 4.0, self.card.w - 28.0, height))
     }
 
-    /// Returns the point at which a partition's wire ends.
+    /// Returns the point on this member's box at which the line from `partition` ends, or `None` if the member does not
+    /// own the partition.
     pub(super) fn socket(&self, cx: &Cx<'_>, partition: &TopicPartition) -> Option<Point> {
         let index = self.partitions.iter().position(|name| *name == partition)? as f64;
         let spread = self.card.h * (index + 1.0) / (self.partitions.len() + 1) as f64;
@@ -62,7 +64,8 @@ impl Member<'_> {
         Some((self.card.x - 2.0, self.card.y + y))
     }
 
-    /// Returns the member's status as an icon, a label and a CSS class.
+    /// Returns the member's status as (icon name, label, CSS class), where the label is text such as "Awaiting
+    /// assignment". `group` is the coordinator's view of the group, if there is one.
     fn status(&self, cx: &Cx<'_>, group: Option<&GroupView>) -> (&'static str, String, &'static str) {
         let known = group
             .and_then(|group| group.members.iter().find(|member| Some(&member.id) == self.consumer.member_id.as_ref()));
@@ -124,8 +127,8 @@ impl Member<'_> {
     }
 }
 
-/// Draws a group's box. With `has_others`, the group is one of several, so its heading shows its lag and its button
-/// names it.
+/// Draws a consumer group's box with its members. If the diagram shows other groups too (`has_others`), the heading
+/// adds the group's progress and the Add button's label names the group.
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_others: bool) {
     let &GroupBox { summary, view: group, ref members, ref add, area } = group;
     let part = format!("group:{}", summary.id);

@@ -32,18 +32,20 @@ struct Progress<'a> {
     log: &'a ReplicaView,
     group: String,
     committed: Option<i64>,
-    /// The offset that the partition's owner is processing.
+    /// The offset of the record that the partition's assigned consumer is processing, if any.
     working_on: Option<i64>,
-    /// The worker pool of the partition's owner.
+    /// The worker pool of the partition's assigned consumer, if it has one.
     pool: Option<PoolView>,
     /// The next offset that the partition's owner reads, or `None` if no running consumer owns it.
     position: Option<i64>,
-    /// The time since the partition last had a running owner, if known.
+    /// The milliseconds since the partition last had a running consumer. `None` if it has one now, or if the time is
+    /// unknown.
     paused_ms: Option<u64>,
 }
 
 impl Progress<'_> {
-    /// Returns the offset at which reading continues.
+    /// Returns the next offset that the group will read: the consumer's position, or else the committed offset, or else
+    /// the log start offset.
     fn next(&self) -> i64 {
         self.position.filter(|position| *position >= 0).or(self.committed).unwrap_or(self.log.log_start_offset)
     }
@@ -52,7 +54,8 @@ impl Progress<'_> {
         (self.log.high_watermark - self.next()).max(0)
     }
 
-    /// Styles a record's chip by the group's progress. A record turns grey once it has been read and processed.
+    /// Styles the tile (`chip`) of the record at `offset` by the group's progress. The tile is highlighted during
+    /// processing, grey afterwards, and tagged if the record was lost or processed twice.
     fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
         let is_its =
             |it: &&ProcessingAnomaly| it.offset == offset && it.partition == self.log.name && it.group == self.group;
@@ -196,7 +199,8 @@ fn partition(cx: &Cx<'_>, canvas: &mut Canvas, progress: &Progress<'_>, card: Re
     );
 }
 
-/// Renders the markers for the committed offset (above the cells) and the consumer's position (below them).
+/// Renders the markers on a partition's drawn log: the group's committed offset above the records, and the consumer's
+/// position below them. `card` is the partition's box.
 fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Html {
     let (cells, has_text) = (axis.origin, card.h >= 66.0 && !cx.is_narrow());
     // Large records have tags above them.
@@ -221,7 +225,8 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-/// Draws the wire from a partition to its owner. `is_focus` means that the partition cards show this group's progress.
+/// Draws the line from the box (`card`) of partition `name` to the member of `group` that owns it, with any records in
+/// flight. `is_focus` is whether the partition boxes show this group's progress.
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);

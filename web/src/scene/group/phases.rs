@@ -13,16 +13,17 @@ use crate::model::health::count;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Phases {
-    /// The name and detail of each phase.
+    /// (name, detail text) for each of the four rebalance phases in order, such as `("Revoke", "3 partitions")`.
     pub all: [(&'static str, String); 4],
-    /// Index of the phase in progress, or 4 when the group is stable.
+    /// The index in `all` of the rebalance phase in progress, or 4 when the group is stable.
     pub current: usize,
     /// Index of the first incomplete phase. It can precede `current`, because some members of an eager group are still
     /// revoking while others have rejoined.
     pub first_open: usize,
 }
 
-/// A summary of the latest rebalance round.
+/// A summary of a group's latest rebalance: the number of partitions revoked, and whether it is a cooperative
+/// rebalance's second round.
 #[derive(Default)]
 struct Round {
     revoked: usize,
@@ -99,7 +100,8 @@ impl Phases {
     }
 }
 
-/// Returns, for each revoked partition, the periods in which no member read it. An ongoing period lasts until `now`.
+/// Returns, for each assigned or revoked partition, the (start, end) periods between a revocation and the next
+/// assignment. A period that has not ended lasts until `now`.
 pub(crate) fn pauses(events: &[Event], now: Time) -> BTreeMap<&TopicPartition, Vec<(Time, Time)>> {
     let (mut pauses, mut since) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
     for event in events {
