@@ -10,10 +10,11 @@ use lab_runtime::{seam::Time, trace::Event, view::ClusterView};
 
 use super::{Expr, Fact, Scope, Value, expr::Node, facts};
 
-/// The learner's actions that do not affect the cluster.
+/// The learner's activity that does not affect the cluster but that a lesson goal can test: stepping through events and
+/// answering questions.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Learner {
-    /// Number of single steps taken through events.
+    /// The number of times that the learner has advanced the simulation by a single event.
     pub stepped: i64,
     /// The text of the answer to each answered question, and whether it was correct.
     pub answers: BTreeMap<String, (String, bool)>,
@@ -25,7 +26,7 @@ pub struct Evidence {
     pub(super) marks: BTreeMap<String, ClusterView>,
     pub(super) facts: Vec<Fact>,
     pub learner: Learner,
-    /// The number of the next event to observe, in the world's numbering.
+    /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
     seen: u64,
     /// The watched `held(...)` conditions, keyed by their structure. Each has the history of its value as (time of
     /// change, new value).
@@ -33,14 +34,15 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// Starts observing at `view`, which becomes the mark `start`. Earlier events are excluded.
+    /// Starts recording a cluster's history from the state `view`, which goals can refer to as `was(start)`. Earlier
+    /// events are excluded.
     pub fn begin(view: &ClusterView) -> Self {
         let mut evidence = Self { view: view.clone(), seen: view.events, ..Self::default() };
         evidence.mark("start");
         evidence
     }
 
-    /// Saves the current view under `name`, for `was(name)`.
+    /// Saves the latest observed cluster state under `name`, so that a goal can refer to it later as `was(name)`.
     pub fn mark(&mut self, name: &str) {
         self.marks.insert(name.into(), self.view.clone());
     }
@@ -49,7 +51,8 @@ impl Evidence {
         self.marks.contains_key(name)
     }
 
-    /// Starts tracking how long each `held(...)` condition in `goal` has been true.
+    /// Starts tracking the condition of each `held(condition, duration)` call in `goal`, so that evaluation can tell
+    /// how long it has been true.
     pub fn watch(&mut self, goal: &Expr) {
         goal.visit(&mut |expr| {
             if let Node::Call { on: None, name, args } = &expr.node
@@ -61,7 +64,8 @@ impl Evidence {
         });
     }
 
-    /// Records a new view and the events since the last call, which must start at number [`Self::seen`].
+    /// Records `view` as the latest cluster state, and adds the trace `events` since the last call to the history. The
+    /// first event must have the sequence number [`Self::seen`].
     pub fn observe<'a>(&mut self, view: &ClusterView, events: impl IntoIterator<Item = &'a Event>) {
         self.view = view.clone();
         for event in events {
@@ -81,12 +85,13 @@ impl Evidence {
         }
     }
 
-    /// Returns the number of the next expected event.
+    /// Returns the sequence number of the first trace event that has not been observed yet.
     pub fn seen(&self) -> u64 {
         self.seen
     }
 
-    /// Rewinds to `view`, discarding everything observed after it. `events` is the number of events up to that point.
+    /// Rewinds the history to the earlier cluster state `view`, discarding everything observed after it. `events` is
+    /// the number of trace events up to that point.
     pub fn rewind(&mut self, view: &ClusterView, events: u64) {
         self.facts.retain(|fact| fact.event < events);
         self.seen = self.seen.min(events);
@@ -105,7 +110,8 @@ impl Evidence {
         &self.facts
     }
 
-    /// Returns how long a watched condition has been continuously true, in milliseconds.
+    /// Returns how many milliseconds `condition` has been continuously true. Returns `None` if it is currently false,
+    /// or is not being tracked (see `watch`).
     pub(super) fn held_ms(&self, condition: &Expr) -> Option<u64> {
         let (_, changes) = self.held.get(&key(condition))?;
         let (since, holds) = changes.last()?;
@@ -123,7 +129,8 @@ impl Evidence {
         found.map_or(Value::None, Value::from)
     }
 
-    /// Returns the time that the consumer's application spends on each record.
+    /// Returns the milliseconds that the consumer's application spends on each record, or `Value::None` if there is no
+    /// such consumer.
     pub(super) fn processing_ms(&self, consumer: NodeId) -> Value {
         let found = self.view.consumers().find(|c| c.id == consumer);
         found.map_or(Value::None, |c| Value::Int(c.processing_ms as i64))
@@ -141,7 +148,8 @@ impl Evidence {
         self.facts.iter().filter(same).count() as i64
     }
 
-    /// Returns the size of the ISR as of the latest fact.
+    /// Returns the size of the partition's ISR after the last observed leader election or ISR change, or at the start
+    /// of observation if there was none. Returns `Value::None` for an unknown partition.
     pub(super) fn isr_size(&self, partition: &TopicPartition) -> Value {
         let about = |fact: &&Fact| {
             matches!(fact.name, "LeaderElected" | "IsrShrink" | "IsrExpand") && is_about_partition(fact, partition)
@@ -170,7 +178,8 @@ impl Evidence {
         self.facts.iter().rev().find(covers).map_or(Value::None, |fact| fact.field("epoch"))
     }
 
-    /// Returns a record's key, if the record is still in some replica's view.
+    /// Returns the key of the record at `offset`. Returns `Value::None` if it has no key, or is no longer among the
+    /// recent records that the cluster view holds for each replica.
     pub(super) fn key_at(&self, partition: &TopicPartition, offset: i64) -> Value {
         let replicas = self.view.nodes.iter().filter_map(|node| node.broker.as_ref()?.replica(partition));
         let record = replicas.flat_map(|r| &r.tail).find(|record| record.offset == offset);
@@ -183,8 +192,8 @@ pub(super) fn is_about_partition(fact: &Fact, partition: &TopicPartition) -> boo
         && fact.field("partition") == Value::Int(partition.partition.into())
 }
 
-/// Builds a key from the expression's structure, so that identical conditions match regardless of their position in the
-/// text.
+/// Returns a map key that encodes the structure of `expr`. Identical expressions get the same key wherever they occur
+/// in the source text.
 fn key(expr: &Expr) -> String {
     let mut key = String::new();
     expr.visit(&mut |e| {

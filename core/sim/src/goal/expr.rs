@@ -26,12 +26,13 @@ pub(super) enum Node {
         name: String,
         args: Vec<Arg>,
     },
-    /// `LeaderElected{kind: isr, epoch >= 2}`
+    /// An event pattern, which matches events by name and field conditions: `LeaderElected{kind: isr, epoch >= 2}`.
     Event {
         name: String,
         conditions: Vec<Condition>,
     },
-    /// `[each for item in list if only]`
+    /// A list comprehension, `[each for item in list if only]`: evaluates `each` for every `item` of `list` that passes
+    /// the optional filter `only`.
     Each {
         each: Box<Expr>,
         item: String,
@@ -75,7 +76,7 @@ pub(super) enum Op {
 }
 
 impl Op {
-    /// Each operator's text and precedence.
+    /// Every binary operator, as (source text, operator, precedence). A higher precedence binds more tightly.
     pub(super) const ALL: [(&'static str, Self, u8); 14] = [
         ("||", Self::Or, 1),
         ("&&", Self::And, 2),

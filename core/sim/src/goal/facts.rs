@@ -10,10 +10,11 @@ use lab_runtime::{
 
 use super::{Value, evidence::Evidence, groups::member_name};
 
-/// One occurrence of an event type in [`EVENTS`].
+/// An event as lesson goals see it, such as `LeaderElected`: a name from [`EVENTS`], a time and named fields. It is
+/// derived from a trace event.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fact {
-    /// Number of the source event, counted from the start of the world.
+    /// The sequence number of the trace event from which this was derived, counted from the start of the cluster's run.
     pub event: u64,
     pub at: Time,
     pub name: &'static str,
@@ -32,7 +33,8 @@ impl Fact {
     }
 }
 
-/// An event type of the goal language.
+/// The definition of an event that goal expressions can match, such as `LeaderElected`: its name, its fields, and how
+/// to derive it from trace events.
 pub(super) struct FactType {
     pub name: &'static str,
     /// The field names, besides `at_ms` and `at_us`, which every fact has. Topic fields hold strings; partition, node
@@ -43,15 +45,16 @@ pub(super) struct FactType {
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
-/// Defines the event types. Each row has a name, the trace events that it matches, and its fields. With `each`, a row
-/// yields one fact per item.
+/// Defines `EVENTS`, the events that goal expressions can match. Each row gives an event's name, the trace events from
+/// which it is derived, and its fields. A row with `each` yields one event per item.
 macro_rules! events {
     ($event:ident, $known:ident; $(
         $name:literal: $pattern:pat $(if $guard:expr)? => $(each $item:ident in $items:expr =>)? {
             $($field:ident: $value:expr),* $(,)?
         }
     )*) => {
-        /// All event types. If one trace event yields several facts, they are recorded in this order.
+        /// All events that goal expressions can match. If one trace event yields several of them, they are recorded in
+        /// this order.
         #[allow(unused_variables)]
         pub(super) const EVENTS: &[FactType] = &[$(FactType {
             name: $name,
@@ -299,7 +302,8 @@ events! { event, known;
     }
 }
 
-/// Translates a trace event into zero or more facts. `known` is the history before the event.
+/// Translates a trace event into the events that goal expressions can match, each as (name, fields). There may be none
+/// or several. `known` is the history before the event.
 pub(super) fn of_event(event: &Event, known: &Evidence) -> Vec<(&'static str, Fields)> {
     let told =
         |told: &FactType| (told.tell)(event, known).into_iter().map(|fields| (told.name, fields)).collect::<Vec<_>>();
@@ -314,14 +318,15 @@ fn names(partitions: &[TopicPartition]) -> Vec<String> {
     partitions.iter().map(ToString::to_string).collect()
 }
 
-/// Limits the number of records in one read that become individual facts.
+/// The limit on the number of `Delivered` events, one per record, that are derived from a single read by a consumer.
 const MAX_FACTS_PER_READ: i64 = 1000;
 
 fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
     from..=to.min(from.saturating_add(MAX_FACTS_PER_READ))
 }
 
-/// Whether the event's node is a server. Stopping a server and stopping a client are different facts.
+/// Whether the event happened on a broker or controller rather than a client. `known` supplies the cluster view in
+/// which the node is looked up.
 fn is_server(event: &Event, known: &Evidence) -> bool {
     known.view.kind(event.node).is_some_and(NodeKind::is_server)
 }

@@ -27,7 +27,8 @@ pub(super) struct Function {
     pub call: for<'a> fn(&Call<'_, 'a>) -> CallResult<'a>,
 }
 
-/// A function's static result type, which determines the properties that may follow it.
+/// The result type of a built-in function of the goal language. It determines which properties may be accessed on the
+/// result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ReturnKind {
     Value,
@@ -184,8 +185,8 @@ impl<'a> Call<'_, 'a> {
         self.scope.budget.spend(work)
     }
 
-    /// Charges the budget for one pass over all facts. The cost is low so that a goal can still be evaluated late in a
-    /// long session.
+    /// Charges the cost of one scan of all recorded events against the evaluation's work limit, and fails if that is
+    /// exceeded. The cost is low so that a goal can still be evaluated late in a long session.
     fn spend_on_facts(&self) -> Result<(), GoalError> {
         self.spend(self.evidence().facts.len() / 64)
     }
@@ -202,15 +203,16 @@ impl<'a> Call<'_, 'a> {
         self.expr(i).items(self.scope)
     }
 
-    /// Returns the values to aggregate: the items of a single list argument, or else the arguments themselves. Omits
-    /// `none`.
+    /// Returns the values for `min` or `max` to compare: the items of a single list argument, or else the arguments
+    /// themselves. Values that are `none` are omitted.
     fn present(&self) -> Result<Vec<Value>, GoalError> {
         let mut all = if self.args.len() == 1 { self.list(0)? } else { self.scope.values(self.args)? };
         all.retain(|value| *value != Value::None);
         Ok(all)
     }
 
-    /// Returns the facts that match the event pattern in argument `i`, in order.
+    /// Returns the recorded events that match the event pattern in argument `i` of this call, oldest first. Fails if
+    /// that argument is not an event pattern.
     fn matching_facts(&self, i: usize) -> Result<Vec<&'a Fact>, GoalError> {
         let event = self.expr(i);
         let Node::Event { name, conditions } = &event.node else {
@@ -223,7 +225,8 @@ impl<'a> Call<'_, 'a> {
         Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &wanted)).collect())
     }
 
-    /// Selects one of the matching events or list items. `wanted` maps their count to an index.
+    /// Implements `first` and `last`: returns one of the events that match the argument, or one item if the argument is
+    /// a list. `wanted` maps their count to the index to pick, or to `None` if there is none.
     fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.matching_facts(0)?;
@@ -258,7 +261,8 @@ fn was<'a>(call: &Call<'_, 'a>) -> CallResult<'a> {
     Ok(call.evidence().marks.get(&mark).map_or(Object::Plain(Value::None), Object::Cluster))
 }
 
-/// Returns the milliseconds from the last fact in `from` to the first later fact in `to`.
+/// Returns the milliseconds from the last event in `from` to the first event in `to` that follows it, or `None` if
+/// either does not exist.
 fn between(from: &[&Fact], to: &[&Fact]) -> Option<u64> {
     let start = from.last()?;
     let end = to.iter().find(|fact| fact.event > start.event)?;

@@ -15,7 +15,8 @@ use super::{Evidence, Fact, Value, paths};
 /// (`ClassicGroup.generateMemberId`).
 const UUID_SUFFIX_LEN: usize = 37;
 
-/// Returns a member's display name: its consumer's name, or else its id without the random suffix.
+/// Returns the display name of the group member with member id `id`: the name of the consumer that has this id, or else
+/// the id without its UUID suffix.
 pub(super) fn member_name(view: &ClusterView, id: &str) -> String {
     if let Some(consumer) = view.consumers().find(|c| c.member_id.as_deref() == Some(id)) {
         return consumer.name.clone();
@@ -32,7 +33,8 @@ pub(super) fn member(view: &ClusterView, group_id: &str, name: &str) -> Option<M
     group(view, group_id)?.members.into_iter().find(|member| member_name(view, &member.id) == name)
 }
 
-/// Returns the sorted names of the members that satisfy `wanted`, or `None` if no broker coordinates the group.
+/// Returns the sorted display names of the members of group `id` that satisfy `wanted`, or `None` if no broker
+/// coordinates the group.
 pub(super) fn member_names(view: &ClusterView, id: &str, wanted: fn(&&MemberView) -> bool) -> Option<Vec<String>> {
     let group = group(view, id)?;
     let mut names: Vec<String> =
@@ -41,7 +43,7 @@ pub(super) fn member_names(view: &ClusterView, id: &str, wanted: fn(&&MemberView
     Some(names)
 }
 
-/// Returns the name of the member that is assigned the partition.
+/// Returns the display name of the member of group `id` to which `partition` is assigned, if any.
 pub(super) fn owner(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<String> {
     let reads = |member: &MemberView| member.partitions.iter().any(|p| p.name == *partition);
     let owner = group(view, id)?.members.into_iter().find(reads)?;
@@ -67,9 +69,9 @@ pub(super) fn offsets_partitions(view: &ClusterView) -> i32 {
     paths::of_topic(view, OFFSETS_TOPIC).len() as i32
 }
 
-/// Returns the total milliseconds that the group's partitions spent without a consumer since observation began. Counts
-/// only partitions that had been assigned before, and only members that report their own state, as simulated consumers
-/// do.
+/// Returns the milliseconds that the group's partitions spent without a consumer, summed over the partitions, from the
+/// start of observation to `until`. A partition counts only after it has had a consumer. Only members that report their
+/// own state, as simulated consumers do, are seen.
 pub(super) fn paused_ms(group: &str, until: Time, evidence: &Evidence) -> i64 {
     let mut readers: BTreeMap<String, Value> = BTreeMap::new();
     let start = evidence.marks.get("start").unwrap_or(&evidence.view);

@@ -11,7 +11,7 @@ use super::{Expr, GoalError, Value};
 const MAX_TEXT_BYTES: usize = 10_000;
 /// The maximum depth of a syntax tree. Checking and evaluating recurse once per level, and a browser's stack is small.
 const MAX_DEPTH: usize = 256;
-/// The work budget of one evaluation. One unit is about the cost of one list item.
+/// The limit on the work of evaluating one goal expression. One unit is about the cost of processing one list item.
 const MAX_WORK: usize = 1_000_000;
 const TOO_MUCH_WORK: &str = "the expression takes more than 1,000,000 steps to evaluate";
 
@@ -23,7 +23,8 @@ pub(super) fn check_length(text: &str) -> Result<(), GoalError> {
     Err(GoalError::new(0, problem, format!("write at most {MAX_TEXT_BYTES}")))
 }
 
-/// Rejects long chains such as `1+1+...` or `x[0][0]...`, which deepen the tree without any nesting in the text.
+/// Rejects an expression whose syntax tree is more than `MAX_DEPTH` levels deep. This catches long chains such as
+/// `1+1+...` or `x[0][0]...`, which the parser's nesting limit does not.
 pub(super) fn check_depth(expr: &Expr) -> Result<(), GoalError> {
     let mut pending = vec![(expr, 0)];
     while let Some((expr, depth)) = pending.pop() {
@@ -36,7 +37,8 @@ pub(super) fn check_depth(expr: &Expr) -> Result<(), GoalError> {
     Ok(())
 }
 
-/// The work done so far by one evaluation. Clones share the count.
+/// A counter of the work spent on evaluating one goal expression, which is limited to `MAX_WORK`. Clones share the
+/// count.
 #[derive(Clone, Default)]
 pub(super) struct Budget(Arc<AtomicUsize>);
 
@@ -51,7 +53,7 @@ impl Budget {
     }
 }
 
-/// Returns the budget cost of building, copying or comparing `value`.
+/// Returns the cost of building, copying or comparing `value`, in the units of an evaluation's work limit.
 pub(super) fn weight(value: &Value) -> usize {
     match value {
         Value::Text(text) => 1 + text.len() / 16,

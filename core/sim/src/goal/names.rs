@@ -9,7 +9,8 @@ use super::{
     properties::{Kind, UNSUPPORTED_NAMES, property, property_names},
 };
 
-/// Checks all names in `expr` and returns its kind, or an error for the first invalid name.
+/// Checks that every name in `expr` exists and is used correctly, and returns the expression's static type. `scope`
+/// lists the variables that are defined. The error is for the first invalid name.
 pub(super) fn check(expr: &Expr, scope: &mut Vec<String>) -> Result<Kind, GoalError> {
     match &expr.node {
         Node::None | Node::Bool(_) | Node::Int(_) | Node::Text(_) | Node::Bare(_) => Ok(Kind::Value),
@@ -169,7 +170,8 @@ fn member(at: usize, kind: Kind, name: &str) -> Result<Kind, GoalError> {
     Err(GoalError::new(at, format!("{what} has no property {shown:?}"), cure))
 }
 
-/// Builds a hint: `did you mean "leader"?`, or else a list of all known names.
+/// Returns the hint for an error about the unknown `name`. It suggests the closest of the `known` names, as in `did you
+/// mean "leader"?`, or lists them all if none is close.
 fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str> + Clone) -> String {
     match closest(name, known.clone()) {
         Some(best) => format!("did you mean {best:?}?"),

@@ -326,9 +326,9 @@ impl<'a> Parser<'a> {
         Ok(conditions)
     }
 
-    /// Parses the value in an event pattern or after `name=`. A bare word is a variable if one has that name, and
-    /// otherwise a string literal, as in `kind: isr`. The choice is made during evaluation, because a comprehension
-    /// declares its `for` variable after using it.
+    /// Parses the value of a condition in an event pattern, or of a named argument. An unquoted word, such as `isr` in
+    /// `kind: isr`, becomes a `Node::Bare`. Evaluation later treats that as a variable if one has that name, and
+    /// otherwise as a string.
     fn operand(&mut self) -> Result<Expr, GoalError> {
         self.skip_whitespace();
         let at = self.at;
@@ -346,7 +346,7 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// Converts a bare name into a string literal, as in `was(start)`.
+/// Replaces `expr` with a string literal if it is a plain name, so that `was(start)` means `was("start")`.
 fn literal(expr: &mut Expr) {
     if let Node::Name(word) = &expr.node {
         expr.node = Node::Text(word.clone());

@@ -13,8 +13,8 @@ use super::{
     properties::{Kind, property},
 };
 
-/// The result of evaluating a subexpression: a plain value or an object of the view. An object that does not exist is
-/// `Plain(None)`.
+/// The result of evaluating part of a goal expression: a plain value, or a cluster object with properties, such as a
+/// broker or topic. An object that does not exist is `Plain(Value::None)`.
 #[derive(Clone)]
 pub(super) enum Object<'a> {
     Plain(Value),
@@ -103,7 +103,8 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Returns the property `name`, which ends in `(` if it takes arguments. Every property of `none` is `none`.
+    /// Evaluates this object's property `name`, which ends in `(` if it takes arguments; `asked` holds those arguments.
+    /// Yields the goal language's `none` if the object has no such property.
     pub fn property(self, name: &str, asked: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));
@@ -111,7 +112,8 @@ impl<'a> Object<'a> {
         property(self.kind(), name).map_or(Self::Plain(Value::None), |property| (property.get)(self, asked))
     }
 
-    /// Returns the element at `[index]`.
+    /// Evaluates `self[index]`: the broker with that id if this is `brokers`, or the item at that position if it is a
+    /// list. Yields the goal language's `none` if there is no such element.
     pub fn at(self, index: &Value) -> Self {
         let found = match self {
             Self::Brokers(view) => {
@@ -164,7 +166,8 @@ pub(super) fn partition(view: &ClusterView, topic: &str, index: i64) -> Option<P
     of_topic(view, topic).into_iter().map(|h| h.partition).find(|p| i64::from(p.name.partition) == index)
 }
 
-/// The leader's replica.
+/// Returns the replica of partition `p` on its current leader, or `None` if it has no leader or the view lacks that
+/// replica.
 pub(super) fn leader<'a>(view: &'a ClusterView, p: &PartitionView) -> Option<&'a ReplicaView> {
     view.replica(NodeId(p.leader), &p.name)
 }
@@ -180,7 +183,8 @@ pub(super) fn link(view: &ClusterView, a: NodeId, b: NodeId) -> Option<&LinkView
     view.links.iter().find(|l| (l.a, l.b) == (a, b) || (l.b, l.a) == (a, b))
 }
 
-/// Returns a setting: the lab's preset if there is one, otherwise Kafka's default. Numbers and booleans are parsed.
+/// Returns the value of the config `key` for a goal expression: the value that the lab sets for this cluster, or else
+/// Kafka's default. Numbers and booleans are converted from text.
 pub(super) fn config(view: &ClusterView, key: &str) -> Value {
     let preset = view.presets.iter().find(|p| p.key == key).map(|p| p.value.clone());
     match preset.or_else(|| default_value(key)) {

@@ -9,7 +9,7 @@ use super::{
     quiescence, records,
 };
 
-/// An expression's static type, which determines the properties that may follow it.
+/// The static type of a goal expression, which determines the properties that can be accessed on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A plain value, or a type that is unknown until evaluation.
@@ -28,7 +28,7 @@ pub enum Kind {
     Member,
     Link,
     Learner,
-    /// An event that happened.
+    /// A recorded event, such as the result of `last(LeaderElected{})`.
     Event,
 }
 
@@ -40,8 +40,9 @@ pub(super) struct Property {
     pub get: for<'a> fn(Object<'a>, &PropertyArgs<'a>) -> Object<'a>,
 }
 
-/// Defines the properties. A row `name: expr` yields a plain value. A row `name is Kind: expr` yields an optional
-/// object that has properties of its own.
+/// Defines `PROPERTIES`, the properties that goal expressions can read on each kind of object, such as a partition's
+/// `leader`. A row `name: expr` yields a plain value. A row `name is Kind: expr` yields an optional object that has
+/// properties of its own.
 macro_rules! properties {
     ($asked:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
         /// All properties, grouped by object kind.

@@ -18,7 +18,8 @@ pub struct ProcessingAnomaly {
 }
 
 impl Evidence {
-    /// Returns the records that each group's `redelivered` and `skipped` properties count.
+    /// Returns the records that a consumer group processed more than once, or committed without processing, since
+    /// observation began. Covers every group.
     pub fn processing_anomalies(&self) -> Vec<ProcessingAnomaly> {
         let mut mishaps = Vec::new();
         for group in self.view.groups() {
@@ -33,7 +34,8 @@ impl Evidence {
     }
 }
 
-/// Selects the records that a function applies to.
+/// The named arguments (`topic`, `key`, `acks`) with which a goal function such as `lost` selects records. A field that
+/// is `None` matches every record.
 #[derive(Default)]
 pub(super) struct Filter {
     pub topic: Option<Value>,
@@ -167,8 +169,8 @@ fn record_location(fact: &Fact) -> RecordLocation {
     (fact.field("topic").to_string(), fact.field("partition").as_int(), fact.field("offset").as_int())
 }
 
-/// Maps each record's location to its position in the overall send order. A producer's records for one partition are
-/// acknowledged in the order in which they were sent.
+/// Maps the (topic, partition, offset) of each acknowledged record to its position in the order in which all records
+/// were passed to producers. Relies on a producer's records for one partition being acknowledged in the order sent.
 fn sending_order(evidence: &Evidence) -> BTreeMap<RecordLocation, usize> {
     let mut waiting: BTreeMap<(String, String, Option<i64>), VecDeque<usize>> = BTreeMap::new();
     let mut sent = BTreeMap::new();
