@@ -28,8 +28,8 @@ fn fetch(directory: &str, version: &str, artifacts: &[&str]) -> Result<Option<Pa
     fetch_artifacts(directory, &kafka.chain([["org.slf4j", "slf4j-simple", "1.7.36"]]).collect::<Vec<_>>())
 }
 
-/// Fetches Maven artifacts and their dependencies into `directory` and returns its path, or `None` without Java or
-/// Maven. Each artifact is a group, name and version.
+/// Downloads Maven `artifacts`, each [group, name, version], and their dependencies into `directory` under the
+/// workspace root. Returns its path, or `None` if Java or Maven is missing.
 pub fn fetch_artifacts(directory: &str, artifacts: &[[&str; 3]]) -> Result<Option<PathBuf>> {
     let libs = crate::root().join(directory);
     if which("java").is_none() {
@@ -96,7 +96,8 @@ impl Peer {
         Self::up_with(libs, count, &[])
     }
 
-    /// Starts a cluster with these `server.properties` overrides.
+    /// Starts an Apache Kafka cluster of `count` nodes from the jars in `libs`, with `config` added to each
+    /// `server.properties`. It does not wait for the nodes to listen.
     pub fn up_with(libs: &Path, count: usize, config: &[(&str, &str)]) -> Result<Self> {
         let dir = tempfile::tempdir()?;
         let ports: Vec<(u16, u16)> = (0..count).map(|_| Ok((free_port()?, free_port()?))).collect::<Result<_>>()?;

@@ -8,14 +8,14 @@ use serde_json::json;
 use super::hashed_name;
 use crate::lab::Build;
 
-/// The first-load budget of a `Dist` build, in transferred bytes. `QUICK` applies to other builds. Their page is 200 KB
-/// larger but their budget is only 150 KB higher, so that `cargo xtask test` reports an overrun before a release build
-/// does.
+/// The maximum number of bytes that a browser may download for the first screen of a `Dist` build. Other builds use
+/// `QUICK`, which is deliberately tighter relative to their size (150 KB more, for a page 200 KB larger), so that
+/// `cargo xtask test` reports an overrun before a release build does.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 
-/// Writes the lessons, the model answers and the handbook to `folder`. Returns `page` with a list of their file names
-/// added.
+/// Writes each lesson, the model answers and the handbook to `folder` as JSON files with content-hashed names. Returns
+/// the HTML `page` with an embedded JSON index of those file names.
 pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let mut names = serde_json::Map::new();
     for entry in std::fs::read_dir(crate::root().join("lessons"))? {
@@ -59,8 +59,8 @@ fn write_handbook(folder: &Path) -> Result<String> {
     Ok(name)
 }
 
-/// Returns the bytes transferred on first load: the page and the files that it references, except the lessons and the
-/// deferred WASM.
+/// Returns the bytes that a browser downloads for the first screen of the page built in `folder`: `index.html` and the
+/// files that it references, compressed where possible. The lessons and the later-loaded WASM file are excluded.
 pub fn bytes(folder: &Path) -> Result<u64> {
     let page = std::fs::read_to_string(folder.join("index.html"))?;
     let mut sum = page.len() as u64;
@@ -76,7 +76,8 @@ pub fn bytes(folder: &Path) -> Result<u64> {
     Ok(sum)
 }
 
-/// Fails if the first load exceeds its budget.
+/// Prints the download size of the first screen of the page built in `folder`, and fails if it exceeds the budget for
+/// this kind of `build`.
 pub fn check(folder: &Path, build: Build) -> Result<()> {
     let (sent, most) = (bytes(folder)?, if build == Build::Dist { SMALL } else { QUICK });
     println!("the first load sends {sent} bytes of {most}");

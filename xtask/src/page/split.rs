@@ -17,19 +17,21 @@ use walrus::{
 
 use super::deferred;
 
-/// The module name under which the second file imports from the first.
+/// The import module name under which the later-loaded WASM file imports functions, tables, memory and globals from the
+/// first WASM file.
 const FIRST: &str = "first";
-/// The global that the script sets once the second file is loaded.
+/// The name of the exported WASM global that the page's JavaScript sets once the second WASM file has been loaded.
 const IS_HERE: &str = "later_is_here";
 
 pub struct Parts {
     pub first: Vec<u8>,
     pub later: Vec<u8>,
-    /// The names of the second file's functions, by the number under which the first file calls them.
+    /// The names of the functions moved to `later`, indexed by the number with which the stubs in `first` request them.
     pub names: Vec<String>,
 }
 
-/// Splits a module, which must have a name section.
+/// Splits the WASM module `program` into one file that the first screen needs and one that is loaded later. The module
+/// must have a name section, because functions are selected by name.
 pub fn split(program: &[u8]) -> Result<Parts> {
     let mut config = ModuleConfig::new();
     config.generate_name_section(false).generate_producers_section(false);
@@ -50,7 +52,8 @@ fn functions(module: &Module) -> Result<walrus::TableId> {
     module.tables.main_function_table()?.context("the program has no table of functions")
 }
 
-/// Returns the indexes of the deferred functions, and of the functions that only they call.
+/// Returns the indexes of the functions to move to the later-loaded WASM file: those that `deferred::selector` matches,
+/// and those that only they call.
 fn moved(module: &Module) -> Result<BTreeSet<usize>> {
     let is_deferred = deferred::selector();
     let is_later = |id: FunctionId| is_deferred(module.funcs.get(id).name.as_deref().unwrap_or_default());
@@ -91,7 +94,8 @@ impl<'a> Visitor<'a> for Calls {
     }
 }
 
-/// An item that the second file imports, with its index in the first file.
+/// A function, table, memory or global that the later-loaded WASM file imports from the first. `place` is its index
+/// among the first file's items of that kind.
 struct Wanted {
     name: String,
     kind: Kind,
@@ -105,8 +109,9 @@ enum Kind {
     Global,
 }
 
-/// Turns `module` into the second file, which appends the moved functions to the table and imports everything else.
-/// Returns the items that it imports.
+/// Turns `module` into the later-loaded WASM file, which keeps only the functions with indexes in `moved` and imports
+/// everything else. They are added to the function table after its `slots` existing entries. Returns the items that the
+/// file imports.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -163,8 +168,9 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Turns `module` into the first file: replaces each moved function with an indirect call, and exports the items that
-/// the second file imports.
+/// Turns `module` into the first WASM file. Each function in `moved` becomes a stub that loads the second file if
+/// necessary and calls through the function table, after its `slots` existing entries. The `wanted` items are exported
+/// for the second file.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));

@@ -110,8 +110,9 @@ impl Cluster {
         partitions.iter().map(lag).sum()
     }
 
-    /// Checks the group with `kafka-consumer-groups`: it must show no lag, reject an offset reset while members are
-    /// active, and allow a reset and deletion after they leave. Returns the failed checks.
+    /// Tests `kafka-consumer-groups` on `group`: it must show no lag, reject an offset reset while members are active,
+    /// and allow a reset and deletion once they have left. This stops and removes all `members`. Returns a message for
+    /// each failed check.
     pub fn tools(&self, group: &str, topic: &str, members: &mut Vec<Member>) -> Result<Vec<String>> {
         let Some(libs) = peer::jars()? else { return Ok(Vec::new()) };
         let tool = |args: &[&str]| -> Result<String> {

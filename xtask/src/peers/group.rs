@@ -22,7 +22,8 @@ const RECORDS: usize = 1200;
 /// Longer than any session or rebalance timeout that the members request.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// The results of one library. Times are in seconds, and `None` means that the step failed.
+/// One client library's results in the consumer group test: the number of records it read, and the seconds that the
+/// rebalance took after it joined, was killed and left. `None` means that the step failed.
 #[derive(Default)]
 struct Row {
     join: Option<f64>,
@@ -31,7 +32,8 @@ struct Row {
     left: Option<f64>,
 }
 
-/// Runs the test on one cluster, prints its table, and returns the failures.
+/// Runs the consumer group test, with one member per client library, on `cluster`. Prints a table of rebalance times,
+/// labelled with the cluster name `who`, and returns a message for each failure.
 pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -> Result<Vec<String>> {
     print_status(&format!("{who}: {} libraries in one group", libraries.len()));
     cluster.create_topic(binary, TOPIC, PARTITIONS)?;

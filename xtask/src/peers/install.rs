@@ -34,7 +34,8 @@ fn shell() -> Result<Shell> {
     Ok(Shell::new()?)
 }
 
-/// Runs `install` unless it has already run with the same contents of `pins`. Prints the expected duration first.
+/// Runs `install` for the component `name`, unless it has already succeeded with the same contents of the files in
+/// `pins` (such as lock files). `takes` is the expected duration, which is printed first.
 fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Result<()>) -> Result<()> {
     let stamp = place().join(format!("{name}.installed"));
     let mut wanted = String::new();
@@ -131,7 +132,7 @@ pub fn node(folder: &str, script: &str) -> Result<Program> {
     Ok(Program { path: node, args: vec![text(home.join(script))] })
 }
 
-/// Builds a command of the Go module.
+/// Builds the test client in `xtask/peers/go/{command}`, and returns how to run it.
 pub fn go(command: &str) -> Result<Program> {
     let sh = shell()?;
     ensure!(which("go").is_some(), "not found: go");
@@ -146,7 +147,7 @@ pub fn go(command: &str) -> Result<Program> {
     Ok(Program { path: program, args: Vec::new() })
 }
 
-/// Builds a program of the Rust workspace.
+/// Builds the test clients in `xtask/peers/rust`, and returns how to run the one named `program`.
 pub fn rust(program: &str) -> Result<Program> {
     let sh = shell()?;
     let (manifest, target) = (sources().join("rust/Cargo.toml"), place().join("rust"));
@@ -161,7 +162,7 @@ pub fn rust(program: &str) -> Result<Program> {
     Ok(Program { path, args: Vec::new() })
 }
 
-/// Compiles a Java class that uses Kafka's own client.
+/// Compiles the test client `xtask/peers/java/{class}.java` against Kafka's jars, and returns how to run it.
 pub fn java(class: &str) -> Result<Program> {
     let sh = shell()?;
     let java = which("java").context("not found: java")?;

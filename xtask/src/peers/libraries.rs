@@ -11,7 +11,8 @@ pub struct Library {
     made: fn() -> Result<Program>,
 }
 
-/// Whether a library can run on this machine.
+/// The result of installing a client library: the test program that uses it, or the reason that it cannot run on this
+/// machine.
 pub enum Availability {
     Program(Program),
     Absent(String),

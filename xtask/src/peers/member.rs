@@ -23,7 +23,8 @@ pub struct Library {
     program: Program,
 }
 
-/// A running member; killed by pid when dropped.
+/// A running consumer process in the consumer group test, with the assignment and records that it has reported. It is
+/// killed when dropped.
 pub struct Member {
     pub name: &'static str,
     child: Child,
@@ -35,7 +36,8 @@ pub struct Member {
     running: bool,
 }
 
-/// Installs the member libraries. Any that cannot be installed is reported and skipped.
+/// Installs the client libraries for the consumer group test, and returns them. Any that cannot be installed is
+/// reported and skipped.
 pub fn prepare() -> Vec<Library> {
     let mut libraries = Vec::new();
     let mut add = |name, made: Result<Program>| match made {
@@ -93,7 +95,8 @@ impl Member {
         self.running
     }
 
-    /// Processes the output that the member has printed since the last call.
+    /// Updates the member's known assignment and consumed records from the lines that its process has printed since the
+    /// last call.
     pub fn drain_output(&mut self) {
         while let Ok(line) = self.said.try_recv() {
             self.handle_line(&line);

@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{interrupt, tools::print_status};
 
-/// Timeout for one command. A library that hangs fails its cell.
+/// The timeout for one command sent to a client library's test program. If it expires, that test step fails.
 const LIMIT: Duration = Duration::from_secs(60);
 const AT_A_TIME: usize = 4;
 
@@ -83,7 +83,8 @@ fn tables() -> Vec<Table> {
     ]
 }
 
-/// The results of one library on one cluster, by table and step index.
+/// The test results of one client library on one cluster: its version, and each step's outcome keyed by (table index,
+/// step index).
 #[derive(Default)]
 pub struct Row {
     version: String,
@@ -123,8 +124,8 @@ impl Cell {
 
 pub type Rows = BTreeMap<&'static str, Row>;
 
-/// Runs every step for every library on one cluster. Several libraries run at a time, because most of the time is spent
-/// waiting.
+/// Runs every test step for each available client library on `cluster`, and returns the results by library name. `who`
+/// names the cluster in progress messages. Several libraries run at a time, because most of the time is spent waiting.
 pub fn run(who: &str, cluster: &Cluster, libraries: &[(Library, Availability)], binary: &Path) -> Result<Rows> {
     let next = AtomicUsize::new(0);
     let rows = Mutex::new(Rows::new());
@@ -202,8 +203,9 @@ impl Runner<'_> {
     }
 }
 
-/// Prints the tables in Markdown and returns the problems: cells in which the two clusters differ, or failed cells if
-/// there is only one cluster. Known failures (`known`) are excluded.
+/// Prints the client libraries' results on Kafka Lab (`ours`) and, if given, Apache Kafka (`theirs`) as Markdown
+/// tables. Returns a message for each step whose results differ, or that failed if there is only one cluster. Failures
+/// listed in `known.txt` are excluded.
 pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (t, table) in tables().iter().enumerate() {
@@ -255,7 +257,8 @@ pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<
     wrong
 }
 
-/// Prints one line per reason, with the cells that it applies to.
+/// Prints the footnotes of a results table, one line per distinct reason. Each of `notes` is (library and step,
+/// cluster, reason).
 fn print_notes(notes: &[(String, &str, String)]) {
     let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for (place, cluster, why) in notes {

@@ -16,7 +16,7 @@ use crate::{interrupt, peers::install::Program};
 /// Interval at which a wait checks for an interrupt.
 const INTERRUPT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The result of a command.
+/// The response of a client library's test program to one JSON command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Response {
     Done(Value),
@@ -25,7 +25,8 @@ pub enum Response {
     Failed(String),
 }
 
-/// A running program, killed when dropped.
+/// A running test program for one client library, which takes JSON commands on standard input. It is killed when
+/// dropped.
 pub struct Running {
     child: Child,
     input: ChildStdin,

@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 use super::program::Response;
 use crate::{lab, peers::cluster::Cluster};
 
-/// A column of a table.
+/// One test that every client library runs, such as creating a topic or producing with gzip. It is a column of the
+/// results table.
 pub struct Step {
     pub name: &'static str,
     pub what: StepKind,
@@ -51,10 +52,12 @@ pub enum Records {
 }
 
 const PARTITIONS: usize = 3;
-/// Maximum time for records produced with acks=0 to reach the log.
+/// The maximum time to wait for produced records to become readable. With `acks=0`, they may reach the log after the
+/// producer has finished.
 const UNACKNOWLEDGED: Duration = Duration::from_secs(15);
 
-/// The context in which one library runs its steps on one cluster.
+/// The context in which one client library runs its tests on one cluster. `ask` sends a JSON command to the library's
+/// test program and returns its response.
 pub struct Stage<'a> {
     pub cluster: &'a Cluster,
     pub binary: &'a Path,
@@ -64,8 +67,8 @@ pub struct Stage<'a> {
 }
 
 impl Stage<'_> {
-    /// Runs a step and returns the library's response to the command that decides the outcome. Returns an error if a
-    /// result was incorrect.
+    /// Runs one test of the client library, and returns its test program's deciding response: success, failure or
+    /// unsupported. Returns an error if setup failed, or if the library reported success with an incorrect result.
     pub fn run(&mut self, step: &Step) -> Result<Response> {
         let topic = format!("{}-{}", self.prefix, step.name.replace([' ', '='], "-"));
         match step.what {
@@ -167,7 +170,8 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    /// Consumes starting from a timestamp.
+    /// Tests that the client library can consume from a timestamp: produces four records an hour apart, and expects to
+    /// read back the last two.
     fn since(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, 1)?;
         let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH)?.as_millis() as i64;
