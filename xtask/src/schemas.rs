@@ -25,7 +25,9 @@ use crate::{
 const JARS: [&str; 5] =
     ["kafka-clients", "kafka-metadata", "kafka-raft", "kafka-group-coordinator", "kafka-transaction-coordinator"];
 
-/// Runs the comparison. Returns the part that was skipped for lack of Kafka's jars or Java, if any.
+/// Checks that Kafka Lab's message definitions and configuration keys match Apache Kafka's. `args` may name the
+/// directory of Kafka's jars. Returns a description of what was skipped for lack of the jars or Java, or `None` if
+/// everything was checked.
 pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
     let Some(jars) = find_jars(args.first().map(Path::new))? else {
         return Ok(Some("the schemas and configuration keys"));
@@ -71,7 +73,8 @@ fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<bool> {
     generated_table(folder, program, table, renew).map(|()| true)
 }
 
-/// Compares a table with the output of the Java program that generates it from the jars in `folder`.
+/// Checks that the checked-in file `table` has the same lines as the output of the Java `program`, run against the jars
+/// in `folder`. If `renew` is set, the file is first overwritten with that output.
 fn generated_table(folder: &Path, program: &str, table: &str, renew: bool) -> Result<()> {
     let (file, program) = (crate::root().join(table), crate::root().join(program));
     let classes = format!("{}/*", folder.display());
@@ -97,7 +100,8 @@ fn generated_table(folder: &Path, program: &str, table: &str, renew: bool) -> Re
     Ok(())
 }
 
-/// Returns the jars from the first location that has them all.
+/// Returns the paths of Kafka's schema jars: from the `given` directory, or else from `$PEER_DIR/libs`, or else
+/// downloaded with Maven. Returns `None` if the download is impossible because Java or Maven is missing.
 fn find_jars(given: Option<&Path>) -> Result<Option<Vec<PathBuf>>> {
     let complete = |jars: &[PathBuf; 5]| jars.iter().all(|jar| jar.exists());
     if let Some(folder) = given {
@@ -164,7 +168,8 @@ fn without_comments(json: &str) -> String {
     out
 }
 
-/// Compares a message with its schema and returns the number of fields compared.
+/// Compares Kafka Lab's definition of a message (`ours`) with Apache Kafka's JSON schema, and appends each mismatch to
+/// `differences`. Returns the number of fields compared.
 fn compare_message(ours: &Value, kafka: &Value, differences: &mut Vec<String>) -> usize {
     let name = text(&ours["name"]);
     for property in ["apiKey", "validVersions", "flexibleVersions"] {
@@ -217,8 +222,8 @@ fn compare_fields(
     count
 }
 
-/// Compares two type names. Kafka Lab may prefix a struct name with all or part of the message name, when two messages
-/// in one file have structs of the same name.
+/// Appends a message to `differences` if Kafka Lab's type for the field at `path` differs from Kafka's. A struct name
+/// may have an extra prefix, which Kafka Lab adds when two messages in one file have structs of the same name.
 fn compare_types(path: &str, ours: &str, kafka: &str, differences: &mut Vec<String>) {
     let arrays = |name: &str| name.matches("[]").count();
     let (element, expected) = (ours.trim_start_matches("[]"), kafka.trim_start_matches("[]"));

@@ -16,8 +16,8 @@ use crate::{
 
 const SPRING_KAFKA_VERSION: &str = "4.2.0";
 
-/// Questions whose code intentionally fails to compile, each with a text that one of its errors must contain. They are
-/// listed here because a comment in the code would reveal the answer.
+/// The quiz questions whose Java code intentionally fails to compile, as (snippet location, text that one of the errors
+/// must contain). They are listed here because a comment in the code would reveal the answer.
 const MUST_NOT_COMPILE: [(&str, &str); 3] = [
     ("java-clinic/quiz.toml: group-id", "String cannot be converted to ConsumerGroupMetadata"),
     ("java-clinic/quiz.toml: committed", "TopicPartition cannot be converted to Set<TopicPartition>"),
@@ -47,8 +47,8 @@ import org.springframework.kafka.core.*;
 import org.springframework.kafka.support.*;
 ";
 
-/// Java base classes that declare the names that snippets use: `Step` for snippets of `[code]`, and `Question` for
-/// snippets of questions.
+/// The Java source of the base classes that declare the variables and methods that lesson snippets use without defining
+/// them: `Step` for the `[code]` entries of `lesson.toml`, and `Question` for quiz questions.
 const SCOPES: &str = "
 abstract class Step {
     Properties props;
@@ -94,7 +94,7 @@ struct Snippet {
 
 /// An error of `javac` in one snippet.
 struct CompileError {
-    /// The snippet's index.
+    /// The index of the failing snippet in the list of all compiled snippets.
     snippet: usize,
     line: usize,
     /// The message and its details.

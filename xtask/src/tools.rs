@@ -43,7 +43,8 @@ impl Tools {
         self.unavailable.contains(&tool)
     }
 
-    /// Records the outcome of an installation.
+    /// Records the outcome of installing `tools`. If it failed, prints the error and marks them as unavailable, so that
+    /// the tests that need them are skipped.
     fn record(&mut self, tools: &[&'static str], installed: Result<()>) {
         if let Err(error) = installed {
             print_status(&format!("cannot install {}, so some tests are skipped: {error:#}", tools.join(", ")));

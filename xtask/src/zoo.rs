@@ -16,17 +16,19 @@ use crate::{
     lab::{self, Build},
 };
 
-/// Number of seeds to try. A bug that the fuzzer has not detected by then is considered out of its reach.
+/// The number of fuzzer seeds to try for each injected bug. A bug that is still undetected after that is considered out
+/// of the fuzzer's reach.
 const SEEDS: u64 = 300;
 
-/// Number of seeds to try for a bug that is listed in `BY_TEST`. It is small because the fuzzer would nearly always
-/// exhaust `SEEDS` without detecting the bug.
+/// The number of fuzzer seeds to try for an injected bug that a dedicated test detects (see `BY_TEST`). It is small
+/// because the fuzzer would nearly always exhaust `SEEDS` without detecting such a bug.
 const SEEDS_BESIDE_TEST: u64 = 10;
 
 /// Number of bugs tested in parallel.
 const WORKERS: usize = 2;
 
-/// Bugs that the fuzzer does not detect yet, each with the core test that does and the reason the fuzzer misses it.
+/// The injectable bugs that the fuzzer does not detect yet, as (bug, name of the test that detects it, reason the
+/// fuzzer misses it).
 const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "VoteForLongerLog",
@@ -138,7 +140,8 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ("CommitOfUnread", "stories_end_as_they_are_written", "no invariant covers records that were never delivered"),
 ];
 
-/// The bugs that `cargo xtask test` injects: one of each kind that the first seeds detect.
+/// The subset of injectable bugs that `cargo xtask test` uses for a quick mutation test: one of each kind, all detected
+/// by the fuzzer's first seeds.
 const SAMPLE: [&str; 8] = [
     "VoteForgotten",
     "LeaderEpochStays",
@@ -150,7 +153,7 @@ const SAMPLE: [&str; 8] = [
     "AbortedValueCounts",
 ];
 
-/// An injectable bug, as listed by a binary that includes them.
+/// A bug that mutation testing can inject, as listed by `kafka-lab zoo`: its name, component and description.
 struct Bug {
     name: String,
     /// The part of Kafka that the bug belongs to.
@@ -162,7 +165,8 @@ struct Bug {
 type Caught = Option<Detector>;
 
 enum Detector {
-    /// The first seed that violated this invariant or failed this assertion.
+    /// The fuzzer detected the bug. `seed` names the first seed and scenario that did, and `what` the invariant or
+    /// assertion that failed.
     Fuzz {
         seed: String,
         what: String,
@@ -182,7 +186,8 @@ impl fmt::Display for Detector {
     }
 }
 
-/// Tests the named bugs, or all of them if none is named.
+/// Runs mutation testing: injects each bug in `names` in turn, and fails if one goes undetected. If `names` is empty,
+/// it tests all bugs and rewrites `docs/results/mutations.md`.
 pub fn zoo(names: &[String]) -> Result<()> {
     let program = build()?;
     let all = bugs(&program)?;
@@ -225,7 +230,8 @@ fn bugs(program: &Path) -> Result<Vec<Bug>> {
     listed.lines().map(|line| bug(line).with_context(|| format!("cannot parse the bug list entry: {line}"))).collect()
 }
 
-/// Tests the bugs in parallel and prints each result as it completes. Returns the results in the order of `bugs`.
+/// Injects each of `bugs` and tries to detect it with up to `seeds` fuzzer seeds, several bugs at a time. Prints each
+/// result as it completes, and returns the results in the order of `bugs`.
 fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> {
     let waiting = Mutex::new(bugs.iter().enumerate());
     let ended = Mutex::new(Vec::new());
@@ -249,7 +255,8 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// Tries to detect a bug with the fuzzer, and then with the test listed for it.
+/// Tries to detect the injected `bug` with up to `seeds` fuzzer seeds (fewer if `BY_TEST` lists it), and then with the
+/// test that `BY_TEST` names. Returns the check that detected it, if any.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };
@@ -281,7 +288,8 @@ fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     Ok(results.iter().any(|line| line.ends_with("FAILED")))
 }
 
-/// Returns the first seed in `first..=last` that violates an invariant, together with a description of the violation.
+/// Runs the fuzzer on the seeds `first..=last`, with `bug` injected if given. Returns the first seed that violates an
+/// invariant and a description of the violation, or `None` if all pass.
 fn first_violation(program: &Path, bug: Option<&str>, first: u64, last: u64) -> Result<Option<(u64, Detector)>> {
     let (sh, seeds, first) = (shell()?, (last + 1 - first).to_string(), first.to_string());
     let printed = cmd!(sh, "{program} zoo --seeds {seeds} --start {first}").envs(bug.map(|bug| ("LAB_BUG", bug)));
@@ -292,7 +300,8 @@ fn first_violation(program: &Path, bug: Option<&str>, first: u64, last: u64) -> 
     Ok(Some((seed.parse()?, by)))
 }
 
-/// Rewrites the table in `docs/results/mutations.md`.
+/// Rewrites the table in `docs/results/mutations.md` with each injected bug and the check that detected it. `hunts`
+/// holds the results, in the order of `bugs`.
 fn write_table(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
     const HEAD: &str = "| Bug | What it does | Caught by |\n|---|---|---|\n";
     let path = crate::root().join("docs/results/mutations.md");
