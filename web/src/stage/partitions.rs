@@ -257,9 +257,9 @@ fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
     }
 }
 
-/// Renders the messages in flight between a partition's replicas, moving from the sender's row to the receiver's.
-/// `row_of` maps a broker to its row, the rows start at y = `rows_top`, and `background` includes traffic such as empty
-/// fetches.
+/// Renders the messages in flight between the brokers that host a partition, moving from the sender's row to the
+/// receiver's. `row_of` maps a broker to its row, the rows start at y = `rows_top`, and `background` includes traffic
+/// such as empty fetches.
 fn arriving(view: &ClusterView, row_of: &dyn Fn(NodeId) -> Option<usize>, background: bool, rows_top: f64) -> Html {
     let frames = flights::visible(view, background).filter_map(|frame| {
         let (a, b) = (row_of(frame.facts.from)?, row_of(frame.facts.to)?);
