@@ -11,7 +11,7 @@ use thiserror::Error;
 
 pub use self::mem::MemDisk;
 
-/// The file that an `Output::Sync` makes durable.
+/// The file to make durable when a state machine requests a disk sync with `Output::Sync`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SyncTarget {
     /// The contents of an open file.
@@ -20,7 +20,8 @@ pub enum SyncTarget {
     Path(String),
 }
 
-/// A disk error. It is plain data, because recordings contain it.
+/// An error from a `Disk` operation. It holds plain data rather than an `io::Error`, so that it can be stored in a
+/// recording of a process and replayed.
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum DiskError {
     #[error("no such file: {0}")]
@@ -53,8 +54,9 @@ pub trait Disk {
     fn append(&mut self, file: FileId, parts: &[&[u8]]) -> DiskResult<u64>;
     /// Reads up to `len` bytes from `position`, or fewer at the end of the file.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
-    /// Truncates the file and starts a new generation. A power loss may undo the truncation, but then also undoes any
-    /// later file creation. Like Kafka, the log relies on the file system journaling these operations in order.
+    /// Shortens the file to `len` bytes and changes its `generation`, which invalidates earlier slices of it. A power
+    /// loss may undo the truncation, but then also undoes any later file creation. Like Kafka, the log relies on the
+    /// file system journaling these operations in order.
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()>;
     /// Pads the file with zeros to `len` bytes; a `len` of 0 removes the padding. The padding is invisible while the
     /// file is open, but is part of the file when it is reopened after a crash. Does nothing on a disk that would not

@@ -2,7 +2,8 @@
 
 use super::{Disk, DiskError};
 
-/// Runs the test. Requires an empty disk and leaves files behind.
+/// Checks that `disk` obeys the `Disk` contract, and panics if it does not. The disk must be empty, and files are left
+/// on it afterwards.
 pub fn check(disk: &mut dyn Disk) {
     files_grow_and_shrink(disk);
     small_files_are_replaced_whole(disk);

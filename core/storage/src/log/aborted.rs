@@ -45,7 +45,8 @@ impl AbortedTxn {
 pub(super) struct AbortedTxns {
     path: String,
     entries: Vec<AbortedTxn>,
-    /// Number of entries already written to the file.
+    /// The number of `entries` already written to the `.txnindex` file, or `usize::MAX` if the file must be rewritten
+    /// in full.
     written: usize,
     pub(super) synced: bool,
 }
@@ -67,7 +68,7 @@ impl AbortedTxns {
         &self.entries
     }
 
-    /// Returns the entries whose marker is at or after `offset`.
+    /// Returns the aborted transactions of this segment whose abort marker is at or after `offset`.
     pub(super) fn ending_from(&self, offset: i64) -> &[AbortedTxn] {
         &self.entries[self.entries.partition_point(|aborted| aborted.last_offset < offset)..]
     }
@@ -76,8 +77,8 @@ impl AbortedTxns {
         &self.path
     }
 
-    /// Adds an entry. If the write fails, such as on a full disk, the entry stays in memory and is written with the
-    /// next one or rebuilt from the segment.
+    /// Adds an aborted transaction to the segment's index, and writes it to the `.txnindex` file. If the write fails,
+    /// such as on a full disk, the entry stays in memory and is written with the next one or rebuilt from the segment.
     pub(super) fn push(&mut self, disk: &mut dyn Disk, aborted: AbortedTxn) {
         self.entries.push(aborted);
         let _ = self.write(disk);
@@ -104,7 +105,8 @@ impl AbortedTxns {
         Ok(())
     }
 
-    /// Replaces the entries whose marker is at or after `from` with `anew`.
+    /// Replaces the aborted transactions whose marker is at or after offset `from` with the entries in `anew`, and
+    /// updates the `.txnindex` file.
     pub(super) fn replace_from(&mut self, disk: &mut dyn Disk, from: i64, anew: &[AbortedTxn]) -> DiskResult<()> {
         let keep = self.entries.partition_point(|aborted| aborted.last_offset < from);
         if self.entries[keep..] != *anew {

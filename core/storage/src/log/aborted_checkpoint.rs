@@ -8,15 +8,17 @@ use super::partition_log::Log;
 use crate::disk::{Disk, DiskResult};
 
 impl Log {
-    /// Writes the checkpoint. Called when a segment is rolled or the log is closed.
+    /// Writes the `aborted-checkpoint` file, which lists each segment's last abort marker so that a lost `.txnindex`
+    /// can be detected. Called when a segment is rolled or the log is closed.
     pub(super) fn checkpoint_aborted(&self, disk: &mut dyn Disk) -> DiskResult<()> {
         let last = self.segments.iter().filter_map(|segment| segment.aborted.entries().last());
         let text: String = last.map(|aborted| format!("{}\n", aborted.last_offset)).collect();
         if text.is_empty() { Ok(()) } else { disk.replace(&self.aborted_checkpoint(), text.as_bytes(), false) }
     }
 
-    /// Returns the base offset of the first segment whose transaction index lacks a checkpointed marker, and so must be
-    /// rebuilt. If the cleaner removed that marker, the result only causes one unnecessary scan.
+    /// Finds the first segment whose `.txnindex` lacks an abort marker listed in the `aborted-checkpoint` file, and so
+    /// must be rebuilt. Returns its base offset, or `None` if there is none. A marker that compaction removed only
+    /// causes one unnecessary rebuild.
     pub(super) fn first_incomplete_txn_index(&self, disk: &dyn Disk) -> Option<i64> {
         let bytes = disk.read(&self.aborted_checkpoint()).ok()?;
         let markers = std::str::from_utf8(&bytes).ok()?.lines().filter_map(|line| line.parse().ok());

@@ -38,8 +38,8 @@ impl Log {
         self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin(), None)
     }
 
-    /// Appends a client's batch as the leader, like [`Self::append_as_leader`]. `now_ms` lets `segment.ms` apply to
-    /// segments without timestamps.
+    /// Appends a client's batch as the leader, like [`Self::append_as_leader`]. `now_ms` is the current wall-clock
+    /// time, which is needed to roll a segment after `segment.ms` if its records have no timestamps.
     pub fn append_as_leader_at(
         &mut self,
         disk: &mut dyn Disk,
@@ -50,7 +50,8 @@ impl Log {
         self.append_stamped(disk, *batch.header(), batch.records(), leader_epoch, batch.origin(), Some(now_ms))
     }
 
-    /// Validates the batch, then appends it like [`Self::append_as_leader`].
+    /// Parses `batch` as exactly one record batch, validates it against the log's configuration, and appends it like
+    /// [`Self::append_as_leader`]. `now_ms` is the current wall-clock time.
     pub fn validate_and_append(
         &mut self,
         disk: &mut dyn Disk,
@@ -92,8 +93,8 @@ impl Log {
         self.append_fetched(disk, fetched, None)
     }
 
-    /// Appends fetched batches as a follower, like [`Self::append_as_follower`]. `now_ms` lets `segment.ms` apply to
-    /// segments without timestamps.
+    /// Appends fetched batches as a follower, like [`Self::append_as_follower`]. `now_ms` is the current wall-clock
+    /// time, which is needed to roll a segment after `segment.ms` if its records have no timestamps.
     pub fn append_as_follower_at(
         &mut self,
         disk: &mut dyn Disk,
@@ -151,7 +152,9 @@ impl Log {
         Ok(Some(appended))
     }
 
-    /// Parses the complete batches in `fetched` and checks that each continues the log.
+    /// Returns the complete batches in the fetched bytes, after checking their checksums and that their offsets follow
+    /// the log end. If the log is empty and the first batch straddles its start offset, resets the log to start at that
+    /// batch.
     fn validate_fetched(&mut self, disk: &mut dyn Disk, fetched: &Bytes) -> Result<Vec<Batch>, AppendError> {
         let mut found = Vec::new();
         let mut next = self.log_end_offset();
@@ -180,7 +183,9 @@ impl Log {
         Ok(found)
     }
 
-    /// Sets the batch's base offset and leader epoch, and appends it in one write. Only the header is copied.
+    /// Appends one batch as the leader: sets the base offset and `leader_epoch` in `header`, checks the producer's
+    /// state, and writes the header and `records` in one write. `origin` says whether a client or a coordinator created
+    /// the batch, and `now_ms`, if given, is used for time-based segment rolling.
     fn append_stamped(
         &mut self,
         disk: &mut dyn Disk,

@@ -12,10 +12,11 @@ use super::{
 };
 use crate::disk::{Disk, DiskError};
 
-/// The number of offset lookups in each segment, and of timestamp lookups in each log.
+/// The number of sample lookups that `Log::audit` makes to test the indexes: by offset in each segment, and by
+/// timestamp in the whole log.
 const LOOKUPS: usize = 16;
 
-/// The extent and age of a segment.
+/// The offset range, size in bytes and largest timestamp of one log segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SegmentSummary {
     pub base_offset: i64,
@@ -25,7 +26,7 @@ pub struct SegmentSummary {
     pub max_timestamp: i64,
 }
 
-/// Describes the first inconsistency found.
+/// A description of the first inconsistency that `Log::audit` found between a log's batches and its indexes or caches.
 struct Mismatch(String);
 
 impl From<DiskError> for Mismatch {
@@ -88,7 +89,8 @@ impl Log {
         self.audit_timestamp_lookups(disk, &all)
     }
 
-    /// No state refers to an offset outside the log.
+    /// Checks that the log start offset lies within the log, and that the recovery point and producer state do not go
+    /// beyond the log end offset.
     fn audit_range(&self) -> Result<(), Mismatch> {
         let (first, start, end) = (self.segments[0].base_offset, self.log_start_offset, self.log_end_offset());
         require!((first..=end).contains(&start), "the log start offset {start} is outside {first}..={end}");
@@ -111,7 +113,8 @@ impl Log {
         Ok(())
     }
 
-    /// A lookup by timestamp finds the first batch that is not older.
+    /// Checks the lookup by timestamp on a sample of `batches`, the log's batch headers. Each lookup must land in the
+    /// first batch whose largest timestamp is at least the one requested.
     fn audit_timestamp_lookups(&self, disk: &dyn Disk, batches: &[BatchHeader]) -> Result<(), Mismatch> {
         // The newest record of a batch may be gone if the batch was compacted or straddles the log start offset.
         let is_whole = |batch: &BatchHeader| {
@@ -134,8 +137,8 @@ impl Log {
         Ok(())
     }
 
-    /// The transaction index lists exactly the abort markers of a segment. `open` holds the first offset of each open
-    /// transaction so far.
+    /// Checks that the segment's transaction index matches the abort markers among its `batches`. `open` maps each
+    /// producer id to the first offset of its open transaction, and is carried from one segment to the next.
     fn audit_aborted(
         &self,
         segment: &Segment,
@@ -166,7 +169,8 @@ impl Log {
     }
 }
 
-/// Reads the headers of a segment, and checks them against its offset range.
+/// Reads all batch headers of a segment, keyed by file position. Fails if a batch lies outside the segment's offset
+/// range.
 fn scan(segment: &Segment, disk: &dyn Disk) -> Result<Batches, Mismatch> {
     let (mut batches, range) = (Batches::new(), segment.base_offset..segment.next_offset);
     let mut scan = Scan::new(segment.file, 0, segment.size, LARGE_WINDOW);

@@ -6,15 +6,17 @@ use lab_common::id::{TopicPartition, Uuid};
 
 use crate::disk::{Disk, DiskError, DiskResult};
 
-/// High watermarks of all partitions of a data directory.
+/// The name of the checkpoint file that stores the high watermark of every partition in a data directory.
 pub const REPLICATION_OFFSET: &str = "replication-offset-checkpoint";
-/// Recovery points: the offset before which each log is synced to disk.
+/// The name of the checkpoint file that stores each log's recovery point: the offset before which it is synced to disk.
 pub const RECOVERY_POINT: &str = "recovery-point-offset-checkpoint";
-/// Log start offsets that differ from the first segment's base offset.
+/// The name of the checkpoint file that stores the log start offsets that differ from their first segment's base
+/// offset.
 pub const LOG_START_OFFSET: &str = "log-start-offset-checkpoint";
-/// The offset up to which each compacted log has been cleaned.
+/// The name of the checkpoint file that stores the offset up to which each compacted log has been cleaned.
 pub const CLEANER_OFFSET: &str = "cleaner-offset-checkpoint";
-/// The marker written as the last step of a clean shutdown and removed as the first step of startup.
+/// The name of the file that marks a clean shutdown. It is written as the last step of shutdown, and removed as the
+/// first step of startup.
 pub const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 
 /// Reads an offset checkpoint (`OffsetCheckpointFile`). A missing file counts as empty; a corrupt file is an error.

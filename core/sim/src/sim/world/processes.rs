@@ -19,8 +19,8 @@ use crate::{
     },
 };
 
-/// The maximum number of consecutive inputs after which a node's deadline may already be due. At this limit the world
-/// halts.
+/// The number of consecutive times that a node's timer may already be due after it has handled an input. At this limit
+/// the simulation halts, because simulated time is not advancing.
 const MAX_IDLE_WAKES: u32 = 10_000;
 
 impl World {
@@ -65,7 +65,8 @@ impl World {
         Ok(())
     }
 
-    /// Delivers one input to a running process and performs its outputs.
+    /// Delivers one input to the process on node `ix`, and carries out its outputs, such as sends and disk syncs.
+    /// `cause` is the event that led to the input. Does not run anything if the node is down.
     pub(in crate::sim) fn dispatch(&mut self, ix: NodeIndex, input: Input, cause: Option<EventId>) {
         let now = self.clock();
         self.hash_input(ix, &input);
@@ -167,7 +168,8 @@ impl World {
         self.end_process(ix, stopped);
     }
 
-    /// Terminates a process: saves its last view, and closes its files and connections.
+    /// Terminates the process on node `ix`: saves its state for display, and closes its files and connections. `cause`
+    /// is the event, such as a kill, that ended it.
     pub(in crate::sim) fn end_process(&mut self, ix: NodeIndex, cause: EventId) {
         self.save_last_view(ix);
         self.loads.retain(|(producer, _), _| *producer != ix);

@@ -14,7 +14,7 @@ use lab_storage::disk::{DiskError, SyncTarget};
 use super::World;
 use crate::sim::network::{ConnKey, NodeIndex};
 
-/// A scheduled task.
+/// An entry of the simulator's event queue: a task and the simulated time at which it runs.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     at: Time,
@@ -29,7 +29,8 @@ pub(super) enum ScheduledTask {
         node: NodeIndex,
         incarnation: u32,
     },
-    /// The first item of a flow reaches the other end.
+    /// The oldest item in flight on connection `conn` reaches the receiver. `side` is the end that sent it: 0 for the
+    /// end that opened the connection, 1 for the other.
     Arrive {
         conn: ConnKey,
         side: usize,
@@ -56,7 +57,7 @@ pub(super) enum ScheduledTask {
         side: usize,
         since: Time,
     },
-    /// An external client closes its connection.
+    /// The connection of a fire-and-forget request (`World::post`) times out and is closed.
     HangUp {
         node: NodeIndex,
         incarnation: u32,
@@ -88,7 +89,8 @@ impl Ord for Entry {
 }
 
 impl World {
-    /// Handles the next queue entry. Returns `false` if the queue is empty or the world has halted.
+    /// Advances simulated time to the next scheduled task and runs it. Returns `false` if nothing is scheduled or the
+    /// simulation has halted.
     pub fn step(&mut self) -> bool {
         if self.halted().is_some() {
             return false;
@@ -147,7 +149,8 @@ impl World {
         true
     }
 
-    /// Returns the time of the next queue entry.
+    /// Returns the simulated time of the next scheduled task, or `None` if nothing is scheduled or the simulation has
+    /// halted.
     pub fn next_at(&self) -> Option<Time> {
         self.queue.peek().filter(|_| self.halted().is_none()).map(|Reverse(entry)| entry.at)
     }

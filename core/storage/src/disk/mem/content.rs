@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-/// Chunk size in bytes. A write after a clone, which happens at every sync and keyframe, copies only the last, partial
-/// chunk.
+/// The size in bytes of the chunks in which a simulated file is stored. The content is cloned at every sync and
+/// simulation snapshot, and the next write then copies only the last, partial chunk.
 const CHUNK: usize = 4 << 10;
 
 /// The bytes of a file, stored as full chunks that clones share, followed by a partial tail.
@@ -56,7 +56,8 @@ impl Content {
         out.freeze()
     }
 
-    /// Replaces chunks with the equal chunks of `other`, working backwards until one differs or is already shared.
+    /// Saves memory by pointing this file's chunks at the identical chunks of `other`; the content does not change.
+    /// Works backwards from the end, and stops at the first chunk that differs or is already shared.
     pub(super) fn share(&mut self, other: &Self) {
         for at in (0..self.chunks.len().min(other.chunks.len())).rev() {
             let (own, others) = (&self.chunks[at], &other.chunks[at]);

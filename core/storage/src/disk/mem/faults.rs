@@ -40,7 +40,8 @@ impl MemDisk {
         self.full = full;
     }
 
-    /// Limits the total size of all files.
+    /// Limits the total size of all files to `bytes`, beyond which writes fail with `DiskError::Full`. `None` removes
+    /// the limit.
     pub fn set_capacity(&mut self, bytes: Option<u64>) {
         self.capacity = bytes;
     }
@@ -90,8 +91,8 @@ impl MemDisk {
     }
 }
 
-/// Keeps a random prefix of the data after the first `safe` bytes. One time in four, its last bytes are zeroed, as when
-/// a file's size reaches the disk before its data.
+/// Simulates a torn write: keeps the first `safe` bytes of `content`, and a random prefix of the rest. One time in
+/// four, the last bytes kept are zeroed, as when a file's size reaches the disk before its data.
 fn tear(content: &mut Content, safe: usize, rng: &mut fastrand::Rng) {
     let len = content.len();
     if len <= safe {

@@ -16,7 +16,8 @@ use bytes::Bytes;
 use self::content::Content;
 use super::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
-/// An in-memory disk. See the module documentation.
+/// An in-memory `Disk` for simulation, which loses unsynced data on a simulated power loss as a real disk does. Cloning
+/// is cheap, because file contents are copy-on-write.
 #[derive(Clone, Debug, Default)]
 pub struct MemDisk {
     files: BTreeMap<u64, MemFile>,
@@ -25,8 +26,8 @@ pub struct MemDisk {
     synced_names: BTreeMap<String, u64>,
     /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
-    /// Unsynced truncations, ordered with the journal: a file created after a truncation survives only if the
-    /// truncation does.
+    /// The truncations that are not durable yet, each with its position among the directory changes in `journal`. A
+    /// file created after a truncation survives a power loss only if the truncation does.
     cuts: Vec<Truncation>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
@@ -40,20 +41,22 @@ pub struct MemDisk {
     clock_ms: Option<i64>,
 }
 
-/// A directory change: a path, and the file that it now refers to (`None` if it was removed).
+/// A change to a directory entry, as (path, id of the file that it now refers to). The id is `None` if the path was
+/// removed.
 type NameChange = (String, Option<u64>);
 
-/// A truncation of synced data.
+/// A truncation of already synced data to `len` bytes that is not durable itself yet, so a power loss may undo it.
 #[derive(Clone, Debug)]
 struct Truncation {
     file: u64,
     len: usize,
-    /// Number of journal entries that precede it.
+    /// The number of unsynced directory changes (entries of `MemDisk::journal`) that were made before this truncation.
     after: usize,
 }
 
-/// Maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it would after a few
-/// seconds on a real disk. The limit bounds memory, because each entry keeps its file alive in every keyframe.
+/// The maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it would after a
+/// few seconds on a real disk. The limit bounds memory, because each change keeps its file alive in every snapshot of
+/// the simulation.
 const JOURNAL_CAPACITY: usize = 128;
 
 #[derive(Clone, Debug, Default)]
@@ -61,8 +64,8 @@ struct MemFile {
     content: Content,
     /// Content at the last sync.
     synced: Content,
-    /// Length of the prefix that `content` shares with `synced`. After a truncation it is less than the length of
-    /// `synced`, and a power loss may restore the old bytes.
+    /// The number of leading bytes of `content` that are certain to survive a power loss, because `synced` has them
+    /// too. After a truncation it is less than the length of `synced`, and a power loss may restore the old bytes.
     safe: usize,
     generation: u32,
     modified_ms: Option<i64>,
@@ -109,8 +112,8 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.clone(), self.files[file].content.read(0, usize::MAX))).collect()
     }
 
-    /// Makes files with the same path on these disks, such as replicas, share the memory of their equal content.
-    /// Contents are unchanged.
+    /// Saves memory by making files that have the same path on several of these disks, such as replicas of a segment,
+    /// share their identical chunks. File contents do not change.
     pub fn share<'a>(disks: impl Iterator<Item = &'a mut Self>) {
         let mut longest: BTreeMap<&str, Content> = BTreeMap::new();
         for Self { names, files, .. } in disks {
@@ -157,8 +160,8 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.as_str(), self.files[file].content.len() as u64))
     }
 
-    /// Returns the file's generation and its durable bytes from `position` onwards, or `None` if the file does not
-    /// exist. Within one generation, bytes are only appended.
+    /// Returns (generation, synced bytes from `position` onwards) for the file at `path`, or `None` if it does not
+    /// exist. The generation changes on a truncation or power loss; while it stays the same, bytes are only appended.
     pub fn synced(&self, path: &str, position: usize) -> Option<(u32, Bytes)> {
         let file = &self.files[self.names.get(path)?];
         Some((file.generation, file.content.read(position, file.safe.saturating_sub(position))))
@@ -195,7 +198,8 @@ impl MemDisk {
         self.files.get_mut(&file).expect("names and handles point at files").set_synced();
     }
 
-    /// Makes the first `count` directory changes durable, with the truncations that precede the last of them.
+    /// Makes the oldest `count` unsynced directory changes (creations, renames and removals) durable, together with the
+    /// truncations made before the last of them. `usize::MAX` syncs all changes.
     fn sync_names(&mut self, count: usize) {
         let count = count.min(self.journal.len());
         for cut in std::mem::take(&mut self.cuts) {
@@ -238,7 +242,8 @@ impl MemDisk {
         }
     }
 
-    /// Drops one reference to the file from a name or handle.
+    /// Decrements the count of names and open handles that refer to `file`. At zero its space is freed, and the file is
+    /// dropped unless a power loss could bring it back.
     fn release(&mut self, file: u64) {
         let held = self.files.get_mut(&file).expect("names and handles point at files");
         held.present -= 1;

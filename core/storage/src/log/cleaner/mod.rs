@@ -43,10 +43,12 @@ use super::{
 };
 use crate::disk::{Disk, DiskError, DiskResult, SyncTarget};
 
-/// Bytes processed per step. A step always processes at least one batch.
+/// The number of bytes of a segment that the log cleaner processes in one step, before it lets other work run. A step
+/// always processes at least one batch.
 const STEP_BYTES: usize = 1 << 20;
 
-/// The outcome of one step: the work that the caller must do before the pass can continue, or the end of the pass.
+/// The result of one step of a log compaction pass (`Cleaning::step`): the work that the caller must do before the pass
+/// can continue, or the end of the pass.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
     /// Run this job and pass its result to [`Cleaning::handle_work_result`].
@@ -71,7 +73,8 @@ pub struct Cleaned {
     pub bytes_after: u64,
 }
 
-/// A cleaning pass in progress.
+/// One log compaction pass in progress. It first maps each key to its latest offset, then rewrites the segments without
+/// the superseded records; the caller drives it with `step`.
 #[derive(Clone, Debug)]
 pub struct Cleaning {
     cleanable: Cleanable,
@@ -80,9 +83,10 @@ pub struct Cleaning {
     transactions: CleanedTransactions,
     /// Segments whose keys are not in the offset map yet.
     unread: VecDeque<Source>,
-    /// Position of the next batch in the first unread segment.
+    /// The byte position of the next batch to read in the first segment of `unread`.
     position: u64,
-    /// Groups of segments, each to be merged into one. `None` while the offset map is being built.
+    /// The segments still to be rewritten, in groups that each become one cleaned segment. `None` while the
+    /// key-to-offset map is still being built.
     groups: Option<VecDeque<Vec<Source>>>,
     copying: Option<SegmentCopy>,
     truncations: u32,
@@ -90,7 +94,8 @@ pub struct Cleaning {
 }
 
 impl Cleaning {
-    /// Starts a pass over the range that [`Log::cleanable_range`] returned.
+    /// Starts a compaction pass over `cleanable`, the range that [`Log::cleanable_range`] returned. `map` is the
+    /// key-to-offset map that the pass fills, and `now_ms` is the time used to expire tombstones.
     pub fn new(log: &Log, cleanable: Cleanable, map: OffsetMap, now_ms: i64) -> Self {
         let Cleanable { first_dirty_offset: from, first_uncleanable_offset: to, .. } = cleanable;
         Self {
@@ -112,7 +117,8 @@ impl Cleaning {
         self.cleaned
     }
 
-    /// Advances the pass by one step. An error may leave temporary files, which the next startup removes or swaps in.
+    /// Advances the compaction pass by one step, and returns what the caller must do next: run a job, sync files, or
+    /// stop. An error may leave temporary files, which the next startup removes or swaps in.
     pub fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
         if !self.is_valid_for(log) {
             self.abort(log, disk)?;
@@ -157,7 +163,8 @@ impl Cleaning {
         Ok(Step::Done)
     }
 
-    /// Applies the result of the last job.
+    /// Applies the result of the job that the last `Step::Work` requested. Keys that it found go into the key-to-offset
+    /// map, and records that it retained are appended to the cleaned segment.
     pub fn handle_work_result(&mut self, log: &Log, disk: &mut dyn Disk, result: &WorkResult) -> DiskResult<()> {
         match result {
             WorkResult::Found(found) => {
@@ -168,7 +175,8 @@ impl Cleaning {
         }
     }
 
-    /// Adds a job's keys to the offset map. Ends the scan if the map fills up.
+    /// Adds the keys that a job `found` in the dirty batches to the key-to-offset map. If the map fills up, stops
+    /// reading further segments, and the remaining records stay dirty.
     fn add_keys(&mut self, found: &[Keys]) {
         let map = Arc::make_mut(&mut self.map);
         for batch in found {
@@ -190,7 +198,8 @@ impl Cleaning {
         copying.append(disk, &filtered.bytes, log.config.index_interval_bytes)
     }
 
-    /// Replaces the old segments with the cleaned segment, which is now durable.
+    /// Continues the pass after the caller has synced the files that `Step::Sync` named: replaces the old segments with
+    /// the cleaned one. Does nothing if the log has changed so that the pass is no longer valid.
     pub fn synced(&mut self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         match self.copying.take() {
             Some(copying) if self.is_valid_for(log) && copying.is_valid_for(log) => copying.swap(log, disk, now_ms),
@@ -225,7 +234,9 @@ impl Cleaning {
     }
 }
 
-/// Reads the next chunk of a segment and returns a job that hashes its keys, or `None` at the end of the segment.
+/// Reads the next batches of segment `source`, advancing the byte `position`, and returns a job that hashes their keys,
+/// or `None` at the end of the segment. The job skips markers, aborted batches, and batches before `from`, the first
+/// dirty offset.
 fn read_keys(
     source: &Source,
     position: &mut u64,
@@ -247,7 +258,8 @@ fn read_keys(
     Ok((!batches.is_empty()).then_some(Work::FindKeys { batches, from }))
 }
 
-/// Reads about one megabyte of batches from a segment, and at least one batch if any remain.
+/// Reads about one megabyte of batches from segment `source`, starting at the byte `position`, and advances `position`
+/// past them. Returns at least one batch unless the segment is exhausted.
 fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<Batch>> {
     let (mut batches, mut bytes) = (Vec::new(), 0);
     let mut scan = Scan::new(source.file, *position, source.size, LARGE_WINDOW);
@@ -263,7 +275,7 @@ fn read(source: &Source, position: &mut u64, disk: &dyn Disk) -> DiskResult<Vec<
     Ok(batches)
 }
 
-/// Converts a job's read error into a disk corruption error.
+/// Wraps `error`, the message from a compaction job that could not parse a segment's records, in a `DiskError::Broken`.
 pub fn unreadable(error: &str) -> DiskError {
     DiskError::Broken(format!("a segment being compacted: {error}"))
 }
