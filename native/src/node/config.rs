@@ -20,12 +20,13 @@ pub(crate) const MADE_BY_UP: &str = "of a cluster made by `kafka-lab up`";
 /// The data directory of a node, relative to its `node-ID` directory.
 pub(crate) const DATA: &str = "data";
 
-/// Reads a configuration file.
+/// Reads and validates the `server.properties` at `path`, ignoring environment variables.
 pub fn read_config(path: &Path) -> Outcome<ServerConfig> {
     read_with(path, &[])
 }
 
-/// Reads a configuration file, if there is one, and applies the settings of `KAFKA_*` variables.
+/// Reads the `server.properties` at `path`, if one is given, and overrides it with `variables`, the settings from
+/// `KAFKA_*` environment variables. They are ignored for a node created by `kafka-lab up`.
 pub(crate) fn read_with_variables(path: Option<&Path>, variables: &[(String, String)]) -> Outcome<ServerConfig> {
     let Some(path) = path else {
         return properties::read(&environment::merge(None, variables)).map_err(|error| {
@@ -48,8 +49,8 @@ fn read_with(path: &Path, variables: &[(String, String)]) -> Outcome<ServerConfi
     parse_with(path, &bytes, node_dir.as_deref(), if node_dir.is_some() { &[] } else { variables })
 }
 
-/// Parses and validates `bytes`, the content of the file at `path`. `node_dir` is the file's directory if the node
-/// belongs to an `up` cluster.
+/// Parses and validates `bytes`, the content of the `server.properties` at `path`. `node_dir` is the file's directory
+/// if `kafka-lab up` created the node; a relative `log.dirs` is then resolved against it.
 pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
     parse_with(path, bytes, node_dir, &[])
 }
@@ -80,13 +81,14 @@ fn parse_with(
     Ok(config)
 }
 
-/// Whether `up` wrote this `server.properties`.
+/// Whether `bytes`, the content of a `server.properties`, starts with the comment that `kafka-lab up` writes.
 pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
-/// Returns `bytes` with the absolute `log.dirs` that releases up to 0.2.0 wrote replaced by a relative path. `recorded`
-/// is the node's directory according to `cluster.json`; after a copy or move, that is the old location.
+/// Upgrades a `server.properties` (`bytes`) written by release 0.2.0 or earlier, by replacing its absolute `log.dirs`
+/// with a relative path. `recorded` is the node's directory according to `cluster.json`. The content is returned
+/// unchanged unless `log.dirs` is that directory's `data`.
 pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.
@@ -105,7 +107,7 @@ fn containing_node_dir(path: &Path) -> Option<PathBuf> {
     node_id_of(&dir).map(|_| dir)
 }
 
-/// The id in a directory name of the form `node-ID`.
+/// Returns the node ID from a directory named `node-ID`, or `None` if it has another name.
 pub(crate) fn node_id_of(dir: &Path) -> Option<u32> {
     let digits = dir.file_name()?.to_str()?.strip_prefix("node-")?;
     digits.parse().ok().filter(|id: &u32| id.to_string() == digits)

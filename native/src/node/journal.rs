@@ -16,7 +16,8 @@ use tracing::{info, warn};
 
 use crate::driver::throttle::{self, Category};
 
-/// The minimum interval between identical lines. Repeating failures go through [`throttle`] instead.
+/// The minimum interval between identical log lines. Warnings about repeating failures are rate-limited by [`throttle`]
+/// instead.
 const DEDUP_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum number of lines tracked for deduplication.
 const MAX_TRACKED_LINES: usize = 256;
@@ -30,8 +31,8 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    /// Logs and counts an event. `node` identifies the state machine, which on a combined node is the broker or the
-    /// controller. `address_of` returns the address of another node.
+    /// Writes the event `kind` to the node's log, and counts ISR changes and quorum elections. `node` is the ID and
+    /// role (broker or controller) of the event's source. `address_of` looks up another node's address for the message.
     pub(super) fn write(
         &mut self,
         node: (NodeId, NodeKind),

@@ -25,7 +25,7 @@ pub(crate) fn check_ports(config: &ServerConfig) -> Outcome {
     config.broker_listeners.iter().chain(&config.controller_listeners).try_for_each(|endpoint| bind(endpoint).map(drop))
 }
 
-/// The reserved ports of a node.
+/// The sockets of a node's broker and controller listeners, which are bound but not listening yet.
 #[derive(Debug)]
 pub(crate) struct Ports {
     pub(super) broker: Vec<(TcpSocket, Acceptor)>,
@@ -78,8 +78,8 @@ fn reserve_address(address: SocketAddr) -> io::Result<TcpSocket> {
     Ok(socket)
 }
 
-/// Binds the first address of the endpoint that exists on this machine. An empty host means all IPv4 and IPv6 addresses,
-/// or all IPv4 addresses where IPv6 is unavailable.
+/// Resolves `endpoint` and calls `bind` on each of its addresses until one succeeds, stopping early if the port is in
+/// use. An empty host means all IPv4 and IPv6 addresses, or all IPv4 addresses where IPv6 is unavailable.
 fn bind_first<T>(endpoint: &Endpoint, bind: impl Fn(SocketAddr) -> io::Result<T>) -> Outcome<T> {
     let port = endpoint.port;
     let addresses: Vec<SocketAddr> = match endpoint.host.as_str() {

@@ -43,7 +43,7 @@ impl DirLock {
         Ok(lock)
     }
 
-    /// Locks the directory if it has a lock file, without writing anything.
+    /// Locks the data directory if it already has a lock file, and otherwise returns `None`. It never creates the file.
     pub(crate) fn take_existing(dir: &Path) -> Outcome<Option<Self>> {
         dir.join(LOCK_FILE).exists().then(|| Self::take(dir)).transpose()
     }

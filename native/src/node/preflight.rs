@@ -24,7 +24,8 @@ struct Target<'a> {
     bootstrap: String,
 }
 
-/// Fails if the directory belongs to another node or holds metadata that the lab cannot serve.
+/// Checks, without writing anything, that the node can start on its data directory. Fails if the directory belongs to
+/// another node or holds metadata that Kafka Lab does not support. `config_file` is used in error messages.
 pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     let data_dir = &config.data_dir;
     let bootstrap = match &config.controller_endpoint {
@@ -45,7 +46,8 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     Ok(())
 }
 
-/// Checks only the directory's feature levels. Used when the configuration file is invalid.
+/// Checks only that Kafka Lab supports the feature levels stored in `data_dir`. Used when `config_file` is invalid, so
+/// that both problems can be reported together.
 pub(super) fn check_without_config(data_dir: &Path, config_file: &Path) -> Outcome {
     let target = Target { data_dir, config_file, bootstrap: "--bootstrap-server HOST:PORT".into() };
     target.check_features(&StoredMetadata::read(data_dir, true))
@@ -155,8 +157,9 @@ impl Target<'_> {
     }
 }
 
-/// Fails if the metadata log is in `metadata.log.dir`, or is missing although a sole voter's directory has partitions.
-/// A controller that started without the log would create an empty cluster, whose brokers would delete every replica.
+/// Checks a controller whose data directory has no metadata log. Fails if the log is in `metadata.log.dir` instead, or
+/// if this is the only voter and the directory has partitions. Starting without the log would create an empty cluster,
+/// whose brokers would delete every replica.
 fn check_metadata_is_here(config: &ServerConfig) -> Outcome {
     let data_dir = &config.data_dir;
     let elsewhere = config.node.properties.get("metadata.log.dir").map(Path::new);

@@ -19,7 +19,8 @@ const WINDOW: Duration = Duration::from_secs(30);
 /// The maximum number of tracked connections with pending requests. The driver bounds the requests per connection.
 const MAX_CONNS: usize = 20_000;
 
-/// The metrics of one API since the start.
+/// The request count and latency of one Kafka API, such as Produce, on one node. The count and total time are since the
+/// node started.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RequestMetrics {
     /// The API's name, such as `Produce`.
@@ -33,7 +34,8 @@ pub struct RequestMetrics {
 }
 
 impl RequestMetrics {
-    /// Merges the metrics of a node's two state machines. Counts are summed, and the higher percentiles win.
+    /// Merges the per-API metrics in `more` into `all`, to combine those of a node's broker and controller. For an API
+    /// in both, counts and total times are summed, and the higher of each percentile is kept.
     pub fn merge(all: &mut Vec<Self>, more: Vec<Self>) {
         for other in more {
             match all.iter_mut().find(|known| known.request == other.request) {
@@ -71,7 +73,8 @@ impl Requests {
         Rc::default()
     }
 
-    /// Observes a frame on an inbound connection. Reads only the request or response header.
+    /// Updates the metrics with a frame on an inbound connection: a request starts a timer, and its response records
+    /// the latency. Reads only the frame's header.
     pub(super) fn observe(&mut self, passing: &TappedFrame<'_>) {
         if passing.conn.is_outbound() {
             return;

@@ -21,7 +21,7 @@ use lab_core::{
     },
 };
 
-/// The parts of the metadata that decide whether a node can run.
+/// The parts of the cluster metadata on disk that determine whether Kafka Lab can start a node on that data directory.
 #[derive(Debug, Default)]
 pub(super) struct StoredMetadata {
     /// Finalized feature levels (KIP-584), and `kraft.version` (KIP-853).
@@ -59,7 +59,8 @@ impl StoredMetadata {
         stored
     }
 
-    /// Applies the batches from offset `start` on. Returns `None` at the first damaged batch.
+    /// Reads the metadata log segment at `path`, and applies its batches from offset `start` on to this summary.
+    /// Returns `None` if the file cannot be read or a batch is damaged.
     fn apply_segment(&mut self, path: &Path, start: i64) -> Option<()> {
         let file = File::open(path).ok()?;
         let mut left = usize::try_from(file.metadata().ok()?.len()).ok()?;

@@ -22,7 +22,8 @@ use crate::{
 /// holds them in memory.
 const FILES_MAX: usize = 256 << 20;
 
-/// The recording file. Each entry is written immediately, so a killed node loses none.
+/// The file to which a node's inputs are recorded, for `kafka-lab replay`. Each entry is written immediately, so a
+/// killed node loses none.
 #[derive(Debug)]
 pub(super) struct Tape {
     file: File,
@@ -43,8 +44,9 @@ impl Sink for Tape {
     }
 }
 
-/// Starts recording a program that is about to run on `disk`, with an outbox that uses `salt`. Each run of a node
-/// writes its own file: `path`, then `path.2`, `path.3` and so on.
+/// Creates a file that records the inputs of `program`, a broker or controller, starting with a copy of the files on
+/// `disk`. `salt` is the value that it mixes into its IDs, which a replay must reuse. If `path` exists, the file is
+/// named `path.2`, `path.3` and so on.
 pub(super) fn begin(path: &Path, program: Program, salt: u8, disk: &FileDisk) -> Outcome<Recorder<Tape>> {
     let files = disk.image().doing(|| format!("cannot read {}", disk.root().display()))?;
     let size: usize = files.iter().map(|(_, content)| content.len()).sum();
@@ -77,7 +79,7 @@ fn create(path: &Path) -> io::Result<(File, PathBuf)> {
     unreachable!("some file number is free")
 }
 
-/// A state machine with an optional recorder.
+/// A wrapper around a state machine that records its inputs for replay, if recording is enabled.
 #[derive(Debug)]
 pub(super) struct Taped<M> {
     pub(super) machine: M,
@@ -85,7 +87,8 @@ pub(super) struct Taped<M> {
 }
 
 impl<M> Taped<M> {
-    /// Starts the state machine, recording it if there is a recorder.
+    /// Creates the state machine by calling `start`. If `recorder` is given, it records the startup and all later
+    /// inputs.
     pub(super) fn start<E>(
         mut recorder: Option<Recorder<Tape>>,
         ctx: &mut Ctx<'_>,

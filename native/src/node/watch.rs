@@ -21,9 +21,11 @@ use tokio::sync::mpsc;
 use super::channel::CapturedFrame;
 use crate::driver::TappedFrame;
 
-/// The number of requests sampled per second and state machine, and also the burst size.
+/// The maximum number of requests per second that a broker or controller samples for display on the web page. It is
+/// also the burst size.
 const RATE: u64 = 20;
-/// The number of rate limiter tokens that background traffic (heartbeats, empty polls) must leave for other requests.
+/// The part of the sampling rate limit, in requests, that background traffic (heartbeats, empty polls) may not use, so
+/// that other requests are still shown.
 const FOREGROUND_RESERVE: u64 = 10;
 /// The maximum number of bytes retained per frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
@@ -31,11 +33,11 @@ const MAX_TOTAL_BYTES: usize = 4 << 20;
 /// The maximum number of tracked connections.
 const MAX_CONNS: usize = 1000;
 
-/// The frame sampler of one state machine.
+/// Samples the requests and responses of one broker or controller, so that the web page can show them and their bytes.
 pub(super) struct Watch {
     node: NodeId,
-    /// Whether this is a broker, whose unidentified peers are clients. A controller's peers are other nodes, which
-    /// report their own frames.
+    /// Whether this is a broker, which samples inbound connections from clients. A controller samples no inbound
+    /// connections, because the nodes that open them report those frames.
     serves_clients: bool,
     incarnation: u64,
     counted: u64,
@@ -55,7 +57,7 @@ struct Followed {
     client: Option<NodeId>,
     /// Whether the last response was empty, so that the next request is probably background traffic too.
     quiet: bool,
-    /// Sampled requests that are awaiting their response.
+    /// The correlation ID and event ID of each sampled request that is awaiting its response.
     open: VecDeque<(i32, EventId)>,
 }
 
@@ -83,7 +85,7 @@ impl Watch {
         }
     }
 
-    /// Returns the bytes of a reported frame, if they are still retained.
+    /// Returns the captured bytes of the sampled frame whose event ID is `id`, or `None` if they have been evicted.
     pub(super) fn frame(&self, id: EventId) -> Option<CapturedFrame> {
         let (_, bytes, len) = self.kept.iter().find(|(known, ..)| *known == id)?;
         Some(CapturedFrame { hex: to_hex(bytes), len: *len })
@@ -120,7 +122,8 @@ impl Watch {
         self.report_frame(passing, response, correlation_id, cause);
     }
 
-    /// Whether the rate limit allows sampling another request. If so, consumes a token.
+    /// Whether the rate limit allows sampling another request; if so, consumes a token. `quiet` marks probable
+    /// background traffic, which may not use the tokens reserved for other requests.
     fn allows(&mut self, now: Time, quiet: bool) -> bool {
         let earned = now.0.saturating_sub(self.allowed_at.0).saturating_mul(RATE) / 1000;
         self.allowance = self.allowance.saturating_add(earned).min(1000 * RATE);
@@ -171,7 +174,8 @@ impl Watch {
     }
 }
 
-/// Identifies the client at the other end from the client ID in its requests.
+/// Returns the node ID under which the page shows the client on this connection. It is derived from the client ID in a
+/// request (`bytes`) and cached in `followed`, from where it is taken for a response.
 fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;

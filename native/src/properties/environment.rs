@@ -8,7 +8,8 @@ type Pairs = Vec<(String, String)>;
 
 const ADVERTISED: &str = "advertised.listeners";
 
-/// The image's variables that configure the JVM or logging instead of Kafka, without their `KAFKA_` prefix.
+/// The space-separated variables of the `apache/kafka` Docker image that configure the JVM or logging instead of Kafka,
+/// without their `KAFKA_` prefix.
 const NOT_SETTINGS: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFORMANCE_OPTS GC_LOG_OPTS JMX_HOSTNAME \
                             LOG4J_ROOT_LOGLEVEL LOG4J_LOGGERS TOOLS_LOG4J_LOGLEVEL";
 
@@ -50,7 +51,9 @@ fn key_of(variable: &str) -> Option<String> {
     Some(name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_"))
 }
 
-/// The settings of a file, if there is one, overridden by those of the variables.
+/// Returns the settings of the properties `file` overridden by `variables`, those from the environment. With neither a
+/// file nor `process.roles`, single-node defaults are the base. If `listeners` is unset, it is derived from an
+/// `advertised.listeners` variable.
 pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pairs {
     let variable = |key: &str| variables.iter().find(|(known, _)| known == key).map(|(_, value)| value);
     let mut pairs = match file {
@@ -69,8 +72,8 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     pairs
 }
 
-/// Returns the [`SINGLE_NODE`] settings. Unless `has_listeners` is set, adds default listeners on the ports of the
-/// advertised listeners.
+/// Returns the default settings for a single node, [`SINGLE_NODE`]. Unless the user has set `listeners`
+/// (`has_listeners`), adds listeners on the ports in `advertised`, the user's `advertised.listeners`, or on port 9092.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = super::parse(SINGLE_NODE);
     if !has_listeners {

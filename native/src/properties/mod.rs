@@ -67,7 +67,8 @@ pub fn parse(text: &str) -> Vec<(String, String)> {
     pairs.into_iter().map(|(key, text)| (key, value::trim(&text).to_owned())).collect()
 }
 
-/// Warnings about values that Apache Kafka would decode differently.
+/// Returns a warning for each value in the properties file `bytes` that contains unescaped UTF-8, which Apache Kafka
+/// would read as ISO-8859-1.
 pub(crate) fn encoding_warnings(bytes: &[u8]) -> impl Iterator<Item = String> {
     java::entries(bytes).into_iter().filter(|entry| entry.raw_utf8).map(|entry| {
         let advice = "write non-ASCII characters as \\uXXXX if both read this file";
@@ -75,12 +76,14 @@ pub(crate) fn encoding_warnings(bytes: &[u8]) -> impl Iterator<Item = String> {
     })
 }
 
-/// Reads only the data directory, so that it is available even if other settings are invalid.
+/// Returns the data directory (`log.dirs` or `log.dir`) from the settings in `pairs`. No other setting is validated, so
+/// this works on an otherwise invalid configuration.
 pub(crate) fn data_dir(pairs: &[(String, String)]) -> Result<PathBuf, BadValue> {
     Reader { pairs, node: NodeConfig::default(), warnings: Vec::new() }.data_dir()
 }
 
-/// Reads a whole configuration. Unknown keys are warnings, as in Kafka; bad values are errors.
+/// Builds and validates a node's configuration from the key-value `pairs` of its `server.properties`. As in Kafka, an
+/// unknown key only causes a warning, and an invalid value is an error.
 pub fn read(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
     let mut reader = Reader { pairs, node: NodeConfig::default(), warnings: Vec::new() };
     reader.apply()?;
@@ -95,7 +98,8 @@ pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     Ok(reader.warnings.pop())
 }
 
-/// Each millisecond key, with its coarser alternatives and their units in milliseconds.
+/// The time settings that can also be given in minutes or hours. Each entry is the key in milliseconds and its
+/// alternative keys, each with its unit in milliseconds.
 const COARSE: [(&str, &[(&str, i64)]); 2] = [
     ("log.retention.ms", &[("log.retention.minutes", 60_000), ("log.retention.hours", 3_600_000)]),
     ("log.roll.ms", &[("log.roll.hours", 3_600_000)]),
@@ -141,7 +145,8 @@ impl Reader<'_> {
         bad(key, self.get(key).unwrap_or("(not set)"), allowed)
     }
 
-    /// Validates each key and sets the field that it maps to.
+    /// Validates each setting and stores it in the node's configuration. Adds a warning for each key that is unknown or
+    /// has no effect.
     fn apply(&mut self) -> Result<(), BadValue> {
         for (key, value) in self.pairs {
             let value = value::trim(value);
@@ -290,8 +295,9 @@ impl Reader<'_> {
         Ok(voters)
     }
 
-    /// Returns this node as the only voter if its only bootstrap server is itself, as in Kafka's
-    /// `config/server.properties`. Fails otherwise, because the node would have to join a dynamic quorum (KIP-853).
+    /// Derives the voter of a single-node quorum when `controller.quorum.voters` is not set. Fails unless
+    /// `controller.quorum.bootstrap.servers` lists only this node, because it would otherwise have to join a dynamic
+    /// quorum (KIP-853).
     fn standalone_voter(&self, listeners: &listeners::Listeners) -> Result<Voter, BadValue> {
         let own = || listeners.controller.iter().chain(&listeners.advertised_controller).map(|one| &one.endpoint);
         let is_own = |server: &Endpoint| {
@@ -319,7 +325,8 @@ pub fn address_of(text: &str) -> Option<Endpoint> {
     Some(Endpoint { host: host.to_owned(), port: port.parse().ok()? })
 }
 
-/// Returns an address that other hosts can use. For a wildcard listener, that is this host's name.
+/// Returns `endpoint` in a form that other hosts can connect to: an empty host, meaning all interfaces, is replaced
+/// with this machine's name.
 pub(crate) fn reachable(endpoint: &Endpoint) -> Endpoint {
     let host = match endpoint.host.as_str() {
         "" => rustix::system::uname().nodename().to_string_lossy().into_owned(),
@@ -401,7 +408,8 @@ mod tests {
     const COMBINED: &str = "process.roles=broker,controller\nnode.id=101\ncontroller.listener.names=CONTROLLER\n\
         listeners=PLAINTEXT://h:1,CONTROLLER://h:2\n";
 
-    /// A combined node with these settings, separated by semicolons. `MAP` stands for the protocol map's key.
+    /// Parses the configuration of a combined broker and controller with additional `settings`, separated by
+    /// semicolons. `MAP` in them stands for `listener.security.protocol.map`.
     fn combined(settings: &str) -> Result<ServerConfig, BadValue> {
         config(&format!("{COMBINED}{}", settings.replace(';', "\n").replace("MAP", PROTOCOL_MAP)))
     }
@@ -431,7 +439,8 @@ mod tests {
         assert!(open.warnings[1].starts_with("super.users has no effect without an authorizer"), "{:?}", open.warnings);
     }
 
-    /// `KafkaConfig` of Kafka 4.3.1 rejects each of these too.
+    /// Checks that each invalid listener configuration is rejected with a message that names the cause. `KafkaConfig`
+    /// of Kafka 4.3.1 rejects each of these too.
     #[test]
     fn invalid_listeners_name_the_cause() {
         for (settings, cause) in [
