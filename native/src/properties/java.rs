@@ -12,7 +12,7 @@ use thiserror::Error;
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// A file that Java would not load as intended.
+/// The reason that a properties file is rejected: it has a malformed Unicode escape, or an unsupported encoding.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub(crate) enum SyntaxError {
     #[error("line {0}: \\u must be followed by four hex digits; write a literal backslash as \\\\")]
@@ -21,7 +21,7 @@ pub(crate) enum SyntaxError {
     Encoding,
 }
 
-/// One logical line that is not a comment.
+/// One key and value of a Java properties file, which may span several lines.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) key: String,
@@ -86,7 +86,8 @@ pub(crate) fn set(bytes: &[u8], key: &str, value: &str) -> Vec<u8> {
     edited
 }
 
-/// Joins physical lines into logical lines (Java: `Properties.LineReader`).
+/// Parses the properties file `bytes` into entries, skipping comments and joining lines that end in a backslash (Java:
+/// `Properties.LineReader`).
 pub(super) fn entries(bytes: &[u8]) -> Vec<Entry> {
     let mut entries = Vec::new();
     let mut logical = Vec::new();
@@ -114,7 +115,8 @@ pub(super) fn entries(bytes: &[u8]) -> Vec<Entry> {
     entries
 }
 
-/// Splits a logical line at the first unescaped `=`, `:` or blank (Java: `Properties.load0`).
+/// Parses one entry of a properties file, splitting `line` into key and value at the first unescaped `=`, `:` or blank
+/// (Java: `Properties.load0`). `number` and `span` are its line number and byte range in the file.
 fn entry(line: &[u8], number: usize, span: Range<usize>) -> Entry {
     let mut at = 0;
     while line.get(at).is_some_and(|byte| !is_blank(*byte) && !matches!(byte, b'=' | b':')) {
@@ -130,7 +132,8 @@ fn entry(line: &[u8], number: usize, span: Range<usize>) -> Entry {
     Entry { key, value, malformed: (!key_ok || !value_ok).then_some(number), raw_utf8, span }
 }
 
-/// Decodes a key or value, and reports whether its escapes are well formed (Java: `Properties.loadConvert`).
+/// Decodes the backslash escapes in a key or value (Java: `Properties.loadConvert`). Returns the text, and `false` if
+/// it has a malformed `\u` escape.
 fn unescape(bytes: &[u8]) -> (String, bool) {
     let latin1 = |_| bytes.iter().copied().map(char::from).collect();
     let text: String = str::from_utf8(bytes).map_or_else(latin1, str::to_owned);

@@ -23,7 +23,8 @@ const ENFORCING_CLASSES: [(&str, &str); 5] = [
 /// Keys that Kafka's `StandardAuthorizer` reads. `KafkaConfig` does not define them.
 pub(super) const AUTHORIZER_KEYS: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];
 
-/// Rejects a setting that restricts access by itself. Listener protocols are checked in `listeners`.
+/// Rejects the setting `key` with the value `text` if it enables an access restriction that Kafka Lab cannot enforce,
+/// such as an authorizer. Listener protocols are checked separately, in `listeners`.
 pub(super) fn check(key: &str, text: &str) -> Result<(), BadValue> {
     let text = value::trim(text);
     if key == "security.inter.broker.protocol" && text != PLAINTEXT {
@@ -41,7 +42,7 @@ pub(super) fn check(key: &str, text: &str) -> Result<(), BadValue> {
     Err(bad(key, text, allowed))
 }
 
-/// Whether the error is about a security protocol other than PLAINTEXT.
+/// Whether this configuration error was caused by a security protocol other than PLAINTEXT.
 pub(crate) fn is_secured(error: &BadValue) -> bool {
     error.allowed.starts_with(PLAINTEXT_ONLY)
 }

@@ -73,8 +73,8 @@ impl Supervisor {
         let _ = reply.send(result);
     }
 
-    /// Forwards an action to the lesson's clients. Hands `reply` back as the error if no lesson is running, or if the
-    /// action does not concern its clients.
+    /// Forwards `action` and its `reply` channel to the running lesson's producers and consumers. If no lesson is
+    /// running or the action does not concern them, returns `Err(reply)` so that the caller can handle it.
     fn forward_to_lesson_clients(
         &self,
         action: &Action,
@@ -126,7 +126,8 @@ impl Supervisor {
         self.known(id).and_then(|node| if node.runs() { Ok(node) } else { Err(format!("node {id} is not running")) })
     }
 
-    /// Records `event` and applies `change` to the process of a running node.
+    /// Records `event` for node `id`, then calls `change` on its process, for example to send it a signal. Fails if the
+    /// node is unknown or not running.
     fn change_process(
         &mut self,
         id: NodeId,
@@ -145,7 +146,8 @@ impl Supervisor {
         self.waiting.push(PendingAction { node, for_end, until: Instant::now() + ACTION_TIMEOUT, reply });
     }
 
-    /// Completes the requests that are waiting for this node to exit or start.
+    /// Sends `result` to the callers that are waiting for node `id` to exit (if `ended` is true) or to start (if it is
+    /// false).
     pub(super) fn complete_waiting(&mut self, id: NodeId, ended: bool, result: Result<(), String>) {
         for waiting in self.waiting.extract_if(.., |waiting| waiting.node == id && waiting.for_end == ended) {
             let _ = waiting.reply.send(result.clone());
@@ -188,7 +190,7 @@ impl Supervisor {
     }
 }
 
-/// Returns the reason that an action is supported only in the simulator.
+/// Returns the message that explains why a real cluster cannot perform `action`, which only the simulator supports.
 fn unsupported_reason(action: &Action) -> &'static str {
     match action {
         Action::PowerLoss { .. } => "it would have to cut the power of this machine; Kill ends the process",

@@ -31,7 +31,7 @@ pub(super) fn reject_link(path: &Path) -> Outcome {
     ))
 }
 
-/// Fails if the node would write anywhere but in `node-ID/data`.
+/// Fails unless the node's configured `log.dirs` is the `data` directory inside `node_dir`.
 pub(super) fn check_log_dirs(node_dir: &Path, config: &ServerConfig) -> Outcome {
     let own = node_dir.join(DATA);
     let is_own = config.data_dir == own
@@ -46,7 +46,8 @@ pub(super) fn check_log_dirs(node_dir: &Path, config: &ServerConfig) -> Outcome 
         )))
 }
 
-/// Fails if writing below the node's directory could change a file outside it.
+/// Fails if `node_dir` contains a symbolic link or a hard-linked log file, through which the node could change files
+/// outside it. Its `data` directory may be a link, if the target is empty or holds this node's data for `cluster_id`.
 pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
     reject_link(node_dir)?;
     let data = node_dir.join(DATA);
@@ -75,7 +76,8 @@ pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
     Ok(())
 }
 
-/// Records in a linked data directory that this node directory uses it. Call it after [`check_links`].
+/// If the node's `data` directory is a symbolic link, writes a file into its target that names `node_dir` as the owner,
+/// so that a copy of the cluster cannot use it too. Call it after [`check_links`].
 pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     let data = node_dir.join(DATA);
     if data.is_symlink() && owner(&data).as_deref() != Some(node_dir) {

@@ -77,7 +77,8 @@ fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
     Ok((PathBuf::from(format!("/proc/self/fd/{fd}/control.sock")), Some(folder)))
 }
 
-/// Serves the socket until the process exits. The caller holds the directory's lock, so an existing socket is stale.
+/// Creates the control socket in the cluster directory `dir`, and forwards status and action requests from the CLI to
+/// `handle` in a background task. Any existing socket is replaced, because the caller holds the directory's lock.
 pub fn serve(dir: &Path, handle: Handle) -> Outcome {
     let (path, _folder) = socket_path(dir)?;
     let _ = fs::remove_file(&path);

@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-/// The files of an earlier cluster.
+/// The files of an existing cluster, which `kafka-lab up --fresh` deletes before it creates a new one.
 #[derive(Debug)]
 pub(crate) struct OldCluster {
     dir: PathBuf,

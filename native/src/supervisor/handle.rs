@@ -24,7 +24,8 @@ use crate::{
 /// The timeout for creating a lesson's topics.
 const CREATE_TOPICS_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A message to the supervising task.
+/// A message to the task that manages a cluster's node processes: a report from a node, or a request from the CLI or
+/// the web page.
 #[derive(Debug)]
 pub(crate) enum Message {
     News(NodeId, u64, NodeMessage),
@@ -32,16 +33,17 @@ pub(crate) enum Message {
     Act(Action, oneshot::Sender<Result<(), String>>),
     Status(oneshot::Sender<Status>),
     Figures(oneshot::Sender<Vec<NodeMetrics>>),
-    /// A change in the number of the page's viewers.
+    /// Adjusts the count of connected browsers: 1 when one connects, and -1 when one disconnects.
     Watchers(i32),
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
     /// Replaces the lesson's clients with those of this scenario, or stops them if `None`.
     Lesson(Option<Box<Scenario>>),
-    /// A report from the clients of the lesson with this number.
+    /// A report from a lesson's producers and consumers. The number identifies the lesson run, so that reports from an
+    /// earlier one can be ignored.
     Told(u64, clients::ClientsReport),
 }
 
-/// A handle to the supervising task.
+/// A handle to a running cluster, through which callers read its state and events and send it actions.
 #[derive(Clone, Debug)]
 pub struct Handle {
     pub(crate) messages: mpsc::UnboundedSender<Message>,
@@ -64,7 +66,8 @@ impl Handle {
         answer.await.unwrap_or_else(|_| Err(gone()))
     }
 
-    /// Returns the bytes of a frame with a recent `Sent` event, if its node still has them.
+    /// Returns the captured bytes of the request or response whose `Sent` event has the ID `frame`. Returns `None` if
+    /// its node no longer has them.
     pub async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
         let (reply, answer) = oneshot::channel();
         self.messages.send(Message::Frame(frame, reply)).ok()?;
@@ -105,14 +108,16 @@ impl Handle {
         answer.await.unwrap_or_default()
     }
 
-    /// Registers a viewer. Views are refreshed and nodes send events while the guard is alive.
+    /// Registers the caller as watching the cluster until the returned guard is dropped. The published state is
+    /// refreshed, and nodes send events, only while at least one caller is watching.
     pub fn watch(&self) -> Watching {
         let _ = self.messages.send(Message::Watchers(1));
         Watching(self.messages.clone())
     }
 }
 
-/// A guard that counts as one viewer until it is dropped.
+/// A guard that keeps the cluster publishing its state and events, for example to a connected browser, until it is
+/// dropped.
 #[derive(Debug)]
 pub struct Watching(mpsc::UnboundedSender<Message>);
 

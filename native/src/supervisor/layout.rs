@@ -31,7 +31,7 @@ pub use crate::deprecated::supervisor_layout::*;
 pub(super) const CLUSTER_FILE: &str = "cluster.json";
 pub(super) const CONFIG_FILE: &str = "server.properties";
 
-/// The cluster requested by `up`.
+/// The options of `kafka-lab up` that define a cluster: its node counts, ports, addresses and extra broker settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClusterSpec {
     pub brokers: u16,
@@ -46,7 +46,8 @@ pub struct ClusterSpec {
 }
 
 impl ClusterSpec {
-    /// Describes an existing cluster's topology.
+    /// Returns the specification that matches an existing cluster's `cluster.json`: its node counts, combined mode and
+    /// first port. The host and extra settings are left unset.
     pub(crate) fn stored(file: &ClusterFile) -> Self {
         let count = |other: NodeKind| file.nodes.iter().filter(|node| node.kind != other).count() as u16;
         let first = file.nodes.iter().find(|node| node.kind != NodeKind::Controller);
@@ -95,7 +96,7 @@ impl ClusterSpec {
     }
 }
 
-/// The content of `cluster.json`.
+/// The content of `cluster.json`, which lists a local cluster's ID, addresses and nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterFile {
     pub cluster_id: String,
@@ -147,7 +148,7 @@ pub mod process_roles {
     }
 }
 
-/// A setting that differs from Kafka's default.
+/// A broker setting that Kafka Lab changes from Kafka's default to suit a small local cluster, with both values.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PresetEntry {
     pub key: String,
@@ -226,7 +227,8 @@ pub(super) fn replace_file(path: &Path, bytes: &[u8]) -> Outcome {
 }
 
 impl Layout {
-    /// Opens the cluster in `dir`, or creates the requested one. No node's file is written unless all are valid.
+    /// Locks and opens the cluster directory `dir`, creating the cluster that `wish` specifies if there is none. An
+    /// existing cluster must have the same topology. No node's configuration is written unless all are valid.
     pub fn open(dir: &Path, wish: &ClusterSpec) -> Outcome<Self> {
         if !dir.join(CLUSTER_FILE).exists() {
             Self::check_spec(dir, wish)?;
@@ -283,7 +285,8 @@ impl Layout {
         file.nodes.iter().map(check).collect()
     }
 
-    /// Fails if starting the node could write outside its directory.
+    /// Checks, before a node starts, that neither its `log.dirs` nor any link would make it write outside its
+    /// directory. If its data directory is a symbolic link, marks the target as belonging to this node.
     pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
         confine::check_links(&entry.dir, &self.file.cluster_id)?;
         confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;
@@ -365,8 +368,8 @@ impl Layout {
     }
 }
 
-/// Returns the `server.properties` of an existing node with `--host` and `--config` applied, after validating the
-/// result.
+/// Returns the content of an existing node's `server.properties` with the `--host` and `--config` options in `wish`
+/// applied. The result is validated but not written.
 fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
     let path = entry.dir.join(CONFIG_FILE);
     let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
@@ -443,7 +446,8 @@ fn voters(wish: &ClusterSpec) -> String {
     voters.collect::<Vec<_>>().join(",")
 }
 
-/// Plans the nodes and addresses of the requested cluster.
+/// Returns the `cluster.json` content for a new cluster in `dir` as `wish` specifies it: a random cluster ID, and each
+/// node's ID, address and directory. Nothing is written.
 fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
     if wish.brokers == 0 || wish.controllers == 0 {
         return Err(Failure::usage("a cluster needs at least one broker and one controller"));
@@ -485,7 +489,8 @@ fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
     })
 }
 
-/// Returns the settings that differ from Kafka's defaults to make a small cluster usable.
+/// Returns the broker settings that Kafka Lab changes from Kafka's defaults to make a cluster of `brokers` brokers
+/// usable. Keys that the user has set in `config` are omitted.
 pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEntry> {
     let copies = brokers.min(3).to_string();
     let mut wanted = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];

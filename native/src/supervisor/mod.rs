@@ -40,14 +40,15 @@ use crate::{
     node::channel::{CapturedFrame, NodeMessage, Order},
 };
 
-/// The interval at which viewers get a new view.
+/// The interval at which the cluster's state and new events are sent to connected browsers.
 const PUBLISH: Duration = Duration::from_millis(150);
-/// The timeout for a requested report, after which the node's previous report is used.
+/// The time to wait for a node to send a requested status report, after which its previous report is used.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(700);
 /// The timeout for a request to stop or start a node.
 const ACTION_TIMEOUT: Duration = Duration::from_secs(12);
 
-/// The supervising task's state.
+/// Starts, monitors and stops the node processes of a local cluster, and applies users' actions to them. Other code
+/// reaches it through a `Handle`.
 pub struct Supervisor {
     layout: Layout,
     clock: Clock,
@@ -70,13 +71,15 @@ pub struct Supervisor {
     recording: bool,
     metrics_port: Option<u16>,
     metrics_host: Option<String>,
-    /// The channel to the current lesson's clients. The counter `classes` identifies that lesson.
+    /// The channel to the producers and consumers of the running lesson, if there is one. `classes` counts the lesson
+    /// changes, so that reports from an earlier lesson's clients are ignored.
     class: Option<mpsc::UnboundedSender<clients::Order>>,
     classes: u64,
     clients: Vec<ClientView>,
 }
 
-/// A request that is waiting for a node to exit or start.
+/// A user's kill, stop or start action, whose reply is sent once the node has exited (`for_end`) or started, or at the
+/// deadline `until`.
 struct PendingAction {
     node: NodeId,
     for_end: bool,
@@ -182,12 +185,12 @@ impl Supervisor {
         self.failed.map_or(Ok(()), Err)
     }
 
-    /// Sets the page's address, for `cluster.json`.
+    /// Sets the URL of the cluster's web page, which is stored in `cluster.json` and shown by `kafka-lab status`.
     pub fn set_http(&mut self, address: String) {
         self.layout.file.http = Some(address);
     }
 
-    /// Sets whether nodes started from now on are recorded.
+    /// Sets whether nodes started from now on record their inputs, for `kafka-lab replay`.
     pub fn set_recording(&mut self, recording: bool) {
         self.recording = recording;
     }
@@ -349,7 +352,8 @@ impl Supervisor {
         self.complete_queries();
     }
 
-    /// Stops waiting for a node that has sent a full report or has exited.
+    /// Removes node `id` from the nodes that pending status and metrics requests are waiting for, and replies to those
+    /// that are now complete. Called when the node has sent a full report or has exited.
     fn mark_reported(&mut self, id: NodeId) {
         self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
         self.complete_queries();
@@ -381,7 +385,7 @@ impl Supervisor {
         status
     }
 
-    /// Builds the cluster view from the latest reports.
+    /// Builds a snapshot of the whole cluster's state from each node's latest report and process state.
     fn view(&self) -> ClusterView {
         let nodes = self.nodes.values().map(|node| NodeView {
             id: node.id(),
@@ -431,7 +435,7 @@ impl Supervisor {
         })
     }
 
-    /// Records an event about a process or a link.
+    /// Queues a supervisor event for connected browsers, such as a node being killed or a link being cut.
     fn record_event(&mut self, node: NodeId, kind: EventKind) {
         let id = EventId::new(NodeId(0), self.event_count + 1);
         self.queue_events(vec![Event { id, at: self.clock.time(), node, cause: None, kind }]);

@@ -22,15 +22,17 @@ use crate::failure::{Failure, Outcome, While};
 const READY_TIMEOUT: Duration = Duration::from_secs(90);
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL: Duration = Duration::from_millis(50);
-/// The distance between the first ports of two clusters.
+/// The number of consecutive ports set aside for each cluster when several run side by side.
 pub(crate) const PORT_RANGE: u16 = 200;
 
-/// The directory of the practice cluster, beside the default directory of `up`.
+/// Returns the directory of the practice cluster, the disposable cluster used for lesson exercises. It is next to the
+/// default directory of `kafka-lab up`.
 pub(crate) fn dir() -> PathBuf {
     layout::default_dir().with_file_name("kafka-lab-practice")
 }
 
-/// Finds a base port from which `clusters` clusters have all their ports free.
+/// Finds a free base port for running `clusters` local clusters side by side, each with this many brokers and
+/// controllers. Cluster `i` starts at the base port plus `i * PORT_RANGE`.
 pub(crate) fn free_ports(brokers: u16, controllers: u16, clusters: u16) -> Outcome<u16> {
     let offsets = (0..brokers).chain((0..controllers).map(|i| 100 + i));
     let offsets: Vec<u16> = offsets.flat_map(|offset| (0..clusters).map(move |i| i * PORT_RANGE + offset)).collect();
@@ -99,7 +101,8 @@ fn ask_to_stop(dir: &Path) {
     }
 }
 
-/// Ends this process when the cluster stops, so that no client of an exercise outlives it.
+/// Spawns a thread that exits this process when the cluster in `dir` stops, so that a client started by `kafka-lab
+/// practice` does not outlive it.
 pub(crate) fn exit_with_cluster(dir: &Path) {
     let Some(mut socket) = control::connect(dir) else { return };
     thread::spawn(move || {

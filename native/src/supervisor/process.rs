@@ -25,12 +25,13 @@ pub(super) struct NodeProcess {
     pub(super) entry: NodeEntry,
     pub(super) state: ProcessState,
     pub(super) pid: Option<u32>,
-    /// The number of starts, used to ignore messages from an earlier process.
+    /// The number of times that this node has been started. Messages carry it, so that those from an earlier process
+    /// can be ignored.
     pub(super) start: u64,
     pub(super) orders: Option<mpsc::UnboundedSender<Order>>,
     pub(super) report: Option<Report>,
     pub(super) report_at: Time,
-    /// The length of the node's log when it was started.
+    /// The length in bytes of `node.log` when the current process was started, which is where its own output begins.
     log_from: usize,
     /// Whether the node was asked to stop or was killed, as opposed to exiting on its own.
     pub(super) end_expected: bool,
@@ -91,7 +92,9 @@ impl NodeProcess {
         command
     }
 
-    /// Starts the process. Its reports and its exit arrive as messages on `tell`.
+    /// Starts the node as a child process, whose reports and exit arrive as messages on `tell`. `origin_us` is the
+    /// cluster's shared clock origin, `record` enables recording for replay, and `metrics` is the address for its
+    /// metrics server.
     pub(super) fn spawn(
         &mut self,
         cluster_id: &str,
