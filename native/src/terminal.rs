@@ -19,7 +19,8 @@ use crate::{
     node::random_u64,
 };
 
-/// A terminal session. Each input line goes to the running tool, or starts a new one.
+/// The web page's console session on a real cluster. Each input line goes to the running Kafka command-line tool, or
+/// starts a new one.
 #[derive(Debug, Default)]
 pub struct Terminal {
     running: Option<UnboundedSender<String>>,
@@ -27,10 +28,11 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Handles one input line. `tell` is called whenever the latest command's output or state changes.
+    /// Sends `line` to the running tool as input, or else starts it as a new command against the cluster at
+    /// `bootstrap`. `tell` is called whenever that new command's output or state changes.
     ///
     /// # Errors
-    /// No tool is running and the line does not start with the name of a tool.
+    /// Fails if no tool is running and the line does not start with the name of a tool.
     pub fn type_line(
         &mut self,
         bootstrap: &str,

@@ -55,7 +55,8 @@ pub fn App() -> Html {
     html! { <OneTab key={address.to_string()} address={(*address).clone()}><Opening address={(*address).clone()} /></OneTab> }
 }
 
-/// Renders a page that has no cluster. It still installs `window.lab` for scripts, which starts a cluster on first use.
+/// Renders a page that shows a document instead of a cluster. It still installs the scripting API `window.lab`, which
+/// starts a simulated cluster on first use.
 #[component]
 fn WithoutCluster(props: &DocumentProps) -> Html {
     use_effect_with(props.document.clone(), |_| {
@@ -65,7 +66,7 @@ fn WithoutCluster(props: &DocumentProps) -> Html {
     html! { <DocumentPage document={props.document.clone()} /> }
 }
 
-/// Fetches the lesson files that the URL needs, then opens the cluster.
+/// Downloads any lesson files that the page's URL needs, showing a loading message meanwhile, then renders the cluster.
 #[component]
 fn Opening(props: &ClusterProps) -> Html {
     let is_here = use_state(|| library::missing(&props.address).is_empty());
@@ -86,7 +87,8 @@ fn Opening(props: &ClusterProps) -> Html {
     html! { <Cluster address={props.address.clone()} /> }
 }
 
-/// Returns the partition to focus first: one led by broker 1, the broker that users are asked to kill.
+/// Returns the partition to focus when the page opens. Outside lessons it prefers one led by broker 1, the broker that
+/// users are asked to kill; otherwise it is the first partition.
 fn opening_partition(snapshot: &Snapshot) -> Option<TopicPartition> {
     let headlines = model::headlines(&snapshot.view);
     // Lessons refer to the first partition.
@@ -96,7 +98,8 @@ fn opening_partition(snapshot: &Snapshot) -> Option<TopicPartition> {
     led.or(headlines.first()).map(|h| h.partition.name.clone())
 }
 
-/// Returns the card layout if the cluster fits on a screen, and the matrix otherwise.
+/// Chooses the cluster diagram's initial layout: one card per broker if the cluster fits on a screen, and otherwise the
+/// compact matrix for large clusters.
 fn opening_layout(snapshot: &Snapshot) -> Layout {
     let ours = model::headlines(&snapshot.view).iter().filter(|h| !model::is_internal(&h.partition)).count();
     let large = model::brokers(&snapshot.view).count() > MAX_BROKER_CARDS || ours > 8;
@@ -168,7 +171,8 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
-/// Returns the UI state, and keeps its focused partition in step with the cluster and the lesson.
+/// A hook that holds the UI state. It moves the focus to another partition when the focused one disappears, a topic is
+/// created, or a lesson step refers to one.
 #[hook]
 fn use_ui(snapshot: &Snapshot) -> UiHandle {
     let first = opening_partition(snapshot);
@@ -216,7 +220,8 @@ fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     });
 }
 
-/// The current notification. It disappears after a timeout unless it has a link to copy.
+/// A hook that holds the notification shown to the user, if any. It clears the notification after a timeout, unless it
+/// has a link to copy.
 #[hook]
 fn use_notification() -> UseStateHandle<Option<Notification>> {
     let said = use_state(|| None::<Notification>);
@@ -231,7 +236,8 @@ fn use_notification() -> UseStateHandle<Option<Notification>> {
     said
 }
 
-/// Opens the cluster that the URL names and subscribes to its snapshots.
+/// A hook that opens the cluster named by the URL fragment `address`. Returns a handle for controlling it, and its
+/// latest state for rendering. Errors and other notifications are written to `said`.
 #[hook]
 fn use_cluster(
     address: &AttrValue,
@@ -274,7 +280,8 @@ struct DeskProps {
     ui: Rc<Ui>,
 }
 
-/// Restores the layout and the dock that were last used with this cluster, and saves later changes.
+/// A hook that restores the diagram layout and the open dock panel that were last used with this cluster, and saves
+/// later changes to them.
 #[hook]
 fn use_saved_panels(ui: &Ui) {
     let (lab, choose) = (use_lab(), use_choose());
@@ -314,7 +321,8 @@ fn Desk(DeskProps { snapshot, ui }: &DeskProps) -> Html {
     }
 }
 
-/// Moves the focus to the cluster. The URL fragment identifies the cluster, so the link must not navigate.
+/// Handles the "Skip to the cluster" link by moving the keyboard focus there. It prevents navigation, because changing
+/// the URL fragment would open another cluster.
 fn skip(event: MouseEvent) {
     event.prevent_default();
     let document = web_sys::window().and_then(|window| window.document());

@@ -27,7 +27,8 @@ pub fn install(lab: &Lab) {
     install_with(move || lab);
 }
 
-/// Like [`install`], but opens the cluster lazily: `open` runs when a script first uses the cluster.
+/// Installs the scripting API `window.lab` like [`install`], but opens the cluster lazily: `open` runs when a script
+/// first uses it.
 pub(crate) fn install_with(open: impl FnOnce() -> Lab + 'static) {
     let lab = Rc::new(LazyCell::new(open));
     let Some(window) = web_sys::window() else { return };

@@ -11,9 +11,10 @@ use super::{Message, Supervisor};
 
 /// The time allowed for the brokers' controlled shutdown. A node times out on its own after 6 s.
 const BROKER_STOP_TIMEOUT: Duration = Duration::from_millis(6700);
-/// Nodes that are still running after this time are killed.
+/// The time from the start of a cluster's shutdown after which nodes that are still running get SIGKILL.
 const KILL_AFTER: Duration = Duration::from_millis(9000);
-/// The deadline for reaping killed processes. Reaping is normally immediate, so this matters only on a busy host.
+/// The time from the start of a cluster's shutdown after which the supervisor stops waiting for killed processes to
+/// exit. They normally exit immediately, so this matters only on a busy host.
 const REAP_TIMEOUT: Duration = Duration::from_millis(9800);
 
 impl Supervisor {

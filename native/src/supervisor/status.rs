@@ -44,8 +44,8 @@ pub struct NodeStatus {
     pub rss_bytes: u64,
 }
 
-/// Builds the part of the status that can be derived from the view. The caller adds the fields that only the supervisor
-/// knows.
+/// Builds the output of `kafka-lab status` from a snapshot of the cluster. The cluster ID, the bootstrap and page
+/// addresses, and each node's roles and memory use are left for the caller to fill in.
 pub fn of(view: &ClusterView) -> Status {
     let mut status = Status::default();
     let active = view.active_controller().filter(|node| node.process == ProcessState::Alive);

@@ -22,7 +22,8 @@ use crate::{
 const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(2);
 
-/// Creates the topics, the internal ones included, and waits until every broker serves them.
+/// Waits for a new test cluster's brokers, creates `topics`, and waits until every partition has a leader and the
+/// coordinators are loaded. Each topic is a name and a partition count, where `None` means the broker's default.
 pub(super) fn prepare(
     cluster_id: &str,
     brokers: &[Endpoint],
@@ -96,8 +97,8 @@ fn until(what: &str, mut is_ready: impl FnMut() -> Outcome<bool>) -> Outcome {
     retry(what, TIMEOUT, || Ok(is_ready()?.then_some(())))
 }
 
-/// Calls `attempt` until it returns a value, and returns that value. Fails after `limit` with a message that includes
-/// the last error.
+/// Calls `attempt` until it returns `Ok(Some(value))`, and returns the value. After `limit`, fails with a message that
+/// names `what` was awaited and includes the last error.
 fn retry<T>(what: &str, limit: Duration, mut attempt: impl FnMut() -> Outcome<Option<T>>) -> Outcome<T> {
     let began = Instant::now();
     loop {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct Run {
     scenario: String,
     seed: u64,
-    /// Simulated time.
+    /// The simulated time to run for, in seconds.
     seconds: u64,
     /// The producers' `linger.ms`; the client's default when absent.
     linger: Option<u64>,

@@ -34,7 +34,7 @@ const REDRAW_MS: u32 = 80;
 /// The maximum number of inspected frames whose bytes are cached.
 const MAX_CACHED_FRAMES: usize = 100;
 
-/// The state of the connection.
+/// The state of the page's WebSocket connection to a real cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LiveState {
     pub connected: bool,
@@ -48,7 +48,8 @@ struct Shared {
     state: LiveState,
     cannot: BTreeMap<String, String>,
     view: Assembly,
-    /// The server's time paired with the page's clock in milliseconds, to extrapolate time between messages.
+    /// The server's time at its last update, paired with the browser's clock in milliseconds at that moment. Used to
+    /// estimate the server's time between updates.
     clock: Option<(Time, f64)>,
     flying: VecDeque<FrameView>,
     events: Vec<Event>,
@@ -80,7 +81,8 @@ pub struct Live {
 }
 
 impl Live {
-    /// Starts connecting. `changed` is called whenever there is something new to render.
+    /// Starts connecting to the real cluster behind the server that served the page. If `lesson` names one, the server
+    /// is asked to set up its topics and clients. `changed` is called whenever there is something new to render.
     pub fn connect(lesson: Option<String>, changed: Rc<dyn Fn()>) -> Self {
         let shared = Rc::new(RefCell::new(Shared { lesson, ..Shared::default() }));
         let redraw = {

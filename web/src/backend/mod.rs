@@ -32,7 +32,8 @@ pub use live::{Live, LiveState};
 pub use sim::Sim;
 pub use worker::{RunningWorker, SeedResult, Task, work};
 
-/// Validates a scenario with a trial run. Returns its URL fragment without `#`, or a message that says what to change.
+/// Validates the scenario `text` by simulating it briefly with `seed`. Returns the URL fragment (without `#`) that
+/// opens it, or a message that says what to change.
 pub fn begin(text: &str, seed: u64) -> Result<String, String> {
     lab_core::sim::trial::begin(text, seed).map(|session| format!("s={}", session.to_link()))
 }
@@ -45,7 +46,7 @@ pub enum Backend {
     Live(Live),
 }
 
-/// A capability that only some backends have.
+/// A feature of the page, such as rewinding, that a simulated cluster always supports but a real cluster may not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ability {
     Rewind,
@@ -56,16 +57,17 @@ pub enum Ability {
     Faults,
 }
 
-/// Describes the simulated cluster that stood in for a live one to compute a quiz question.
+/// A note shown with a quiz question on a real cluster. It explains that the answer was computed on a simulated cluster
+/// instead.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StandInNote {
-    /// Text that describes the stand-in and how it differs from the live cluster.
+    /// Text that describes the simulated cluster and how it differs from the real one.
     pub says: String,
     /// A link to the simulation that shows the answer.
     pub link: String,
 }
 
-/// The event that a step moves to.
+/// The direction in which to single-step through the simulation's events, and whether to stop only at interesting ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Next,
@@ -74,14 +76,15 @@ pub enum Step {
     PreviousInteresting,
 }
 
-/// One branch of the timeline, as listed in the branch selector.
+/// One of the simulation's alternative histories, as listed in the page's branch selector.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Branch {
     pub name: String,
     pub current: bool,
-    /// The index of the parent branch and the time of the fork.
+    /// The index of the branch that this one split from, and the simulated time of the split. `None` for the first run.
     pub parent: Option<(usize, Time)>,
-    /// The number of events before the fork.
+    /// The number of events that this branch shares with its parent. It is `u64::MAX` for a rerun with a changed
+    /// setting.
     pub seen: u64,
     pub head: Time,
 }
@@ -102,7 +105,8 @@ impl Backend {
         }
     }
 
-    /// The instant that [`Self::view`] shows.
+    /// Returns the time of the cluster state that [`Self::view`] shows: the playback position of a simulation, or the
+    /// present for a real cluster.
     pub fn now(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.now(),
@@ -118,7 +122,7 @@ impl Backend {
         }
     }
 
-    /// The end of the recorded history.
+    /// Returns the latest time that the cluster has run to. It is ahead of the playback position after a rewind.
     pub fn head(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.head(),
@@ -149,7 +153,7 @@ impl Backend {
         }
     }
 
-    /// Returns the bytes of the frame of this `Sent` event.
+    /// Returns the raw bytes of the request or response whose `Sent` event has this `id`, if they are available.
     pub fn frame(&self, id: EventId) -> Option<Bytes> {
         match self {
             Self::Sim(sim) => sim.frame(id),
@@ -157,8 +161,9 @@ impl Backend {
         }
     }
 
-    /// Computes a quiz question on a copy of the world. A live cluster cannot be copied, so a simulated cluster stands
-    /// in for it, and the returned `StandInNote` describes that simulation.
+    /// Computes a quiz question on a copy of the simulation. `facts` are the lesson's variables, and `before` is the
+    /// cluster history observed so far. For a real cluster a similar simulated one is used instead, and the returned
+    /// note describes it.
     pub fn compute_question(
         &self,
         lesson: &Lesson,
@@ -193,7 +198,8 @@ impl Backend {
         Some(format!("The simulation stopped at {}: {}.", crate::pace::seconds(halt.at), halt.why))
     }
 
-    /// Returns the unmet precondition of a quiz question, if any. A live cluster's stand-in always meets it.
+    /// Returns a message that says when the quiz question `template` can be asked, or `None` if it can be asked now.
+    /// Always `None` for a real cluster, whose questions are computed on a separate simulation.
     pub fn unmet_precondition(
         &self,
         lesson: &Lesson,
@@ -215,7 +221,8 @@ impl Backend {
         }
     }
 
-    /// The terminal's latest command and its output.
+    /// Returns the latest Kafka tool command typed into the page's terminal, with its output so far, or `None` if there
+    /// is none.
     pub fn typed(&self) -> Option<TerminalCommand> {
         match self {
             Self::Sim(sim) => sim.typed(),
@@ -236,7 +243,9 @@ impl Backend {
         }
     }
 
-    /// Steps to the next or previous event and returns it, if there is one.
+    /// Moves the simulation to the next or previous event, as `step` selects, and returns it. `background` makes a
+    /// plain step also stop at routine traffic such as heartbeats. Returns `None` if there is no such event, or on a
+    /// real cluster.
     pub fn step(&mut self, step: Step, background: bool) -> Option<Event> {
         match self {
             Self::Sim(sim) => sim.step(step, background),
@@ -244,7 +253,8 @@ impl Backend {
         }
     }
 
-    /// Returns the send and arrival times of the visible frame that arrives next.
+    /// Returns (send time, arrival time) of the in-flight message that arrives next, among those that `is_shown`
+    /// accepts. Returns `None` if there is none, or on a real cluster.
     pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
         match self {
             Self::Sim(sim) => sim.flight(is_shown),
@@ -264,8 +274,8 @@ impl Backend {
         }
     }
 
-    /// Starts a new current branch that reruns the same seed with `setting`, given in scenario syntax. The branch is
-    /// positioned at its start. Returns the time to which the caller should play it.
+    /// Reruns the simulation with the same seed and one changed `setting`, such as `rf=2`, as a new branch of its
+    /// history. Switches to the start of that branch, and returns the time to which the caller should play it.
     pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
@@ -273,7 +283,8 @@ impl Backend {
         }
     }
 
-    /// Replays the same seed and actions on another scenario. Otherwise like [`Self::vary`].
+    /// Reruns the simulation's seed and actions on the scenario `text`, as a new branch of its history. Like
+    /// [`Self::vary`], returns the time to which the caller should play it.
     pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.rebuild(text),
@@ -281,8 +292,8 @@ impl Backend {
         }
     }
 
-    /// Checks that the current session can be rerun with `setting`. Returns the session in link form, or the reason
-    /// that it cannot be rerun.
+    /// Checks that the simulation can be rerun with the changed scenario `setting`. Returns the current scenario, seed
+    /// and actions encoded as in a share link, or the reason that it cannot be rerun.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -290,7 +301,8 @@ impl Backend {
         }
     }
 
-    /// The number of actions so far on the current branch. `None` for a live cluster.
+    /// Returns the number of actions performed in the simulation up to the playback position, excluding read-only
+    /// terminal commands. Returns `None` for a real cluster.
     pub fn action_count(&self) -> Option<usize> {
         match self {
             Self::Sim(sim) => Some(sim.action_count()),
@@ -298,8 +310,8 @@ impl Backend {
         }
     }
 
-    /// If the current branch is a variation, returns the index of its baseline branch and the baseline's number of
-    /// actions.
+    /// If the current run is a rerun with changed settings, returns the branch index of the original run and its number
+    /// of actions. Otherwise returns `None`.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
@@ -307,8 +319,9 @@ impl Backend {
         }
     }
 
-    /// Advances the baseline run to `until`. Returns its view at that time and its non-background events since the last
-    /// call. The first call for a run returns all such events from the start.
+    /// If the current run is a rerun with changed settings, plays the original run to `until`, for comparison. Returns
+    /// the original's state at that time and its non-background events since the last call, or since the start on the
+    /// first call.
     pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         match self {
             Self::Sim(sim) => sim.play_original(until),
@@ -330,7 +343,8 @@ impl Backend {
         }
     }
 
-    /// Returns the differences between two branches.
+    /// Compares two branches of the simulation's history, given by index, and returns their differences. Fails on a
+    /// real cluster.
     pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
         match self {
             Self::Sim(sim) => sim.compare(left, right),
@@ -346,7 +360,8 @@ impl Backend {
         }
     }
 
-    /// Returns the simulated session, including all its actions, in link form.
+    /// Returns the simulation's scenario, seed and actions, encoded as in a share link. Returns `None` for a real
+    /// cluster.
     pub fn session(&self) -> Option<String> {
         match self {
             Self::Sim(sim) => Some(sim.link()),

@@ -19,13 +19,13 @@ use lab_lessons::{
 use super::{Branch, Step};
 use crate::luck;
 
-/// How much simulated time a step searches for the next event before reporting that there is none.
+/// The simulated time for which single-stepping searches for the next event before it reports that there is none.
 const LOOK_AHEAD_MS: u64 = 30_000;
 /// The maximum number of simulator steps per call. The remaining steps run in the next animation frame, so that a busy
 /// simulation cannot freeze the page.
 const MAX_STEPS_PER_CALL: usize = 20_000;
-/// The maximum number of steps replayed before a linked session is shown, which takes a few seconds. The rest of a
-/// longer session is replayed while the page is interactive.
+/// The maximum number of simulator steps that are run before a shared link is first displayed, which takes a few
+/// seconds. The rest of a longer run is replayed while the page is interactive.
 const OPENING_STEPS: usize = 200_000;
 /// The maximum number of steps for a session that must be replayed in one call, such as a saved lesson position or a
 /// link that compares two runs.
@@ -40,12 +40,13 @@ pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
     flying: InFlightCache,
-    /// The cursor of a session that was too long to replay before it was shown.
+    /// The playback position that a newly opened session should reach, if it was too long to replay in full before
+    /// being shown.
     unreached: Option<Time>,
 }
 
-/// A cache of the frames in flight, so that each event is scanned only once. The page queries the cache hundreds of
-/// times per animation frame.
+/// A cache of the simulated network messages that have been sent but have not arrived, so that each event is scanned
+/// only once. The page queries it hundreds of times per animation frame.
 #[derive(Default)]
 struct InFlightCache {
     /// The branch that was last scanned, the number of its events scanned, and the simulated time of the scan.
@@ -54,12 +55,13 @@ struct InFlightCache {
     frames: Vec<(Time, FrameFacts)>,
 }
 
-/// The baseline run that the current branch is a variation of, played as far as requested.
+/// A separate copy of the original run, which is played alongside a rerun with changed settings so that the two can be
+/// compared.
 struct Original {
-    /// The baseline's branch index and number of actions.
+    /// The branch index of the original run and its number of actions. If either changes, this copy is rebuilt.
     run: (usize, usize),
     timeline: Timeline,
-    /// The number of baseline events that `play_original` has already returned.
+    /// The number of the original run's events that `play_original` has already processed.
     told: usize,
 }
 
@@ -82,8 +84,8 @@ impl Sim {
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
-    /// Restores a lesson's cluster from `link`. Returns the cluster and its view as of the start of the lesson, or
-    /// `None` if the link is invalid or the lesson has changed.
+    /// Restores a lesson's simulation from the saved session `link`. Returns the simulation at the saved position, and
+    /// the cluster's state at the start of the lesson. Returns `None` if the link is invalid or the lesson has changed.
     pub fn resume(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
         if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
@@ -95,7 +97,8 @@ impl Sim {
         Some((Self::session(&session).ok()?, Self::session(&begin).ok()?.view()))
     }
 
-    /// Replays a session up to its cursor.
+    /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position.
+    /// Fails if that takes too many simulator steps.
     pub fn session(session: &Session) -> Result<Self, String> {
         let sim = Self::open(session, MAX_REPLAY_STEPS)?;
         match sim.unreached {
@@ -104,7 +107,8 @@ impl Sim {
         }
     }
 
-    /// Replays a session towards its cursor, for at most `max_steps`.
+    /// Creates a simulation by replaying `session` towards its saved playback position, for at most `max_steps`
+    /// simulator steps. If that is not enough, `unreached` holds the position still to be reached.
     fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
         let (mut timeline, cursor) = Timeline::at_start(session)?;
         let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
@@ -117,8 +121,8 @@ impl Sim {
         self.unreached
     }
 
-    /// Restores the history after the cursor: plays to `head`, for at most `OPENING_STEPS` steps, then seeks back to
-    /// the cursor.
+    /// Simulates ahead to the time `head`, then returns to the current playback position, so that a restored session
+    /// regains the history that followed it. Runs at most `OPENING_STEPS` simulator steps.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -127,7 +131,9 @@ impl Sim {
         }
     }
 
-    /// Computes a question in a copy of the world.
+    /// Computes the quiz question `template` on a copy of the simulation, leaving this one unchanged. `facts` are the
+    /// lesson's variables, `before` is the cluster history observed so far, and `seed` determines the question's random
+    /// choices.
     pub fn ask(
         &self,
         lesson: &Lesson,
@@ -143,8 +149,8 @@ impl Sim {
         self.timeline.world()
     }
 
-    /// Opens a link. A trailing `&if=SETTING` reruns the session with that setting and shows the new run, with the
-    /// first as its baseline.
+    /// Opens the simulation that a share link encodes. If the link ends in `&if=SETTING`, shows a rerun with that
+    /// setting changed, and keeps the original run for comparison.
     pub fn from_link(link: &str) -> Result<Self, String> {
         let (link, setting) = link.split_once("&if=").map_or((link, None), |(link, setting)| (link, Some(setting)));
         let session = Session::from_link(link).map_err(|error| error.to_string())?;
@@ -274,7 +280,8 @@ impl Sim {
         self.timeline.branches().iter().enumerate().map(branch).collect()
     }
 
-    /// Returns the settings by which a branch differs from the first run, in the order in which they were changed.
+    /// Returns the settings that were changed between the simulation's first run and the branch with index `branch`, in
+    /// the order in which they were changed.
     fn settings(&self, branch: usize) -> Vec<&str> {
         let branch = &self.timeline.branches()[branch];
         let mut settings = branch.parent.map_or_else(Vec::new, |(parent, _)| self.settings(parent));

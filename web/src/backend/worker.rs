@@ -9,16 +9,17 @@ use web_sys::{
     Blob, BlobPropertyBag, DedicatedWorkerGlobalScope, MessageEvent, Url, Worker, WorkerOptions, WorkerType,
 };
 
-/// A worker's task: run the session with each of these seeds, both unchanged and with the setting.
+/// A job for a web worker: simulate `session` twice for each of `seeds`, once unchanged and once with the scenario
+/// `setting` applied.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Task {
-    /// The session in link form.
+    /// The scenario and actions to simulate, encoded as in a share link.
     pub session: String,
     pub setting: String,
     pub seeds: Vec<u64>,
 }
 
-/// A seed and its two outcomes: unchanged and with the setting.
+/// A seed and the outcomes of its two simulations: first unchanged, then with the setting under comparison.
 pub type SeedResult = (u64, [Outcome; 2]);
 
 /// Installs the worker's message handler if this code runs in a web worker. Returns `true` in a worker, and `false` on
@@ -49,7 +50,7 @@ fn message<T: DeserializeOwned>(event: &web_sys::Event) -> Option<T> {
     serde_json::from_str(&text).ok()
 }
 
-/// A running worker. Dropping it terminates the worker immediately.
+/// A handle to a web worker that simulates seeds in the background. Dropping it terminates the worker immediately.
 pub struct RunningWorker {
     worker: Worker,
     _listener: EventListener,

@@ -18,8 +18,8 @@ use crate::{
     ui::{Dialog, Dock, UiAction},
 };
 
-/// The form's sections. Each entry has the kinds of scenario line that the section shows, its title, and the kinds that
-/// the user can add.
+/// The sections of the cluster builder's form. Each is (kinds of scenario line that it shows, title, kinds of line that
+/// the user can add).
 const SECTIONS: [(&[&str], &str, &[&str]); 7] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),
@@ -100,13 +100,15 @@ pub fn Builder(props: &BuilderProps) -> Html {
     }
 }
 
-/// Returns the builder's initial text: the draft left from its last use, or else the running scenario.
+/// Returns the scenario text that the cluster builder opens with: the user's edits from its last use, or else the
+/// running scenario, or else `sandbox`.
 fn opening_text(lab: &Lab) -> String {
     let edits = lab.workspace().draft.clone();
     edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
 }
 
-/// Returns the callback that starts a validated scenario by navigating to its URL fragment.
+/// Returns the callback for the "Start this cluster" button. It receives (scenario text, URL fragment) for a validated
+/// scenario, and restarts the page's cluster at that fragment.
 fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     let lab = lab.clone();
     Callback::from(move |(_, address): (String, String)| {
@@ -116,7 +118,7 @@ fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     })
 }
 
-/// A callback that applies an edit to the draft.
+/// A callback that applies an edit to the scenario being written in the cluster builder.
 type Change = Callback<Box<dyn Fn(&mut Draft)>>;
 
 fn section(
@@ -155,7 +157,7 @@ struct StartsProps {
     onpick: Change,
 }
 
-/// Buttons for the preset scenarios.
+/// Renders a button for each preset scenario, which loads that preset into the cluster builder.
 #[component]
 fn Starts(props: &StartsProps) -> Html {
     let start = |(name, text): (&'static str, &'static str)| {
