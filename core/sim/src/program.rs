@@ -16,8 +16,8 @@ use lab_runtime::seam::{Ctx, Input, Machine, Time};
 use lab_server::{broker::Broker, controller::Controller, node::StartError};
 use serde::{Deserialize, Serialize};
 
-/// A kind of state machine and its configuration. Together with a disk and a sequence of inputs, it fully determines
-/// the behavior.
+/// A program that the lab can start, such as a broker or a producer, with its configuration. Together with a disk and a
+/// sequence of inputs, it fully determines the behavior.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Program {
@@ -141,7 +141,8 @@ impl Process {
         }
     }
 
-    /// Takes a client's results since the last call. Empty for other processes.
+    /// Removes and returns what a client has accumulated since the last call, such as delivery reports and consumed
+    /// records. Empty unless the process is a producer, consumer or application.
     pub fn take_results(&mut self) -> Results {
         match self {
             Self::Producer(m) => m.take_results(),

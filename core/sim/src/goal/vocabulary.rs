@@ -6,7 +6,8 @@ use super::{
     properties::{Kind, property_signatures},
 };
 
-/// One section of the reference: a heading and the names under it.
+/// One section of the goal language's reference documentation: a heading and the property, function or event names
+/// listed under it.
 pub struct Words {
     /// The heading, such as `a partition`, `functions` or `events`.
     pub of: &'static str,

@@ -15,13 +15,14 @@ const MAGIC: &str = "kafka-lab recording ";
 const FORMAT_VERSION: &str = "1";
 /// The version of the lab that writes the recording.
 pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// Length and checksum (CRC-32C) before each entry, both little-endian.
+/// The size in bytes of the prefix before each entry of a recording: its length and its CRC-32C checksum, both
+/// little-endian.
 const PREFIX: usize = 8;
 
 /// A recording's header, stored as JSON to keep it readable.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Header {
-    /// Version of the lab.
+    /// The version of Kafka Lab that made the recording.
     pub made_by: String,
     pub program: Program,
     /// The id counters at process start. They may be nonzero, because a simulated node keeps counting across restarts.
@@ -29,7 +30,8 @@ pub struct Header {
 }
 
 impl Header {
-    /// Creates the header for a program that is about to start with this outbox.
+    /// Creates the header for a recording of `program`, which is about to start. `out` is the outbox that it will use,
+    /// whose id counters are saved so that a replay generates the same ids.
     pub fn new(program: Program, out: &Outbox) -> Self {
         Self { made_by: VERSION.into(), program, numbering: out.numbering() }
     }
@@ -43,7 +45,8 @@ pub(super) enum Entry<I> {
     /// An input and the time at which it arrived, written before the state machine handles it. An `input` of `None`
     /// marks the process start.
     Told { now: Now, input: Option<I> },
-    /// The outcome of an input: the disk errors by call number, and the running hash.
+    /// The outcome of handling the preceding input. `errors` lists the disk calls that failed, as (index of the call,
+    /// error), and `hash` is the hash of all effects so far.
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
     /// The process exited cleanly.
     End,
@@ -81,7 +84,7 @@ pub(super) struct Reader {
     rest: Bytes,
     /// Bytes read so far.
     at: u64,
-    /// The version that wrote the entries.
+    /// The version of Kafka Lab that made the recording, which determines how its entries are decoded.
     made_by: String,
 }
 

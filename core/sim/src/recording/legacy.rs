@@ -11,12 +11,12 @@ use serde::Deserialize;
 
 use super::file::Entry;
 
-/// The first release. Its entries can decode as current ones with the wrong meaning, so the legacy decoder is tried
-/// first.
+/// The version number of the first release. Entries that it recorded can decode in the current format with the wrong
+/// meaning, so the legacy decoder is tried first for them.
 pub(super) const FIRST_RELEASE: &str = "0.1.0";
 
-/// A placeholder for a job result stored in an old encoding. A job is a pure function, so the replay recomputes the
-/// result.
+/// A placeholder for a background job's result that an older release recorded in an encoding that can no longer be
+/// read. The replay recomputes the result by running the job again.
 pub(super) const UNKNOWN_RESULT: JobResult = JobResult::Validated(Vec::new());
 
 #[derive(Deserialize)]
@@ -55,7 +55,8 @@ impl From<OldDiskError> for DiskError {
     }
 }
 
-/// Decodes an entry whose encoding has changed. Returns `None` for every other entry.
+/// Decodes a recording entry in the encoding of an earlier release. Covers only the kinds whose encoding has changed
+/// (job results, sync results and outcomes), and returns `None` for any other.
 pub(super) fn decode(payload: &[u8]) -> Option<Entry<Input>> {
     match postcard::take_from_bytes(payload).ok()? {
         (OldEntry::Told { now, input: Some(OldInput::JobDone { token }) }, _result) => {

@@ -57,7 +57,8 @@ pub enum ReplayError {
     Differs { input: String, inputs: u64, at: Time, recorded: u64, replayed: u64, made_by: String },
 }
 
-/// Returns a hint about the likely cause of a mismatch.
+/// Returns advice for the error that is shown when a replay diverges from its recording. `made_by` is the version of
+/// the lab that made the recording.
 fn mismatch_hint(made_by: &str) -> String {
     let mine = file::VERSION;
     if made_by == mine {

@@ -19,7 +19,8 @@ impl Sink for Vec<u8> {
     }
 }
 
-/// Sits between a driver and its state machine, forwarding each input and recording it with its outcome.
+/// Records a state machine's run so that it can be replayed. It forwards each input to the state machine, and writes
+/// the input and its outcome to the sink `S`.
 #[derive(Clone, Debug)]
 pub struct Recorder<S = Vec<u8>> {
     sink: S,
@@ -37,7 +38,8 @@ impl<S: Sink> Recorder<S> {
         recorder
     }
 
-    /// Starts the machine with `start`.
+    /// Runs `start`, which creates the state machine, and records that as the first step of the recording. Returns the
+    /// result of `start`.
     pub fn start<R>(&mut self, ctx: &mut Ctx<'_>, start: impl FnOnce(&mut Ctx<'_>) -> R) -> R {
         self.step(ctx, None, start)
     }

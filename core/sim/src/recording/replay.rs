@@ -18,7 +18,7 @@ use super::{
 };
 use crate::program::Process;
 
-/// A recording that was opened. `Clone` is cheap.
+/// A recording of one process's inputs, opened for replay. Only its header has been parsed, and cloning it is cheap.
 #[derive(Clone, Debug)]
 pub struct Recording {
     pub header: Header,
@@ -126,8 +126,9 @@ struct Replay<'a> {
 }
 
 impl Replay<'_> {
-    /// Replays one input and compares the outcome with `did`, the recorded disk errors and hash. `did` is `None` if the
-    /// process died while handling the input. The input then still runs, to reproduce the crash, but is not counted.
+    /// Replays one `input`, or the process start if it is `None`, and fails if the outcome differs from `did`, the
+    /// recorded disk errors and hash. `did` is `None` if the process died while handling the input. The input is then
+    /// still run, to reproduce the crash, but is not counted.
     fn step(
         &mut self,
         now: Now,

@@ -11,44 +11,49 @@ use lab_common::hash::Fold;
 use lab_runtime::seam::{Output, Part};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
-/// The running hash and counters of a state machine's effects. Recording and replay share this code, so they cannot
-/// count differently.
+/// Tracks a state machine's effects during recording or replay: a running hash of its outputs and disk changes, and the
+/// disk errors for the current input. Both modes use this type, so that they hash identically.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watch {
     fold: Fold,
     /// Identifies each file by the order in which it was opened.
     files: BTreeMap<FileId, u64>,
     opened: u64,
-    /// The number of fallible calls in this step.
+    /// The number of fallible disk calls made so far while handling the current input.
     calls: Cell<u32>,
     errors: RefCell<Vec<(u32, DiskError)>>,
-    /// During replay, the recorded errors to inject in this step, by call number.
+    /// During replay, the recorded disk errors to inject while handling the current input, as (index of the disk call,
+    /// error).
     planned: RefCell<VecDeque<(u32, DiskError)>>,
-    /// Modification times read in this step.
+    /// The file modification times that were read while handling the current input.
     times: RefCell<Vec<Option<i64>>>,
-    /// During replay, the recorded modification times to return in this step.
+    /// During replay, the recorded file modification times to return, in order, while handling the current input.
     planned_times: RefCell<VecDeque<Option<i64>>>,
     pub(super) outputs: u64,
 }
 
 impl Watch {
-    /// Sets the errors to inject in the next step, as (call number, error).
+    /// Sets the recorded disk errors to inject while the next input is replayed. Each is (index of the disk call that
+    /// fails, error).
     pub(super) fn plan(&mut self, errors: Vec<(u32, DiskError)>) {
         self.planned = RefCell::new(errors.into());
     }
 
-    /// Sets the modification times that the next step reads, in place of the disk's own.
+    /// Sets the recorded file modification times that the state machine reads, in place of the disk's own, while the
+    /// next input is replayed.
     pub(super) fn plan_times(&mut self, times: Vec<Option<i64>>) {
         self.times.take();
         self.planned_times = RefCell::new(times.into());
     }
 
-    /// Returns the modification times that the last step read.
+    /// Removes and returns the file modification times that the state machine read while handling the last input, in
+    /// order.
     pub(super) fn take_times(&mut self) -> Vec<Option<i64>> {
         self.times.take()
     }
 
-    /// Ends a step by hashing its `outputs`. Returns the step's disk errors and the running hash.
+    /// Finishes tracking one input by adding its `outputs` to the hash. Returns the disk errors that occurred, as
+    /// (index of the disk call, error), and the hash of all effects so far.
     pub(super) fn end_step(&mut self, disk: &mut dyn Disk, outputs: &[Output]) -> (Vec<(u32, DiskError)>, u64) {
         for output in outputs {
             self.fold_output(disk, output);
@@ -122,14 +127,16 @@ impl Watch {
     }
 }
 
-/// The disk that the state machine sees: forwards each call to `disk` and reports it to `watch`.
+/// A disk wrapper for recording and replay. It forwards each call to `disk`, while `watch` hashes the changes and
+/// records or injects errors.
 pub(super) struct WatchedDisk<'a> {
     pub(super) disk: &'a mut dyn Disk,
     pub(super) watch: &'a mut Watch,
 }
 
 impl WatchedDisk<'_> {
-    /// Runs a mutating call and, if it succeeds, hashes the change.
+    /// Runs the mutating disk call `run`. If it succeeds, adds `kind`, a number that identifies the operation, and the
+    /// paths in `names` to the running hash.
     fn change<T>(
         &mut self,
         kind: u64,

@@ -10,7 +10,8 @@ use lab_runtime::{
 
 use super::limits::check_load;
 
-/// Formats an action as it appears in links and scripts: `kill:1`, `cut:1:101:one-way`.
+/// Formats a simulator action, such as killing a node, in the text form used in shareable links and scripts: `kill:1`,
+/// `cut:1:101:one-way`.
 pub fn print_action(action: &Action) -> String {
     let optional = |id: &Option<NodeId>| id.map(|id| id.to_string()).unwrap_or_default();
     let partition = |p: &Option<i32>| p.map(|p| p.to_string()).unwrap_or_default();
@@ -64,7 +65,8 @@ pub fn print_action(action: &Action) -> String {
     }
 }
 
-/// Parses the output of [`print_action`]. The error completes the sentence "the action ...".
+/// Parses a simulator action in the form that [`print_action`] writes, such as `kill:1`. The error is a sentence
+/// fragment, such as "has too many arguments", for the caller to put after "the action".
 pub fn parse_action(text: &str) -> Result<Action, String> {
     let mut words = text.split(':');
     let verb = words.next().unwrap_or_default();
@@ -142,7 +144,8 @@ impl<'a> Arguments<'a> {
         word.parse().map_err(|_| format!("has {word:?} where a {what} belongs"))
     }
 
-    /// Parses an argument that may be empty.
+    /// Parses argument `i`, or returns `None` if it is the empty string. `what` names the argument in the error
+    /// message.
     fn optional<T: FromStr>(&self, i: usize, what: &str) -> Result<Option<T>, String> {
         if self.word(i, what)?.is_empty() { Ok(None) } else { self.parse(i, what).map(Some) }
     }
@@ -155,7 +158,8 @@ impl<'a> Arguments<'a> {
         self.parse(i, "node").map(NodeId)
     }
 
-    /// Parses the arguments from index `from` onwards as a command.
+    /// Percent-decodes the arguments from index `from` onwards and passes them to `parse`, the parser of a consumer or
+    /// admin command.
     fn command<T>(&self, from: usize, parse: fn(&[&str]) -> Result<T, String>) -> Result<T, String> {
         let words = self.0.iter().skip(from).map(|word| unescape(word)).collect::<Result<Vec<_>, _>>()?;
         parse(&words.iter().map(String::as_str).collect::<Vec<_>>())
@@ -209,7 +213,8 @@ pub(super) fn escape(text: &str) -> String {
     escaped
 }
 
-/// Decodes percent-encoded text. The error completes the sentence "the action ...".
+/// Decodes percent-encoded text, such as an argument of a simulator action. The error is a sentence fragment, such as
+/// "has text that is not UTF-8", for the caller to put after "the action".
 pub fn unescape(text: &str) -> Result<String, String> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();

@@ -17,7 +17,8 @@ use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMa
 pub(super) struct Acked {
     /// The acknowledged batches, by partition and base offset.
     batches: BTreeMap<TopicPartition, SharedMap<i64, Batch>>,
-    /// The offset of each acknowledged record handle, by producer and partition.
+    /// The offset at which each record was acknowledged, by producer and partition. The inner key is the record's
+    /// handle, a number that increases in send order.
     order: BTreeMap<(NodeId, TopicPartition), SharedMap<u64, i64>>,
     /// For each leader replica, the leader epoch in which its log was last checked. The check runs once per epoch.
     looked: BTreeMap<(NodeId, PartitionKey), i32>,
@@ -124,7 +125,8 @@ impl Acked {
         }
     }
 
-    /// Drops the acknowledgements at or after offset `from`, whose loss is permitted.
+    /// Stops expecting the acknowledged records of `partition` at or after offset `from` to be in the log. Called when
+    /// their loss is permitted, as after an unclean election or a topic deletion.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         if let Some(batches) = self.batches.get_mut(partition) {
             batches.retain(|offset, _| offset < from);

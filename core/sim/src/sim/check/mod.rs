@@ -68,7 +68,8 @@ pub(in crate::sim) use self::exemption::Exemption;
 use self::{committed::CheckContext, responses::Server};
 use crate::program::Process;
 
-/// All checkers. `Clone`, because a fork of the world includes their history.
+/// All of the simulator's invariant checkers, with the history that each has observed. Cloning a simulation clones this
+/// history too.
 #[derive(Clone, Debug, Default)]
 pub struct Checks {
     quorum: quorum::Quorum,
@@ -91,7 +92,8 @@ pub struct Checks {
     exactly_once: exactly_once::ExactlyOnce,
     sessions: sessions::Sessions,
     answers: responses::Responses,
-    /// Each node's fingerprint at its last check, to skip the many inputs that change nothing.
+    /// A hash of each controller's quorum and metadata state at its last check. The check is skipped if an input has
+    /// not changed it.
     looked: BTreeMap<NodeId, u64>,
     looked_at_partitions: BTreeMap<NodeId, Vec<PartitionFingerprint>>,
     looked_at_quorum: BTreeMap<NodeId, u64>,
@@ -119,9 +121,11 @@ pub struct Lost {
 pub struct Findings {
     pub broken: Vec<Broken>,
     pub lost: Vec<Lost>,
-    /// The coverage points that were reached.
+    /// The coverage points that were reached: named situations that must sometimes occur for an invariant to be
+    /// exercised.
     pub came_by: Vec<&'static str>,
-    /// The names of the exemptions that waived a check.
+    /// The names of the exemptions that applied. An exemption is a known situation in which an invariant is not
+    /// required to hold.
     pub exempted: Vec<&'static str>,
 }
 
@@ -135,14 +139,15 @@ impl Findings {
         self.broken.push(Broken { promise, detail });
     }
 
-    /// Records `exemption` if it `applies`, and returns `applies`.
+    /// Returns `applies`, which says whether the caller skips an invariant check because of `exemption`. If it is true,
+    /// records that the exemption was used.
     fn waive(&mut self, exemption: Exemption, applies: bool) -> bool {
         self.exempted.extend(applies.then(|| exemption.name()));
         applies
     }
 }
 
-/// The part of a partition's state that the invariants depend on.
+/// The part of a replica's state that the invariants depend on. The replica is checked again only when this changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct PartitionFingerprint {
     key: PartitionKey,
@@ -176,7 +181,8 @@ impl PartitionFingerprint {
 }
 
 impl Checks {
-    /// Checks a controller after it handled an input.
+    /// Checks the quorum and metadata invariants on controller `id` after it has handled an input, and adds any
+    /// violations to `found`.
     pub fn controller(&mut self, id: NodeId, controller: &Controller, disk: &MemDisk, found: &mut Findings) {
         let raft = controller.raft();
         let mut looks = Fold::default();
@@ -204,8 +210,8 @@ impl Checks {
         }
     }
 
-    /// Returns the quorum's high watermark if this controller has just advanced it. The caller must then pass it to
-    /// `quorum_disks`.
+    /// Returns the metadata log's high watermark if this controller is the leader and has just advanced it. The caller
+    /// must then pass it to `quorum_disks`, which checks that a majority has it on disk.
     pub fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
         let raft = controller.raft();
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
@@ -221,7 +227,8 @@ impl Checks {
         self.durability.check(offset, voters, found);
     }
 
-    /// Checks a broker after it handled an input.
+    /// Checks the metadata, partition and group invariants on broker `id` after it has handled an input, and adds any
+    /// violations to `found`.
     pub fn broker(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, now: Now, found: &mut Findings) {
         self.sessions.check(id, broker, now.mono, found);
         let raft = broker.raft();
@@ -293,7 +300,9 @@ impl Checks {
         changed
     }
 
-    /// Accepts the log of the first leader after an unclean election as the committed history.
+    /// Handles each of the `changed` partitions for which broker `id` is the first leader after an unclean election.
+    /// Its log becomes the committed history, and the records that it lacks are reported in `found` as permitted
+    /// losses, not violations.
     fn accept_unclean_losses(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
         for p in changed.iter().filter(|p| p.leadership().is_some()) {
             let leader_epoch = p.leader_epoch();
@@ -312,7 +321,8 @@ impl Checks {
         }
     }
 
-    /// Resets the per-process state of a node whose process exited.
+    /// Tells the checkers that the process of node `id` has exited, so that they discard what they tracked about its
+    /// in-memory state.
     pub fn ended(&mut self, id: NodeId, now: Now) {
         self.restarts.insert(id, now.wall_ms);
         self.looked.remove(&id);
@@ -332,7 +342,8 @@ impl Checks {
         self.reads.ended(id);
     }
 
-    /// Checks a producer after it handled an input, along with its delivery reports.
+    /// Checks producer `id` after it has handled an input, and adds any violations to `found`. `told` holds the
+    /// delivery reports that the input produced.
     pub fn producer(&mut self, id: NodeId, producer: &Producer, told: &[Delivery], now: Now, found: &mut Findings) {
         told.iter().for_each(|delivery| self.check_delivery(id, producer, delivery, now, found));
         if let Some((transactional_id, producer_id)) = producer.transactional_identity() {
@@ -351,7 +362,9 @@ impl Checks {
         self.delivered(id, delivery, producer.acks_all(), found);
     }
 
-    /// Checks an acknowledged batch against the committed log.
+    /// Checks that a batch acknowledged to producer `id` is in the committed log, and remembers it so that later
+    /// leaders can be checked for it. Does nothing unless the batch succeeded with a known offset and `acks_all` is
+    /// set.
     pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
         // -1 marks a duplicate whose original offset the broker no longer knows.
         let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
@@ -390,7 +403,8 @@ impl Checks {
         self.losses.asked_for = true;
     }
 
-    /// Records a replayed OffsetCommit, which may move the group's offsets back.
+    /// Tells the checkers that the request `frame` was sent a second time. If it is an OffsetCommit, its group's
+    /// committed offsets are then allowed to move backwards.
     pub fn repeated(&mut self, frame: &Bytes) {
         if let Ok((head, body)) = parse_request(frame)
             && let Ok(request) = decode_body::<OffsetCommitRequest>(head.api_version, &body)
@@ -399,7 +413,8 @@ impl Checks {
         }
     }
 
-    /// Records an admin request that changes group offsets, after which later commits may be lower.
+    /// Tells the checkers that an admin client sent the request `frame`. If it is an OffsetCommit, OffsetDelete or
+    /// DeleteGroups, the affected groups' committed offsets are then allowed to move backwards.
     pub fn administered(&mut self, frame: &Bytes) {
         let Ok((head, body)) = parse_request(frame) else { return };
         let groups = match head.api_key {
@@ -421,7 +436,8 @@ impl Checks {
         }
     }
 
-    /// Checks a record that a consumer read.
+    /// Checks a `record` that consumer `id` has read, for example that the consumer skipped no records before it, and
+    /// adds any violations to `found`.
     pub fn read(&mut self, id: NodeId, consumer: &Consumer, record: &FetchedRecord, found: &mut Findings) {
         // The fetch response was in flight when the record was lost.
         let key = self.committed.key_of(&record.partition);
@@ -441,7 +457,8 @@ impl Checks {
         self.reads.read(record, found);
     }
 
-    /// Records a request that arrived on a server's inbound connection.
+    /// Tells the checkers that server `id` received the request `frame` on connection `conn`, so that they can later
+    /// check its response.
     pub fn on_request(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
         self.answers.on_request((id, process), conn, frame, now, &mut self.sessions);
         if let Process::Broker(broker) = process {
@@ -450,7 +467,8 @@ impl Checks {
         }
     }
 
-    /// Checks a server's response.
+    /// Checks the response `frame` that server `id` sends on connection `conn` against its request and the server's
+    /// state, and adds any violations to `found`.
     pub fn on_response(
         &mut self,
         (id, process, disk): (NodeId, &Process, &MemDisk),
@@ -463,7 +481,8 @@ impl Checks {
         self.deletions.response(id, conn, frame, found);
     }
 
-    /// Drops the pending requests of a closed connection.
+    /// Tells the checkers that connection `conn` of server `id` has closed, so that they no longer expect responses to
+    /// its pending requests.
     pub fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.answers.closed(id, conn);
     }
