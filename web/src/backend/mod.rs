@@ -310,8 +310,8 @@ impl Backend {
         }
     }
 
-    /// If the current run is a rerun with changed settings, returns the branch index of the original run and its number
-    /// of actions. Otherwise returns `None`.
+    /// If the current branch is a rerun with changed settings, or descends from one, returns the branch index of the
+    /// original run and its number of actions. Otherwise returns `None`.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
