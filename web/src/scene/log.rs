@@ -26,27 +26,29 @@ const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
 const GAP: f64 = 5.0;
-/// Number of a consumer's latest records that its table is built from.
+/// The number of a consumer's latest received records from which the diagram builds its table of the latest value per
+/// key.
 const TABLE_RECORDS: usize = 500;
 
-/// A segment, or the part of it that fits on one line.
+/// The box drawn for a log segment. A segment that wraps over several rows of the diagram has one box per row.
 struct Piece {
     base_offset: i64,
     rect: Rect,
     is_active: bool,
 }
 
-/// The positions of segments and records.
+/// The screen positions of a log's segments and records in the log diagram.
 #[derive(Default)]
 struct SegmentLayout {
     pieces: Vec<Piece>,
-    /// Record slots by offset, including the next free one.
+    /// The rectangle in which each record is drawn, by offset. Includes an empty one at the log end offset.
     slots: BTreeMap<i64, Rect>,
     bottom: f64,
 }
 
 impl SegmentLayout {
-    /// Fills lines from left to right. A segment starts a new line unless it fits on the current one.
+    /// Lays out the segments of `log` in `area`, in rows from left to right, with records of the given (width, height).
+    /// A segment starts a new row unless it fits on the current one.
     fn new(log: &ReplicaView, area: Rect, (width, height): (f64, f64)) -> Self {
         let (line, per_line) =
             (ABOVE + height + BELOW, (((area.w - 2.0 * BESIDE + GAP) / (width + GAP)) as usize).max(1));
@@ -74,7 +76,8 @@ impl SegmentLayout {
         shelf
     }
 
-    /// Returns the slot of `offset`, or that of the next record if the record at `offset` has been removed.
+    /// Returns the rectangle in which the record at `offset` is drawn, or that of the next record if it has been
+    /// removed.
     fn slot(&self, offset: i64) -> Option<Rect> {
         self.slots.range(offset..).next().map(|(_, slot)| *slot)
     }
@@ -267,7 +270,8 @@ fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLa
     }
 }
 
-/// Marks the committed offset of the first group that has one, if the step highlights committed offsets.
+/// Draws a marker at the committed offset of the first consumer group that has one for `log`. Does nothing unless the
+/// lesson step highlights committed offsets.
 fn committed(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let groups = cx.highlight("committed-offset").map(|_| cx.view.groups()).unwrap_or_default();
     let Some((_, offset)) = groups.iter().flat_map(|group| &group.committed).find(|(name, _)| *name == log.name) else {

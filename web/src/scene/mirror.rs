@@ -7,7 +7,8 @@ use yew::prelude::*;
 use super::context::Cx;
 use crate::model;
 
-/// The accessible name and description of a broker's card.
+/// Returns the (name, description) that screen readers announce for a broker, such as `Broker 1` and `alive, leads
+/// orders-0`.
 pub(super) fn broker(cx: &Cx<'_>, node: &NodeView) -> (String, String) {
     (format!("Broker {}", node.id), model::broker_description(cx.view, node, &cx.headlines))
 }

@@ -15,9 +15,9 @@ use super::{
 };
 use crate::model::{self, health::runs};
 
-/// The height of the wide layout.
+/// The height, in CSS pixels, of the home page's diagram in its wide layout.
 pub(super) const HEIGHT: f64 = 362.0;
-/// Number of records listed in the producer and in the consumer.
+/// The number of recent records listed in the producer's box and in the consumer's box.
 const LISTED: usize = 3;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {

@@ -5,7 +5,7 @@ use yew::prelude::*;
 
 use super::context::Cx;
 
-/// Maximum number of producers that get their own row.
+/// The maximum number of producers that get their own row of counters in the diagram's producer box.
 const MAX_ROWS: usize = 3;
 
 /// Renders a warning with the latest error if any sends have failed or are being retried.
@@ -22,7 +22,8 @@ pub(super) fn send_errors(producers: &[&ProducerView]) -> Html {
     html! { if let Some(text) = text { <small class="sc-warning sc-trouble" title={text.clone()}>{ text }</small> } }
 }
 
-/// Renders a row of counts for each producer. Returns `None` if all producers have the same `acks` setting.
+/// Renders a row for each producer with its `acks` setting and record counts, so that the settings can be compared.
+/// Returns `None` if all producers have the same `acks`.
 pub(super) fn rows(cx: &Cx<'_>, producers: &[&ProducerView]) -> Option<Html> {
     let first = producers.first()?;
     let row = |producer: &&ProducerView| {

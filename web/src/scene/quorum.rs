@@ -23,7 +23,8 @@ use crate::{
     model::{self, health::runs},
 };
 
-/// The length of a full ring on an election timer: the default of `controller.quorum.fetch.timeout.ms`.
+/// The remaining time at which a controller's election countdown is drawn as a full ring. It is the default of
+/// `controller.quorum.fetch.timeout.ms`.
 const FULL_TIMER_MS: u64 = 2000;
 
 /// Metadata records by offset, as (type name, details). The details are empty if they are no longer known.
@@ -98,7 +99,8 @@ fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
     history
 }
 
-/// Returns a voter's metadata log without its no-op records.
+/// Returns a voter's metadata log without its no-op records. The newest records come from `voter`, and older ones from
+/// `history`, which was reconstructed from events.
 fn records<'a>(history: &Records<'a>, voter: &'a ControllerView) -> Records<'a> {
     let first = voter.tail.first().map_or(voter.log_end_offset, |record| record.offset);
     let older = history.range(..first).map(|(offset, record)| (*offset, *record));
@@ -107,7 +109,8 @@ fn records<'a>(history: &Records<'a>, voter: &'a ControllerView) -> Records<'a> 
     older.chain(tail).filter(|(_, (name, _))| !name.starts_with("NoOp")).collect()
 }
 
-/// Shortens a record type's name.
+/// Returns the display name of a metadata record type: `BrokerChange` for `BrokerRegistrationChange`, and any other
+/// name unchanged.
 fn short(name: &str) -> &str {
     match name {
         "BrokerRegistrationChange" => "BrokerChange",
@@ -236,8 +239,8 @@ struct Cards {
 }
 
 impl Cards {
-    /// Returns the wire from a voter to another node: an arc above the cards to a voter, or a downward curve to a
-    /// broker.
+    /// Returns the connecting line from the voter `from` to the node `to`: a downward curve if `to` is a broker
+    /// (`is_broker`), otherwise an arc above the voters. Returns `None` if either node is not drawn.
     fn wire(&self, cx: &Cx<'_>, from: NodeId, to: NodeId, is_broker: bool) -> Option<Wire> {
         let find = |cards: &[(NodeId, Rect)], id| cards.iter().find(|(node, _)| *node == id).map(|(_, card)| *card);
         let start = find(&self.voters, from)?;

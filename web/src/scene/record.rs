@@ -11,16 +11,17 @@ use crate::{
     ui::{Selection, UiAction},
 };
 
-/// The number of characters kept of a key or value. More never fit on a chip.
+/// The maximum number of characters of a record's key or value that are kept for drawing. More would never fit on its
+/// tile.
 const MAX_CHARS: usize = 32;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Look {
     #[default]
     Solid,
-    /// Not committed by the ISR, or not acknowledged.
+    /// Drawn as an outline, because the record is not yet committed or acknowledged.
     Hollow,
-    /// Read by the group.
+    /// Drawn in grey, because the consumer group has already read the record.
     Read,
     Truncated,
     /// A transaction marker, or a record of the metadata log.
@@ -32,10 +33,10 @@ pub(super) struct Chip {
     pub key: Option<String>,
     pub value: String,
     pub look: Look,
-    /// Whether it is dimmed because it is not the subject of this step.
+    /// Whether the record is drawn dimmed, for example because it was aborted or the lesson step highlights other keys.
     pub is_faded: bool,
     pub is_lit: bool,
-    /// A label on the chip's upper edge, such as `aborted` or `duplicate`.
+    /// A label on the upper edge of the record's tile, such as `aborted` or `duplicate`.
     pub tag: Option<&'static str>,
 }
 
@@ -62,7 +63,8 @@ impl Chip {
         Self { key: key.map(short), value: short(value.unwrap_or("null")), ..Self::default() }
     }
 
-    /// Creates a placeholder chip for a batch whose records cannot be shown because the batch is compressed or large.
+    /// Creates a placeholder tile that shows only the record `count`, for a batch that is too large to preview or is
+    /// compressed.
     pub(super) fn opaque(count: u32) -> Self {
         Self { value: format!("×{count}"), look: Look::Control, ..Self::default() }
     }
@@ -71,7 +73,7 @@ impl Chip {
         if is_hollow { Self { look: Look::Hollow, ..self } } else { self }
     }
 
-    /// Returns the chip's accessible description.
+    /// Describes the record for screen readers, as in `key ana, value tea, not committed`.
     fn description(&self) -> String {
         let key = self.key.as_ref().map_or_else(|| "no key".to_owned(), |key| format!("key {key}"));
         let state = match self.look {
@@ -101,8 +103,8 @@ impl Chip {
         )
     }
 
-    /// Renders the chip's content. With `is_named`, the content is hidden from screen readers, which read the enclosing
-    /// button's label instead.
+    /// Renders the key, value and tag inside a record's tile, as far as `shape` shows them. If the enclosing button has
+    /// its own label (`is_named`), they are hidden from screen readers.
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =
@@ -122,7 +124,8 @@ impl Chip {
         }
     }
 
-    /// Renders the chip inline, for use in a list.
+    /// Renders the record as a small tile in the normal text flow, for use in a list. `shape` selects how much of the
+    /// key and value it shows.
     pub(super) fn inline(&self, shape: Shape) -> Html {
         let key = KeyStyle::of(self.key.as_deref());
         let part = self.key.as_ref().map(|key| format!("key:{key}"));
@@ -130,16 +133,16 @@ impl Chip {
     }
 }
 
-/// The layout of a chip, which determines how much of the record it shows.
+/// The layout of the tile that represents a record, which determines how much of its key and value is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
-    /// Letter and key above the value.
+    /// Shows the key's initial and the full key, with the value below.
     Tile,
-    /// Letter above the value.
+    /// Shows the key's initial, with the value below.
     Badge,
-    /// Letter, key and value in a line.
+    /// Shows the key's initial, the full key and the value on one line.
     Row,
-    /// Letter and value in a line.
+    /// Shows the key's initial and the value on one line.
     ShortRow,
     Letter,
 }
@@ -168,15 +171,15 @@ impl Shape {
 pub(super) struct PlacedProps {
     pub chip: Chip,
     pub rect: Rect,
-    /// Makes the chip a button that inspects this record.
+    /// The record's identity. If set, the tile is a button that opens the record in the inspector.
     #[prop_or_default]
     pub id: Option<RecordId>,
-    /// Whether the Tab key stops at this chip. The arrow keys reach the other records of the same log.
+    /// Whether the Tab key stops at this record's tile. The arrow keys reach the other records of the same log.
     #[prop_or_default]
     pub is_tab_stop: bool,
 }
 
-/// A chip in its slot.
+/// Renders a record's tile at an absolute position, `rect`, in a drawn log. The tile is a button if `id` is set.
 #[component]
 pub(super) fn Placed(props: &PlacedProps) -> Html {
     let (PlacedProps { chip, rect, id, is_tab_stop }, choose) = (props, use_choose());

@@ -25,22 +25,24 @@ use crate::{
     pace,
 };
 
-/// The lag from which a follower is labelled as behind. A healthy follower catches up sooner, because
-/// `replica.fetch.wait.max.ms` is 500.
+/// The time that a follower must have lagged before the diagram labels it as behind. A healthy follower catches up
+/// sooner, because `replica.fetch.wait.max.ms` is 500.
 const NOTABLE_LAG_MS: u64 = 600;
 
 pub(super) struct Replicas<'a> {
     pub partition: &'a PartitionView,
-    /// Each broker with its card.
+    /// Each broker that hosts a replica, with the rectangle of its row in the diagram.
     pub rows: Vec<(&'a NodeView, Rect)>,
-    /// The offset axis that all rows share, in coordinates relative to a row's card.
+    /// The mapping from offsets to record positions that all replicas' rows share, so that their logs line up.
+    /// Coordinates are relative to a row.
     pub axis: Axis,
     pub high_watermark: i64,
     pub end: i64,
 }
 
 impl<'a> Replicas<'a> {
-    /// Lays out the offset axis for `rows`. `slots` is the area for records within a row.
+    /// Creates the layout of a partition's replicas. `rows` pairs each broker with its rectangle, `slots` is the area
+    /// for records within a row, and `slot_width` is the width of one record.
     pub(super) fn new(
         cx: &'a Cx<'_>,
         partition: &'a PartitionView,
@@ -64,7 +66,8 @@ impl<'a> Replicas<'a> {
         self.rows.iter().copied().find(|(node, _)| node.id == id)
     }
 
-    /// The slot of an offset in a broker's row.
+    /// Returns the rectangle in which the record at `offset` is drawn in `broker`'s row, or `None` if the broker has no
+    /// row.
     pub(super) fn slot(&self, broker: NodeId, offset: i64) -> Option<Rect> {
         Some(self.axis.slot(offset).within(self.row(broker)?.1))
     }

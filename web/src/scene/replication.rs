@@ -142,7 +142,8 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
     }
 }
 
-/// Returns the consumer that the step highlights, if any. The scene draws it in place of the controller.
+/// Returns the consumer that the current lesson step highlights, if any. The replication diagram draws it in place of
+/// the controller.
 fn highlighted_consumer<'a>(cx: &Cx<'a>) -> Option<&'a ConsumerView> {
     let name = cx.highlight("consumer")?.name.as_ref();
     widgets::consumers_of(cx, &cx.subject.partition.topic)
@@ -168,7 +169,8 @@ fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: 
     canvas.wire(&Wire::through(&[(x, isr_top), (x, card.bottom() + 2.0)]), Line::Idle);
 }
 
-/// Returns the first broker of the partition whose heartbeats have stopped, with the time until it is fenced.
+/// Returns (broker id, milliseconds until it is fenced) for the first of the partition's brokers whose heartbeats have
+/// stopped, if any.
 pub(super) fn silent_broker(cx: &Cx<'_>, replicas: &Replicas<'_>) -> Option<(NodeId, u64)> {
     replicas.rows.iter().find_map(|(node, _)| Some((node.id, fenced_in_ms(cx.view, node.id)?)))
 }
@@ -206,7 +208,8 @@ fn controller(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: R
     }
 }
 
-/// Draws the offset axis under the rows, and the high watermark line across the rows.
+/// Draws the offset labels in `area`, below the replicas' rows, and a vertical high watermark line across the rows,
+/// starting at the y coordinate `rows_top`.
 fn offsets(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, area: Rect, rows_top: f64) {
     let (axis, mark) = (&replicas.axis, replicas.high_watermark);
     let x = axis.slot(mark).x - (axis.step.0 - axis.origin.w) / 2.0;

@@ -3,7 +3,7 @@
 use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
 use yew::prelude::*;
 
-/// A line of code, and the phase in which it is the current line.
+/// A line of the displayed Java code, and the application state in which it is highlighted as the current line, if any.
 type Line = (&'static str, Option<CodePosition>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -51,8 +51,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     rows[2].bottom()
 }
 
-/// Returns a wire from the bottom of `upper` to the top of `lower`. Each end is shifted towards the other card, so that
-/// wires do not overlap.
+/// Returns a connecting line from the bottom of the box `upper` to the top of the box `lower`. Each end is shifted
+/// towards the other box, so that lines do not overlap.
 fn between(upper: Rect, lower: Rect) -> Wire {
     let x = |card: Rect, other: Rect| {
         card.center().0 + ((other.center().0 - card.center().0) / 4.0).clamp(-card.w / 3.0, card.w / 3.0)
@@ -91,8 +91,8 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect) {
     );
 }
 
-/// Draws the wire from a producer to a topic, with its records in flight. With `has_commits`, the wire also carries the
-/// producer's requests to its transaction coordinator.
+/// Draws the line from the producer `view`, whose box is `card`, to `topic`, with its records in flight. If
+/// `has_commits` is set, the line also carries the producer's commit requests, such as EndTxn.
 fn write(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect, topic: &Topic, has_commits: bool) {
     let wire = between(card, topic.card);
     if view.acked_offsets.iter().any(|(name, _)| name.topic == topic.name) {

@@ -210,8 +210,8 @@ fn application(cx: &Cx<'_>, canvas: &mut Canvas, view: &ApplicationView, card: R
     canvas.card(cx, card.named(name, state).of_node(consumer.id), content);
 }
 
-/// Draws the applications' side effects outside Kafka: one charge for each processed record, whether or not it was
-/// committed.
+/// Draws the box of the payment gateway, a system outside Kafka that the applications charge once per processed record,
+/// even if its transaction aborts. The line to the box starts at the y coordinate `from_y`.
 fn external(cx: &Cx<'_>, canvas: &mut Canvas, applications: &[&ApplicationView], card: Rect, from_y: f64) {
     let own = cx.events.iter().filter(|event| applications.iter().any(|it| it.consumer.id == event.node));
     let charges: Vec<(&TopicPartition, i64)> = own
