@@ -48,7 +48,7 @@ pub struct Settings {
     /// Whether to disable message animations, regardless of the system preference.
     pub less_motion: bool,
     pub tour_step: usize,
-    /// Whether the user has closed the column that holds the tour.
+    /// Whether the user has closed the Sandbox's side column that holds the guided tour.
     pub tour_closed: bool,
 }
 

@@ -24,7 +24,7 @@ pub(super) fn title(glyph: &'static str, text: impl Into<AttrValue>, aside: Html
     html! { <div class="sc-title"><Glyph name={glyph} /><b>{ text.into() }</b>{ aside }</div> }
 }
 
-/// Returns the CSS class of a card whose process is not running.
+/// Returns the CSS class for the box of a node that is down or paused, or `None` if it is running.
 pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     match process {
         ProcessState::Down => Some("is-down"),
@@ -33,7 +33,8 @@ pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     }
 }
 
-/// Renders the records of a replica in their slots. `style` may change each record's chip.
+/// Renders the log of `replica`, hosted on `node`, as record tiles at the positions given by `axis`. `style` can adjust
+/// each record's tile before it is drawn.
 pub(super) fn log(
     cx: &Cx<'_>,
     node: NodeId,
@@ -55,7 +56,8 @@ pub(super) fn log(
     html! { <><div>{ for cut }</div>{ placed(cx, &replica.name, records.collect()) }</> }
 }
 
-/// Renders records of one partition in the given rectangles. Each record is a button, except in the overview.
+/// Renders a partition's `records`, each given as (record, position, tile to draw). Each tile is a button that opens
+/// the inspector, except on the home page.
 pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
     let last = records.last().map(|(record, ..)| record.offset);
     let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
@@ -67,8 +69,8 @@ pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&Rec
     html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }
 }
 
-/// Returns a record's chip, tagged `duplicate` if a producer retry stored the record a second time. A duplicate has the
-/// same key, value and timestamp as an earlier record.
+/// Returns the tile to draw for `record`, tagged `duplicate` if a producer retry stored it a second time. A duplicate
+/// has the same key, value and timestamp as an earlier record in `replica`.
 pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
     let is_original = |other: &RecordView| {
         other.offset < record.offset
@@ -79,7 +81,8 @@ pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) ->
     if may_repeat && replica.tail.iter().any(is_original) { Chip { tag: Some("duplicate"), ..chip } } else { chip }
 }
 
-/// Returns the number of records that a replica has just truncated.
+/// Returns the number of records that `node` truncated from the partition's log, or `None` if it has not truncated
+/// within the last `TRUNCATED_MS`.
 pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Option<i64> {
     let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < TRUNCATED_MS);
     recent.find_map(|event| match &event.kind {
@@ -90,8 +93,8 @@ pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Opt
     })
 }
 
-/// Renders a label for each offset on the axis that is less than `end`. Each label has the given `size` and is
-/// displaced from its slot by `shift`.
+/// Renders the offset numbers for a drawn log, for each offset on `axis` below `end`. Each label has the (width,
+/// height) `size`, and is displaced from its record by the (x, y) `shift`.
 pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64, f64)) -> Html {
     let label = |offset: i64| {
         let slot = axis.slot(offset);
@@ -106,7 +109,8 @@ pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64
     html! { <div aria-hidden="true">{ for axis.offsets().filter(|offset| *offset < end).map(label) }</div> }
 }
 
-/// A countdown as a ring that empties.
+/// Renders a countdown as a ring that empties, with `left_ms` of `total_ms` remaining. `part` is the identifier by
+/// which lessons highlight it.
 pub(super) fn timer(cx: &Cx<'_>, part: &'static str, left_ms: u64, total_ms: u64, is_warning: bool) -> Html {
     let percent = (100 * left_ms / total_ms.max(1)).min(100);
     html! {
@@ -128,7 +132,8 @@ pub(super) fn pending<'a>(
     batches
 }
 
-/// The first records of pending batches, as hollow chips.
+/// Returns a tile for each previewed record of the producer's unacknowledged `batches`. The tiles are drawn as
+/// outlines.
 pub(super) fn pending_chips(cx: &Cx<'_>, batches: &[&PendingBatch]) -> Vec<Chip> {
     batches
         .iter()
@@ -137,7 +142,8 @@ pub(super) fn pending_chips(cx: &Cx<'_>, batches: &[&PendingBatch]) -> Vec<Chip>
         .collect()
 }
 
-/// A batch in the producer's buffer, with its state.
+/// Renders a batch in the producer's buffer with its status, such as "Sent to partition 0". `shape` is the tile layout
+/// used if the batch has a single record.
 pub(super) fn batch(cx: &Cx<'_>, batch: &PendingBatch, shape: Shape) -> Html {
     let chips = pending_chips(cx, &[batch]);
     let state = match (batch.name.partition, batch.in_flight, batch.attempts) {
@@ -155,7 +161,7 @@ pub(super) fn batch(cx: &Cx<'_>, batch: &PendingBatch, shape: Shape) -> Html {
     }
 }
 
-/// `Producer`, or `Producers` for several.
+/// Returns the title of the diagram's producer box: `Producer`, or `Producers` if there are several.
 pub(super) fn producers_title(producers: &[&ProducerView]) -> &'static str {
     if producers.len() > 1 { "Producers" } else { "Producer" }
 }
@@ -177,13 +183,15 @@ pub(super) fn ack(flight: &Flight) -> Html {
     }
 }
 
-/// Renders the records that a consumer has received, oldest first. With `has_origin`, each shows its partition and
-/// offset.
+/// Renders the list of records that a consumer has received, given as (partition, offset), oldest first. `shape` is the
+/// layout of each tile, and `has_origin` adds a caption with its partition and offset.
 pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: Shape, has_origin: bool) -> Html {
     received_from(cx, records, 0, shape, has_origin)
 }
 
-/// Renders the received records from index `first` on. Earlier records are used only to detect repeated deliveries.
+/// Renders the list of a consumer's received `records`, given as (partition, offset), from index `first` on. Earlier
+/// records are used only to detect repeated deliveries. `has_origin` adds a caption with each record's partition and
+/// offset.
 pub(super) fn received_from(
     cx: &Cx<'_>,
     records: &[(&TopicPartition, i64)],
@@ -219,7 +227,7 @@ pub(super) fn has_run(consumer: &ConsumerView) -> bool {
     consumer.process != ProcessState::Down || consumer.read > 0 || !consumer.positions.is_empty()
 }
 
-/// The class of a consumer's card.
+/// Returns the CSS class for a consumer's box if it is down, paused or not yet started, or `None` if it is running.
 pub(super) fn consumer_class(consumer: &ConsumerView) -> Option<&'static str> {
     if has_run(consumer) { process_class(consumer.process) } else { Some("is-absent") }
 }

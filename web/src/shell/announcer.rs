@@ -7,9 +7,9 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, lab::Snapshot};
 
-/// Milliseconds between two announcements while playing.
+/// The minimum wall-clock milliseconds between two screen reader announcements during playback.
 const QUIET_MS: f64 = 1500.0;
-/// Announcements kept in the log.
+/// The maximum number of announcements kept in the screen reader's live region. The oldest are removed.
 const KEPT: usize = 20;
 
 #[derive(Properties, PartialEq)]

@@ -17,7 +17,7 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub(crate) struct HealthLineProps {
     pub snapshot: Rc<Snapshot>,
-    /// The partition on screen, which is named first.
+    /// The partition on screen. If a problem affects several partitions, the status line names this one.
     pub focus: TopicPartition,
     /// A description of the current animation, shown after the status while the cluster is healthy.
     #[prop_or_default]

@@ -9,7 +9,8 @@ use crate::memory;
 #[derive(Properties, PartialEq)]
 pub struct OneTabProps {
     pub address: AttrValue,
-    /// Content that is remounted from stored progress when the user returns to this tab.
+    /// The lesson or interview to show. It is unmounted while it continues in another tab, and remounted from stored
+    /// progress when the user returns.
     pub children: Html,
 }
 

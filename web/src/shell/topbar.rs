@@ -67,7 +67,7 @@ pub fn TopBar(props: &TopBarProps) -> Html {
     }
 }
 
-/// A button whose label is hidden where space is short.
+/// Renders a top bar button with an icon and a label. The label is hidden if space is short.
 fn tool(label: &'static str, icon: Html, onclick: Callback<MouseEvent>) -> Html {
     html! { <button class="sb-tool" aria-label={label} title={label} {onclick}>{ icon }<span>{ label }</span></button> }
 }

@@ -12,15 +12,16 @@ use crate::{
     ui::UiAction,
 };
 
-/// The card's width, which must match the stylesheet.
+/// The glossary tooltip's width in CSS pixels, which must match the stylesheet.
 const WIDTH: f64 = 280.0;
-/// The space that the card needs below its element. If there is less, the card is shown above the element.
+/// The space, in CSS pixels, that the glossary tooltip needs below its element. If there is less, it is shown above the
+/// element.
 const HEIGHT: f64 = 130.0;
 
 #[derive(Clone, PartialEq)]
 struct Tooltip {
     name: AttrValue,
-    /// The term's aliases.
+    /// The glossary term's alternative names, separated by commas. Empty if it has none.
     also: AttrValue,
     means: AttrValue,
     style: AttrValue,
@@ -57,8 +58,8 @@ pub fn WordCard() -> Html {
     }
 }
 
-/// Returns the positioned tooltip for the event's target. It shows the element's own `data-tells` text, or else its
-/// glossary term.
+/// Returns the tooltip for the element that `event` targets, or `None` if it has none. The text is the element's
+/// `data-tells` attribute (a title line, then the body), or else the glossary entry named by its `data-word` attribute.
 fn tooltip_for(event: &Event) -> Option<Tooltip> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-word], [data-tells]").ok()??;
     let (name, also, means): (AttrValue, AttrValue, AttrValue) = match element.get_attribute("data-tells") {
@@ -84,7 +85,8 @@ fn tooltip_for(event: &Event) -> Option<Tooltip> {
     Some(Tooltip { name, also, means, style: format!("left:{left:.0}px;{upright}").into() })
 }
 
-/// The body of the glossary dialog: every term in alphabetical order, or only those on the stage.
+/// Renders the body of the glossary dialog: every term in alphabetical order, with an option to list only those that
+/// appear in the cluster diagram.
 #[component]
 pub fn Glossary() -> Html {
     let lesson = use_lab().lesson().map(|lesson| lesson.number);
@@ -109,7 +111,8 @@ pub fn Glossary() -> Html {
     }
 }
 
-/// The terms that are drawn on the stage.
+/// Returns the glossary terms that currently appear in the cluster diagram, found through the `data-word` attributes in
+/// the DOM.
 fn on_stage() -> Vec<&'static Word> {
     let document = web_sys::window().and_then(|window| window.document());
     let found = document.and_then(|d| d.query_selector_all("#cluster [data-word]").ok());

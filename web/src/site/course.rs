@@ -59,7 +59,7 @@ pub(super) fn CoursePage(props: &CourseProps) -> Html {
     }
 }
 
-/// The lessons of each module.
+/// Returns the course's lessons in order, as one slice per module.
 fn modules() -> impl Iterator<Item = &'static [Entry]> {
     LIST.chunk_by(|a, b| a.module == b.module)
 }
@@ -97,7 +97,7 @@ fn resume_card(next: Option<&Entry>, lessons: &[&Entry], memory: &Memory) -> Htm
     }
 }
 
-/// A decoration: a leader's log above those of two followers.
+/// Renders the decorative picture on the course page's "Up next" card: a leader's log above those of two followers.
 fn picture() -> Html {
     const KEYS: [&str; 5] = ["key-0", "key-1", "key-0", "key-2", "key-1"];
     let replica = |row: usize| {

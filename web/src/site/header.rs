@@ -16,13 +16,13 @@ const LINKS: [(Section, &str, &str); 4] = [
 #[derive(Properties, PartialEq)]
 pub(crate) struct SiteHeaderProps {
     pub section: Section,
-    /// Replaces the product's name on a phone.
+    /// Content that the header shows in place of the name "Kafka Lab" on a phone.
     #[prop_or_default]
     pub title: Option<Html>,
     /// Whether the header has a search field. False on a screen that has its own.
     #[prop_or(true)]
     pub has_search: bool,
-    /// Controls of the current screen.
+    /// Additional controls for the current screen, shown after the navigation links.
     #[prop_or_default]
     pub children: Html,
 }

@@ -14,11 +14,11 @@ pub(super) use pages::{loaded_pages, use_pages};
 use super::{ArticleList, Chapter};
 use sheet::Sheet;
 
-/// A handbook sheet, as named by `SHEET` in the URL fragment `#handbook=SHEET/TARGET`.
+/// A page of the handbook, as named by `PAGE` in the URL fragment `#handbook=PAGE/TARGET`.
 #[derive(Clone, Debug, PartialEq)]
 enum Place {
     Overview,
-    /// A module, by its name in the course.
+    /// The revision page of a course module. Holds the module's name.
     Module(String),
     Answers,
     Reference(Chapter),
@@ -74,7 +74,8 @@ pub(super) fn answer_address(id: &str) -> String {
 
 #[derive(Properties, PartialEq)]
 pub(super) struct HandbookProps {
-    /// The location from the URL: `SHEET`, `SHEET/TARGET`, or empty for the overview.
+    /// The URL fragment's text after `#handbook=`: `PAGE`, `PAGE/TARGET` for an entry within a page, or empty for the
+    /// overview.
     pub place: String,
 }
 

@@ -24,7 +24,7 @@ use crate::{
 pub(super) struct ModulePageProps {
     /// The module's name in the course.
     pub module: String,
-    /// The name of the comparison to scroll to, or empty.
+    /// The name of the comparison table on this page to scroll to, or empty for none.
     pub target: String,
 }
 

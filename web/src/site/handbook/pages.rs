@@ -8,18 +8,18 @@ use yew::prelude::*;
 
 use crate::library;
 
-/// The handbook's entry in the page's list of downloadable files.
+/// The name under which the site's HTML lists the handbook's content among its downloadable files.
 const FILE: &str = "handbook/";
 
 static PAGES: OnceLock<Vec<Page>> = OnceLock::new();
 
-/// Returns the pages in course order, or an empty slice until they have been downloaded.
+/// Returns the handbook's module pages in course order, or an empty slice until they have been downloaded.
 pub(in crate::site) fn loaded_pages() -> &'static [Page] {
     PAGES.get().map_or(&[], Vec::as_slice)
 }
 
-/// Downloads the pages on first use. Returns `None` while they are downloading, and an empty slice if the download
-/// failed.
+/// Returns the handbook's module pages, downloading them on first use. Returns `None` during the download, and an empty
+/// slice if it failed.
 #[hook]
 pub(in crate::site) fn use_pages() -> Option<&'static [Page]> {
     let is_settled = use_state_eq(|| PAGES.get().is_some());

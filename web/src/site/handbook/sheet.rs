@@ -8,13 +8,14 @@ use crate::{icon::Glyph, site::show_top};
 #[derive(Properties, PartialEq)]
 pub(super) struct SheetProps {
     pub title: AttrValue,
-    /// The sheet's section, such as "Module 2".
+    /// An extra label for the line above the handbook page's title, such as "Module 2".
     #[prop_or_default]
     pub context: Option<AttrValue>,
-    /// Whether the content scrolls to a linked entry, in which case the sheet does not scroll to its top.
+    /// Whether the URL points to an entry within the handbook page. The content then scrolls to that entry, so the page
+    /// does not scroll to its top.
     #[prop_or_default]
     pub has_target: bool,
-    /// Whether the address names something that does not exist.
+    /// Whether the URL names a handbook page or entry that does not exist. If so, a notice is shown above the content.
     #[prop_or_default]
     pub is_unknown: bool,
     pub children: Html,
@@ -42,7 +43,8 @@ pub(super) fn Sheet(props: &SheetProps) -> Html {
     }
 }
 
-/// Renders a placeholder for content that is still downloading, or whose download failed.
+/// Renders a placeholder for missing content: a loading message if `is_loading`, otherwise a download error. `what`
+/// names the content, such as "the handbook".
 pub(super) fn unavailable(what: &str, is_loading: bool) -> Html {
     match is_loading {
         true => html! { <p class="hb-empty" role="status">{ format!("Loading {what}…") }</p> },

@@ -21,18 +21,21 @@ pub(crate) enum Chapter {
     Errors,
 }
 
-/// One term, setting or error.
+/// An entry in the handbook's reference: one glossary term, config setting or error, with its definitions and related
+/// lessons.
 pub(super) struct Article {
     pub name: &'static str,
     pub aliases: Vec<String>,
-    /// Never empty. A setting has several if it differs between brokers, topics and clients.
+    /// The entry's definitions; never empty. A config setting has several if its default or description differs between
+    /// brokers, topics and clients.
     pub definitions: Vec<Definition>,
     pub lessons: Vec<&'static Entry>,
 }
 
 #[derive(Default)]
 pub(super) struct Definition {
-    /// A setting's scope, an error's code, or empty.
+    /// The line shown above the definition: a setting's scope, such as `Topic`, or an error's code or origin. Empty for
+    /// a glossary term.
     pub label: String,
     pub default: Option<String>,
     pub text: String,
@@ -118,7 +121,8 @@ fn first_distinct(candidates: impl Iterator<Item = &'static Entry>) -> Vec<&'sta
     lessons
 }
 
-/// The rows of a table whose cells are separated by ` | `. Lines that start with `#` are comments.
+/// Parses a text `table` into rows of `N` cells separated by ` | `, skipping empty lines and `#` comments. Panics if a
+/// row has a different number of cells.
 pub(super) fn rows<const N: usize>(table: &'static str) -> impl Iterator<Item = [&'static str; N]> {
     let lines = table.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines.map(|line| Vec::from_iter(line.split(" | ")).try_into().expect("a compiled-in row has all its cells"))

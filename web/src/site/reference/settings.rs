@@ -30,12 +30,14 @@ pub(super) fn articles() -> Vec<Article> {
     articles
 }
 
-/// A setting's default in its most readable form, such as `30 s`. `None` if Kafka has no such setting in that scope.
+/// Returns the default of the setting `name` in its most readable form, such as `30 s`. `scope` is `topic`, `broker`,
+/// `producer` or `consumer`. Returns `None` if Kafka has no such setting in that scope.
 pub(in crate::site) fn short_default(scope: &str, name: &str) -> Option<String> {
     default(scope, name).map(|value| readable(name, value).unwrap_or_else(|| value.into()))
 }
 
-/// Looks a default up in the tables that are generated from Kafka's classes.
+/// Returns Kafka's default for the setting `name` in `scope` (`topic`, `broker`, `producer` or `consumer`), or `None`
+/// if there is no such setting. The values come from tables generated from Kafka's classes.
 fn default(scope: &str, name: &str) -> Option<&'static str> {
     match scope {
         "topic" => key(Scope::Topic, name).map(server_default),
@@ -55,7 +57,8 @@ fn server_default(key: &ConfigKey) -> &'static str {
     }
 }
 
-/// Adds a setting of one scope. Scopes with the same default and description share a definition.
+/// Adds a definition of the setting `name` to `articles`, creating its article if necessary. `label` is the scope, such
+/// as `Topic`, and `text` is the description. Scopes with the same default and description share a definition.
 fn add(articles: &mut Vec<Article>, name: &'static str, label: &str, default: &str, text: String) {
     let default = readable(name, default).map_or_else(|| default.into(), |short| format!("{default} ({short})"));
     let new = Definition { label: label.into(), default: Some(default), text };
@@ -69,8 +72,8 @@ fn add(articles: &mut Vec<Article>, name: &'static str, label: &str, default: &s
     }
 }
 
-/// Formats a round time or size in a larger unit, such as `30 s` for 30000 milliseconds. Returns `None` if no larger
-/// unit divides the value.
+/// Formats the `value` of a time or size setting in a larger unit, such as `30 s` for 30000 milliseconds. The setting's
+/// `name` determines the unit. Returns `None` for other settings, or if no larger unit divides the value.
 fn readable(name: &str, value: &str) -> Option<String> {
     let number: u64 = value.parse().ok().filter(|number| *number > 0)?;
     let (number, units): (u64, &[(u64, &str)]) = match name.rsplit('.').next()? {
