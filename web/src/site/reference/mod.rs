@@ -34,8 +34,8 @@ pub(super) struct Article {
 
 #[derive(Default)]
 pub(super) struct Definition {
-    /// The line shown above the definition: a setting's scope, such as `Topic`, or an error's code or origin. Empty for
-    /// a glossary term.
+    /// The line shown above the definition, such as a setting's scope (`Topic`) or an error's code. Empty if there is
+    /// none.
     pub label: String,
     pub default: Option<String>,
     pub text: String,
