@@ -413,7 +413,7 @@ impl Checks {
         }
     }
 
-    /// Tells the checkers that an admin client sent the request `frame`. If it is an OffsetCommit, OffsetDelete or
+    /// Tells the checkers that a command-line tool sent the request `frame`. If it is an OffsetCommit, OffsetDelete or
     /// DeleteGroups, the affected groups' committed offsets are then allowed to move backwards.
     pub fn administered(&mut self, frame: &Bytes) {
         let Ok((head, body)) = parse_request(frame) else { return };
