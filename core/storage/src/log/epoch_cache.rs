@@ -9,7 +9,8 @@ use crate::disk::{Disk, DiskResult};
 /// The undefined leader epoch.
 const NO_EPOCH: i32 = -1;
 
-/// Leader epochs and their start offsets, both in increasing order.
+/// A log's leader epochs, each with the offset at which it starts, in increasing order. They are persisted in the
+/// `leader-epoch-checkpoint` file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EpochCache {
     path: String,
@@ -32,7 +33,8 @@ impl EpochCache {
         Self { in_memory: true, ..self }
     }
 
-    /// Writes the file when the log's files are created, and persists all later changes.
+    /// Writes the cached epochs, if any, to `leader-epoch-checkpoint`, and leaves in-memory mode so that later changes
+    /// are written too. Called when the log's files are first created.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if !self.entries.is_empty() {
             disk.replace(&self.path, format(&self.entries).as_bytes(), false)?;
@@ -58,7 +60,7 @@ impl EpochCache {
         &self.path
     }
 
-    /// `(epoch, start offset)`, oldest first.
+    /// Returns each leader epoch of the log as (epoch, start offset), oldest first.
     pub fn entries(&self) -> &[(i32, i64)] {
         &self.entries
     }
@@ -73,7 +75,9 @@ impl EpochCache {
         Some(self.entries[at.checked_sub(1)?].0)
     }
 
-    /// Records that `epoch` starts at `start`, removing any entry whose epoch or start offset is not lower.
+    /// Records that leader epoch `epoch` starts at offset `start`, and removes conflicting entries: those whose epoch
+    /// or start offset is not lower. Does nothing if `epoch` is negative, or is already the latest epoch and starts no
+    /// later.
     pub(super) fn assign(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         if epoch < 0 || self.entries.last().is_some_and(|&(last, from)| last == epoch && start >= from) {
             return Ok(());
@@ -90,13 +94,15 @@ impl EpochCache {
         self.change_or_defer(|epochs| epochs.assign(disk, epoch, start))
     }
 
-    /// Writes the changes that a full disk deferred.
+    /// Writes the checkpoint file if an earlier change could not be written because the disk was full. Otherwise does
+    /// nothing.
     pub(super) fn write_deferred(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.deferred { self.store(disk, self.entries.clone()) } else { Ok(()) }
     }
 
-    /// Applies a change at the log end. If the disk is full, applies it in memory and defers the write. The outdated
-    /// file is safe until the next append, because recovery drops the epochs that begin at or after the log end.
+    /// Runs `change`, which must affect only the epochs at the log end. If its write fails with a transient error such
+    /// as a full disk, reruns it in memory and defers the write. The outdated file is safe until the next append,
+    /// because recovery drops the epochs that begin at or after the log end.
     fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
         match change(self) {
             Err(error) if error.is_transient() => {
@@ -150,7 +156,8 @@ impl EpochCache {
         self.change_or_defer(|epochs| epochs.store(disk, entries.clone()))
     }
 
-    /// Removes the epochs that end at or before `start`, and moves the start of the epoch containing it to `start`.
+    /// Updates the cache after the log start offset has advanced to `start`. Removes the epochs that end at or before
+    /// it, and makes the epoch that contains it begin at `start`.
     pub(super) fn truncate_from_start(&mut self, disk: &mut dyn Disk, start: i64) -> DiskResult<()> {
         let at = self.entries.partition_point(|&(_, from)| from <= start);
         if at == 0 || (at == 1 && self.entries[0].1 == start) {

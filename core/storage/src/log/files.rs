@@ -11,7 +11,8 @@ pub(super) const TIME_INDEX: &str = "timeindex";
 /// The index of aborted transactions, present only if there are any.
 pub(super) const ABORTED: &str = "txnindex";
 
-/// Producer state as of the file's offset. A snapshot can exist without a segment, and vice versa.
+/// The extension of a producer state snapshot, which holds the state as of the offset in its file name. A snapshot can
+/// exist without a segment at that offset, and vice versa.
 pub(super) const PRODUCER_SNAPSHOT: &str = "snapshot";
 
 /// The files that every segment has. The indexes can be rebuilt from the log file.
@@ -27,12 +28,14 @@ pub(super) fn remove(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskRe
     remove_as(disk, dir, base_offset, "")
 }
 
-/// Like `remove`, for files whose names end with `suffix`.
+/// Removes the files of the segment at `base_offset` whose names have the extra `suffix`, such as `.cleaned`. Missing
+/// files are ignored.
 pub(super) fn remove_as(disk: &mut dyn Disk, dir: &str, base_offset: i64, suffix: &str) -> DiskResult<()> {
     of_segment(dir, base_offset).try_for_each(|path| disk.remove(&format!("{path}{suffix}")))
 }
 
-/// Changes the suffix of a segment's files, starting with the log file. The transaction index may be missing.
+/// Renames the files of the segment at `base_offset`, replacing the name suffix `from` with `to`, such as `.cleaned`
+/// with `.swap`. The log file is renamed first, and a missing transaction index is not an error.
 pub(super) fn rename(disk: &mut dyn Disk, dir: &str, base_offset: i64, from: &str, to: &str) -> DiskResult<()> {
     of_segment(dir, base_offset).try_for_each(|path| {
         match disk.rename(&format!("{path}{from}"), &format!("{path}{to}")) {
@@ -59,8 +62,8 @@ pub(super) fn mark_deleted(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> 
     ALL.into_iter().map(mark).collect()
 }
 
-/// Returns the base offsets of the segments in `dir` in ascending order, and whether each has its indexes. Also cleans
-/// up after an interrupted deletion or cleaning pass.
+/// Lists the segments in `dir` in ascending order, as (base offset, whether both its offset and time index files
+/// exist). First cleans up after an interrupted deletion or compaction.
 pub(super) fn find(disk: &mut dyn Disk, dir: &str) -> DiskResult<Vec<(i64, bool)>> {
     swap::finish_or_undo(disk, dir)?;
     let names = disk.list(dir)?;

@@ -93,7 +93,8 @@ impl<E: Entry> Index<E> {
         Ok(E::decode(&bytes))
     }
 
-    /// Returns the number of leading entries that satisfy `before`, which must be true for a prefix and false after it.
+    /// Binary-searches the index, and returns the number of leading entries for which `before` is true. `before` must
+    /// be true for a prefix of the entries and false for the rest.
     pub(super) fn partition_point(&self, disk: &dyn Disk, before: impl Fn(&E) -> bool) -> DiskResult<usize> {
         if self.last.is_none_or(|last| before(&last)) {
             return Ok(self.len());
@@ -110,7 +111,8 @@ impl<E: Entry> Index<E> {
         Ok(low)
     }
 
-    /// Returns the last entry that satisfies `before`.
+    /// Returns the last index entry for which `before` is true, or `None` if there is none. `before` must be true for a
+    /// prefix of the entries and false for the rest.
     pub(super) fn last_before(&self, disk: &dyn Disk, before: impl Fn(&E) -> bool) -> DiskResult<Option<E>> {
         match self.partition_point(disk, before)? {
             0 => Ok(None),

@@ -32,19 +32,22 @@ impl Entry for OffsetEntry {
 pub(super) type OffsetIndex = Index<OffsetEntry>;
 
 impl OffsetIndex {
-    /// Returns a position at or before the batch that contains the relative `offset`, from which to scan.
+    /// Returns a byte position in the segment file from which a forward scan finds the batch containing `offset`.
+    /// `offset` is relative to the segment's base offset.
     pub(super) fn position_before(&self, disk: &dyn Disk, offset: u32) -> DiskResult<u64> {
         let entry = self.last_before(disk, |entry| entry.last_offset <= offset + u32::from(bug!(IndexOneLate)))?;
         Ok(entry.map_or(0, |entry| u64::from(entry.position)))
     }
 
-    /// A batch boundary at or before `position`.
+    /// Returns the byte position of the last indexed batch that starts at or before byte `position` of the segment
+    /// file, or 0 if there is none.
     pub(super) fn boundary_before(&self, disk: &dyn Disk, position: u64) -> DiskResult<u64> {
         let entry = self.last_before(disk, |entry| u64::from(entry.position) <= position)?;
         Ok(entry.map_or(0, |entry| u64::from(entry.position)))
     }
 
-    /// Whether the entries increase in both fields and point inside the segment.
+    /// Whether the index is plausible: its offsets and file positions both strictly increase, and the last position is
+    /// below `segment_size`.
     pub(super) fn is_sane(&self, disk: &dyn Disk, segment_size: u64) -> DiskResult<bool> {
         let entries = self.entries(disk)?;
         let growing = entries.windows(2).all(|w| w[0].last_offset < w[1].last_offset && w[0].position < w[1].position);

@@ -142,7 +142,8 @@ impl Log {
         unstable.map_or(high_watermark, |first| first.max(self.log_start_offset).min(high_watermark))
     }
 
-    /// Records that every in-sync replica has all offsets before `high_watermark`.
+    /// Tells the log that the high watermark has reached `high_watermark`. Completed transactions whose markers are
+    /// below it no longer hold back the last stable offset.
     pub fn replicated_to(&mut self, high_watermark: i64) {
         self.producers.transactions.replicated_to(high_watermark);
     }
@@ -158,8 +159,10 @@ impl Log {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
 
-    /// Starts verifying with the coordinator that this partition is in the producer's transaction (KIP-890). Returns a
-    /// guard to pass to [`Self::is_verified`] before the batch is appended.
+    /// Records the start of a check with the transaction coordinator that this partition is in the producer's
+    /// transaction (KIP-890). `base_sequence` is the batch's first sequence number, and `epoch_bump` says whether the
+    /// producer bumps its epoch for each transaction. Returns a token to pass to [`Self::is_verified`] before
+    /// appending.
     pub fn verify_transaction(
         &mut self,
         producer_id: i64,
@@ -170,7 +173,8 @@ impl Log {
         self.producers.transactions.verify(producer_id, producer_epoch, base_sequence, epoch_bump)
     }
 
-    /// Whether the batch's transaction is already open here, or has not ended since `guard` was issued.
+    /// Whether a transactional batch may be appended: its transaction is already open in this partition, or `guard` is
+    /// still valid. `guard` is the token from `verify_transaction`, which becomes invalid once the transaction ends.
     pub fn is_verified(&self, batch: &BatchHeader, guard: Option<u64>) -> bool {
         self.has_ongoing_transaction(batch.producer_id, batch.producer_epoch)
             || (guard.is_some()
@@ -220,7 +224,8 @@ impl Log {
         Ok(())
     }
 
-    /// Returns the files to sync to make the whole log durable. Usually that is only the active segment.
+    /// Returns the files that the caller must sync to make the whole log durable; it syncs nothing itself. Usually that
+    /// is only the active segment. Pass the result to `flushed` afterwards.
     pub fn flush(&self) -> Flush {
         let mut targets = Vec::new();
         if !self.has_files {

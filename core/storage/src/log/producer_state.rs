@@ -18,7 +18,8 @@ use super::{
 };
 use crate::disk::{Disk, DiskResult};
 
-/// Batches cached per producer. A client can have five requests in flight, and may retry any of them.
+/// The number of recent batches whose metadata is cached per producer, to detect duplicates. A client can have five
+/// requests in flight, and may retry any of them.
 const BATCHES_KEPT: usize = 5;
 const SNAPSHOT_VERSION: i16 = 1;
 
@@ -27,7 +28,7 @@ const SNAPSHOT_VERSION: i16 = 1;
 pub struct BatchMetadata {
     pub last_sequence: i32,
     pub last_offset: i64,
-    /// Last offset minus first.
+    /// The batch's last offset minus its first offset.
     pub offset_delta: i32,
     pub timestamp: i64,
 }
@@ -72,8 +73,10 @@ impl ProducerEntry {
         self.batches.back().map_or(NO_SEQUENCE, |batch| batch.last_sequence)
     }
 
-    /// Validates a transaction marker (`ProducerAppendInfo.appendEndTxnMarker`). From transaction version 2, a marker's
-    /// epoch must be higher than that of its records, unless it is a retry for a transaction that has already ended.
+    /// Checks that a transaction marker may be appended for this producer: neither its producer epoch nor its
+    /// coordinator epoch may be stale (`ProducerAppendInfo.appendEndTxnMarker`). From transaction version 2, which
+    /// `origin` carries, its epoch must be higher than the current one, unless it is a retry for a transaction that has
+    /// already ended.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
@@ -97,7 +100,8 @@ impl ProducerEntry {
     }
 }
 
-/// All producers of one partition.
+/// The state of every idempotent or transactional producer that has written to one partition, by producer id, and the
+/// partition's open transactions.
 #[derive(Clone, Debug, Default)]
 pub struct ProducerStates {
     entries: BTreeMap<i64, ProducerEntry>,
@@ -177,9 +181,9 @@ impl ProducerStates {
     }
 
     /// Checks the batch's sequence number against a pending transaction verification
-    /// (`ProducerAppendInfo.checkSequence`). Rejects the batch if one with a lower sequence arrived during
-    /// verification, possibly on another connection. A producer that bumps its epoch for each transaction must also
-    /// start at sequence 0.
+    /// (`ProducerAppendInfo.checkSequence`). Rejects it if a batch with a lower sequence arrived during verification,
+    /// or if a producer that bumps its epoch per transaction does not start at 0. `last` is the producer's last
+    /// sequence number in this partition, or `NO_SEQUENCE`.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {
@@ -247,7 +251,8 @@ impl ProducerStates {
         is_aborted.then_some(AbortedTxn { producer_id, first_offset, last_offset, last_stable_offset })
     }
 
-    /// Whether `update` needs the batch's records as well as its header.
+    /// Whether updating the producer state for this batch needs its records as well as its header. That is true only
+    /// for a transaction marker, whose record says commit or abort.
     pub(super) fn wants_body(header: &BatchHeader) -> bool {
         header.has_producer_id() && header.is_control()
     }
@@ -266,7 +271,8 @@ impl ProducerStates {
         });
     }
 
-    /// Writes `<offset>.snapshot`: the state after all records before `offset`.
+    /// Writes the producer state to the file `<offset>.snapshot` in `dir`. The state must reflect exactly the records
+    /// before `offset`.
     pub(super) fn write_snapshot(&self, disk: &mut dyn Disk, dir: &str, offset: i64) -> DiskResult<()> {
         disk.replace(&snapshot_path(dir, offset), &self.encode(), false)
     }
@@ -337,7 +343,7 @@ pub(super) fn snapshot_path(dir: &str, offset: i64) -> String {
     files::path(dir, offset, files::PRODUCER_SNAPSHOT)
 }
 
-/// Offsets of the snapshots in `dir`, smallest first.
+/// Returns the offsets of the producer state snapshots (`.snapshot` files) in `dir`, smallest first.
 pub(super) fn snapshots(disk: &dyn Disk, dir: &str) -> DiskResult<Vec<i64>> {
     let names = disk.list(dir)?;
     Ok(names.iter().filter_map(|name| name.strip_suffix(".snapshot")?.parse().ok()).collect())

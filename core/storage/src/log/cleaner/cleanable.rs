@@ -7,7 +7,8 @@ use crate::{
     log::{partition_log::Log, segment::Segment},
 };
 
-/// The part of a log that may be cleaned now.
+/// The offset range of a log that compaction may clean now, with the sizes of the log's already compacted (clean) and
+/// not yet compacted (dirty) parts.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Cleanable {
     /// Start of the dirty section. All earlier offsets have been cleaned.
@@ -74,7 +75,9 @@ impl Log {
         (is_due || cleanable.dirty_ratio() > self.config.min_cleanable_dirty_ratio).then_some(cleanable)
     }
 
-    /// Returns the base offset of the segment that contains the first uncleanable offset.
+    /// Returns the base offset of the first segment that compaction must leave alone. That is the earliest of the
+    /// active segment, the segment with the last stable offset, and the first dirty segment younger than
+    /// `min.compaction.lag.ms`.
     fn first_uncleanable(&self, disk: &dyn Disk, first_dirty_offset: i64, last_stable_offset: i64, now_ms: i64) -> i64 {
         let active = self.active().base_offset;
         let lag_ms = i64::try_from(self.config.min_compaction_lag_ms).unwrap_or(i64::MAX);

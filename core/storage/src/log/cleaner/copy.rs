@@ -17,7 +17,8 @@ use crate::{
     log::{files, partition_log::Log, producer_state::ProducerEntry, segment::Segment},
 };
 
-/// A cleaned segment that is being written.
+/// A new segment that the log cleaner is writing. It merges a group of source segments, without the records that
+/// compaction removes.
 #[derive(Clone, Debug)]
 pub(super) struct SegmentCopy {
     sources: Vec<Source>,
@@ -25,7 +26,8 @@ pub(super) struct SegmentCopy {
     at: usize,
     position: u64,
     into: Segment,
-    /// Each producer's last data offset and epoch, by producer id.
+    /// Maps each producer id to (last offset of its last data batch, if any; producer epoch), as of the start of the
+    /// copy. It identifies the batches whose headers compaction must retain.
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
@@ -45,7 +47,9 @@ impl SegmentCopy {
         })
     }
 
-    /// Reads the next batches and classifies each for retention. Returns `None` once all sources have been read.
+    /// Reads the next batches of the source segments, each marked with whether to drop its records and whether to keep
+    /// its header. Returns `None` once all sources are read. `cleaned_to` is the end offset of the range being cleaned,
+    /// and `now_ms` decides whether markers have expired.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
@@ -73,8 +77,8 @@ impl SegmentCopy {
         Ok(None)
     }
 
-    /// Returns whether a control batch ends a transaction with no remaining records, or `None` if `batch` is not a
-    /// control batch.
+    /// Returns whether the transaction marker `batch` ends a transaction that has no records left, or `None` if it is
+    /// not a control batch. If it aborts one that still has records, adds that to the new segment's transaction index.
     fn check_control_batch(
         &mut self,
         disk: &mut dyn Disk,
@@ -101,7 +105,8 @@ impl SegmentCopy {
         })
     }
 
-    /// Appends the retained batches to the new segment.
+    /// Appends `left`, the encoded batches that remain after filtering, to the cleaned segment. `index_interval` is
+    /// `index.interval.bytes`.
     pub fn append(&mut self, disk: &mut dyn Disk, left: &Bytes, index_interval: u32) -> DiskResult<()> {
         if left.is_empty() {
             return Ok(());
@@ -110,7 +115,8 @@ impl SegmentCopy {
         self.into.append(disk, &[left], &headers, index_interval)
     }
 
-    /// Seals the segment and returns the files to sync.
+    /// Completes the cleaned segment and its indexes. Returns the files that must be synced before it can replace the
+    /// source segments.
     pub fn finish(&mut self, disk: &mut dyn Disk) -> DiskResult<Vec<SyncTarget>> {
         self.into.seal(disk)?;
         // Keep the modification time, so that cleaning does not reset the segment's age (`Cleaner.cleanSegments`).

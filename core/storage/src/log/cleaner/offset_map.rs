@@ -7,7 +7,8 @@ use lab_common::bug;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-/// Size of a hash plus an offset. Converts `log.cleaner.dedupe.buffer.size` into a number of keys.
+/// The size in bytes of one entry of the log cleaner's key-to-offset map: a key hash plus an offset. It converts
+/// `log.cleaner.dedupe.buffer.size` into a number of keys.
 const BYTES_PER_KEY: u64 = 24;
 
 /// A key's SHA-256 hash, truncated to 16 bytes (Kafka uses MD5). It must be collision resistant, because a collision
@@ -32,7 +33,8 @@ pub struct OffsetMap {
 }
 
 impl OffsetMap {
-    /// Creates a map that may fill `load_factor` of its buffer (`log.cleaner.io.buffer.load.factor`).
+    /// Creates an empty key-to-offset map for log compaction. It holds as many keys as fit in the fraction
+    /// `load_factor` (`log.cleaner.io.buffer.load.factor`) of `buffer_bytes`, and at least one.
     pub fn new(buffer_bytes: u64, load_factor: f64) -> Self {
         let keys_max = (buffer_bytes.min(i32::MAX as u64) / BYTES_PER_KEY) as f64 * load_factor;
         // Hold at least one key: Kafka does not start with a map that can hold none.
@@ -58,7 +60,8 @@ impl OffsetMap {
         self.latest_offset
     }
 
-    /// Whether no newer record of the key was found (`Cleaner.shouldRetainRecord`).
+    /// Whether the record at `offset` is the newest known one for `key`, so that compaction must keep it
+    /// (`Cleaner.shouldRetainRecord`). Also true if the key is not in the map.
     pub fn is_newest(&self, key: &[u8], offset: i64) -> bool {
         let newest = self.offsets.get(&KeyHash::of(key));
         newest.is_none_or(|&newest| offset >= newest + i64::from(bug!(NewestValueGoes)))

@@ -24,13 +24,14 @@ pub(super) const CLEANED: &str = ".cleaned";
 /// File suffix of a complete cleaned segment that has not replaced the old segments yet.
 const SWAP: &str = ".swap";
 
-/// A source segment's state at the start of the cleaning pass.
+/// A segment that the log cleaner reads from, as it was when the cleaner selected it. The recorded file and size show
+/// whether it has changed since.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Source {
     pub base_offset: i64,
     pub file: FileId,
     pub size: u64,
-    /// Sizes of the offset index and the time index.
+    /// The sizes in bytes of the segment's indexes, as `[offset index, time index]`.
     index_bytes: [usize; 2],
 }
 
@@ -51,7 +52,9 @@ impl Log {
         self.between(from, to).iter().map(Source::of).collect()
     }
 
-    /// Groups the segments before `to` so that each group fits in one segment (`Cleaner.groupSegmentsBySize`).
+    /// Splits the segments that start before offset `to` into consecutive groups, each small enough to be compacted
+    /// into one segment (`Cleaner.groupSegmentsBySize`). `first_uncleanable_offset` is taken as the end offset of the
+    /// last segment.
     pub(super) fn groups(&self, to: i64, first_uncleanable_offset: i64) -> VecDeque<Vec<Source>> {
         let sources = self.sources(0, to);
         let mut groups: VecDeque<Vec<Source>> = VecDeque::new();
@@ -75,7 +78,8 @@ impl Log {
         size <= u64::from(self.config.segment_bytes) && index_fits(0) && index_fits(1) && is_near
     }
 
-    /// Replaces `old` with the cleaned segment, which must be complete, durable and closed.
+    /// Replaces the segments `old` with the `.cleaned` segment that compaction wrote at the first one's base offset.
+    /// That segment must be complete, durable and closed.
     pub(super) fn replace_segments(&mut self, disk: &mut dyn Disk, old: &[Source], now_ms: i64) -> DiskResult<()> {
         let base_offset = old[0].base_offset;
         files::rename(disk, &self.dir, base_offset, CLEANED, SWAP)?;

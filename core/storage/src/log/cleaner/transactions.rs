@@ -12,8 +12,8 @@ use crate::log::aborted::AbortedTxn;
 pub(super) struct CleanedTransactions {
     /// Aborted transactions that start after the scan position.
     ahead: VecDeque<AbortedTxn>,
-    /// The aborted transactions that are open at the scan position, by producer id. The flag is set once a record of
-    /// the transaction has been seen.
+    /// The aborted transactions that are open at the cleaner's scan position. Maps each producer id to (the
+    /// transaction, whether the scan has seen one of its batches).
     aborted: BTreeMap<i64, (AbortedTxn, bool)>,
     /// Producers with records seen in an ongoing transaction that was not aborted.
     committed: BTreeSet<i64>,
@@ -25,7 +25,8 @@ impl CleanedTransactions {
         Self { ahead: aborted.into(), ..Self::default() }
     }
 
-    /// Returns whether the batch belongs to an aborted transaction, and records that the transaction has data.
+    /// Returns whether the data batch with this `header` belongs to an aborted transaction. Also notes that its
+    /// transaction still has records, so that the marker is retained. Call it in offset order.
     pub fn is_aborted(&mut self, header: &BatchHeader) -> bool {
         self.advance_to(header.last_offset());
         if !header.is_transactional() {

@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::offset_map::{KeyHash, OffsetMap};
 
-/// A job of a cleaning pass.
+/// CPU-bound work of a log compaction pass, which runs as a background job: hashing record keys, or filtering out
+/// superseded records.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Work {
     /// Hashes the keys of the records at or after offset `from`. Each entry of `batches` is a batch's last offset and
@@ -23,7 +24,7 @@ pub enum Work {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WorkResult {
-    /// The keys of each batch.
+    /// The result of `Work::FindKeys`: for each batch, the hashes and offsets of its record keys.
     Found(Vec<Keys>),
     Filtered(Filtered),
 }
@@ -69,20 +70,23 @@ fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, B
     batches.iter().map(found).collect()
 }
 
-/// A batch with the retention decisions that do not depend on its records (`RecordFilter.checkBatchRetention`).
+/// A batch read by the log cleaner, with the decisions on what to keep that can be made without looking at its records
+/// (`RecordFilter.checkBatchRetention`).
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClassifiedBatch {
     pub batch: Batch,
     /// Whether to discard all its records: their transaction was aborted, or the batch is an expired marker.
     pub is_void: bool,
-    /// Whether to retain its header even if all its records are removed.
+    /// Whether to keep the batch's header even if compaction removes all its records. This is set for a producer's last
+    /// batch, and for the last batch of the range being cleaned.
     pub is_last: bool,
     /// Whether the batch is the marker of a transaction with no remaining records. Such a marker can be removed after
     /// `delete.retention.ms`.
     pub ends_nothing: bool,
 }
 
-/// The input of a filter job.
+/// The input of the compaction job that removes superseded records: the batches to filter, the latest offset of each
+/// key (`map`), and the times that decide when tombstones expire.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Filter {
     pub batches: Vec<ClassifiedBatch>,
@@ -91,7 +95,8 @@ pub struct Filter {
     pub delete_retention_ms: i64,
 }
 
-/// The output of a filter job: the retained batches, concatenated.
+/// The output of the compaction job that removes superseded records: the retained batches, concatenated, and the record
+/// counts before and after.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Filtered {
     pub bytes: Bytes,
@@ -112,8 +117,8 @@ impl Filter {
         Ok(Filtered { bytes: out.into(), ..filtered })
     }
 
-    /// Filters one batch (`MemoryRecords.filterTo`). Returns the retained bytes, if any, and the number of retained
-    /// records.
+    /// Removes the records that compaction discards from one batch (`MemoryRecords.filterTo`). Returns (the encoded
+    /// batch, or `None` if it is dropped entirely; the number of records kept).
     fn filter_batch(&self, judged: &ClassifiedBatch) -> Result<(Option<Bytes>, u64), BatchError> {
         let ClassifiedBatch { batch, is_void, is_last, ends_nothing } = judged;
         let header = &batch.header;
@@ -144,7 +149,8 @@ impl Filter {
     }
 
     /// Whether compaction keeps this record: it must be the newest of its key and not an expired tombstone
-    /// (`Cleaner.shouldRetainRecord`). Records beyond the offset map are always kept.
+    /// (`Cleaner.shouldRetainRecord`). `horizon` is the time at which its batch's tombstones expire, if set. Records
+    /// beyond the key-to-offset map's last offset are always kept.
     fn should_retain_record(&self, offset: i64, horizon: Option<i64>, record: &BorrowedRecord<'_>) -> bool {
         if offset > self.map.latest_offset() {
             return true;
@@ -162,7 +168,8 @@ fn each_record(batch: &Batch, mut visit: impl FnMut(i64, i64, &BorrowedRecord<'_
     each_record_of(batch, &body, |offset, timestamp, _, record| visit(offset, timestamp, record))
 }
 
-/// Like `each_record`, but reads an already decompressed `body` and also passes each record's raw bytes.
+/// Calls `visit` with the offset, timestamp, raw bytes and parsed content of each record in `batch`. `body` is the
+/// batch's records, already decompressed.
 fn each_record_of<'a>(
     batch: &Batch,
     body: &'a [u8],
