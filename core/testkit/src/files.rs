@@ -8,8 +8,8 @@ use std::{
     thread,
 };
 
-/// Regenerates every file in `core/testdata/FOLDER` in parallel and panics with the differences. An error from `print`
-/// counts as a difference.
+/// Runs a golden-file test on every file in `core/testdata/<folder>`, in parallel. `print` receives a file's text and
+/// returns what the file should contain. Panics with the differences, counting an error from `print` as one.
 pub fn compare(folder: &str, print: impl Fn(&str) -> Result<String, String> + Sync) {
     let only = env::var("ONLY").unwrap_or_default();
     let mut files = files(folder);
@@ -50,8 +50,8 @@ pub fn files(folder: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Describes each differing line with the command before it. If the line counts differ, shows only the lines from the
-/// first difference.
+/// Describes how the actual output `printed` differs from the golden file `expected`, showing each differing line with
+/// the script command that produced it. If the line counts differ, shows only a few lines from the first difference.
 fn difference(printed: &str, expected: &str) -> String {
     let [got, wanted]: [Vec<&str>; 2] = [printed, expected].map(|text| text.lines().collect());
     let mut differing: Vec<usize> = (0..got.len().max(wanted.len())).filter(|&i| got.get(i) != wanted.get(i)).collect();

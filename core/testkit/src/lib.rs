@@ -4,13 +4,15 @@
 pub mod files;
 pub mod random;
 
-/// Runs every file in `core/testdata/FOLDER` with a fresh handler from `new_story` (see [`files::compare`]). The
-/// handler receives one command at a time and returns its output, which may be empty.
+/// Runs every test script in `core/testdata/<folder>`, and panics if an output differs from the expected one (see
+/// [`files::compare`]). `new_story` creates a fresh command handler for each file, which receives one command at a time
+/// and returns its output.
 pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() -> S + Sync) {
     files::compare(folder, |text| Ok(run_script(text, new_story())));
 }
 
-/// Returns `text` with each block's output regenerated. Lines that start with `#` are comments.
+/// Runs the test script `text` and returns it with the actual output after each `----` line. `story` is the handler
+/// that executes one command and returns its output. Lines that start with `#` are comments.
 fn run_script(text: &str, mut story: impl FnMut(&str) -> String) -> String {
     let mut told = String::new();
     for block in text.split("\n\n") {
@@ -63,7 +65,7 @@ impl<'a> CommandArgs<'a> {
         self.plain().map(|word| word.parse().unwrap()).collect()
     }
 
-    /// Returns the pairs whose keys are not in `known`.
+    /// Returns the command's `key=value` arguments whose keys are not in `known`, as (key, value) pairs.
     pub fn others(&self, known: &[&str]) -> Vec<(&'a str, &'a str)> {
         self.0.iter().filter_map(|word| word.split_once('=')).filter(|(k, _)| !known.contains(k)).collect()
     }

@@ -6,8 +6,8 @@ use fastrand::Rng;
 use lab_common::id::Uuid;
 use lab_protocol::wire::schema::{Field, Kind, Schema};
 
-/// The values that the generator prefers to arbitrary ones, so that a message is meaningful to its receiver. With an
-/// empty palette, all values are arbitrary.
+/// Strings, UUIDs and numbers that the random message generator usually picks instead of arbitrary values, so that its
+/// messages mean something to the receiver. If the lists are empty, all values are arbitrary.
 #[derive(Default)]
 pub struct Palette {
     pub texts: Vec<String>,
@@ -15,7 +15,8 @@ pub struct Palette {
     pub numbers: Vec<i64>,
 }
 
-/// The bytes of a random message. `size` bounds arrays, strings and blobs.
+/// Generates the wire encoding of a random message that follows `schema` at API `version`. `size` is the maximum array
+/// length, and also scales the lengths of strings and byte fields.
 pub fn message(rng: &mut Rng, schema: &Schema, version: i16, size: usize) -> Vec<u8> {
     message_of(rng, schema, version, size, &Palette::default())
 }
@@ -35,8 +36,9 @@ struct Generator<'a> {
 }
 
 impl Generator<'_> {
-    /// Writes a struct's fields. With `different`, the first field has a non-default value, so the struct differs from
-    /// its default.
+    /// Appends random encoded values for the fields of the struct `schema` to `out`. `flexible` selects the compact
+    /// encoding with tagged fields. If `different` is set, the first field gets a non-default value, so that the struct
+    /// differs from its default.
     fn fields(&mut self, schema: &Schema, flexible: bool, different: bool, out: &mut Vec<u8>) {
         let version = self.version;
         let present = |field: &&Field| field.versions.contains(version);
@@ -74,7 +76,9 @@ impl Generator<'_> {
         self.value(field.kind, flexible, field.nullable.contains(version), null, default, out);
     }
 
-    /// Writes a random value that differs from `not`, if given.
+    /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding, `nullable` says
+    /// whether the field allows null, and `null` writes null instead of a value. If `not` gives the field's default, as
+    /// text, the value differs from it.
     fn value(&mut self, kind: &Kind, flexible: bool, nullable: bool, null: bool, not: Option<&str>, out: &mut Vec<u8>) {
         let different = not.is_some();
         match kind {
@@ -123,8 +127,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Returns an integer biased toward small and boundary values. Its lowest byte differs from that of `not`, so the
-    /// two differ at every width.
+    /// Returns a random integer, biased toward small and boundary values. `not` is a value to avoid, in decimal or `0x`
+    /// hexadecimal text; the result's lowest byte differs from it, so the two differ at every integer width.
     fn integer(&mut self, not: Option<&str>) -> i64 {
         let not = not.map(|not| {
             let hex = not.strip_prefix("0x").map(|digits| i64::from_str_radix(digits, 16));
@@ -146,7 +150,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Picks a value from the palette, with probability 7/8.
+    /// With probability 7/8, returns a random value from the list of preferred values that `of` selects. Otherwise, or
+    /// if that list is empty, returns `None`, and the caller generates an arbitrary value.
     fn preferred<T: Clone>(&mut self, of: impl Fn(&Palette) -> &Vec<T>) -> Option<T> {
         if self.rng.u8(..8) == 0 { None } else { self.rng.choice(of(self.palette)).cloned() }
     }

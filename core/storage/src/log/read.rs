@@ -12,10 +12,12 @@ use super::{
 };
 use crate::disk::{Disk, DiskResult, FileSlice, Part};
 
-/// The result of a read: batches, of which the first is complete and contains the fetch offset.
+/// The result of reading a log for a fetch: a range of record batches in a segment file. The first batch is complete,
+/// but the last may be cut off at the size limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Fetched {
-    /// References to file ranges. Their bytes have not been read from disk.
+    /// The fetched data, as references to ranges of a segment file. The bytes themselves have not been read from disk
+    /// yet.
     pub parts: Vec<Part>,
     pub bytes: usize,
     /// The offset after the last complete batch, or the fetch offset if nothing was read.
@@ -40,9 +42,9 @@ pub enum Backlog {
 }
 
 impl Log {
-    /// Returns how much data lies between `offset` and `end`, using file positions without reading records
-    /// (`DelayedFetch.tryComplete`). `was_at_end` means that the fetch was at the log end when it began to wait. Such a
-    /// fetch stays in the segment of the record before `offset`, even if the log has since rolled at `offset`.
+    /// Returns how much data a delayed fetch at `offset` could read below offset `end`, without reading records
+    /// (`DelayedFetch.tryComplete`). `was_at_end` means that the fetch was at the log end when it began to wait. If the
+    /// log has since rolled at `offset`, such a fetch counts as spanning segments.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));
@@ -191,7 +193,8 @@ impl Log {
         self.first_record(disk, segment, segment.base_offset + before, DecodeMode::UpToIt, |time| time == newest)
     }
 
-    /// Segment and position of the batch that holds `offset`, or of the first one after it.
+    /// Locates the batch that contains `offset`, or else the first batch after it. Returns (its segment, its byte
+    /// position in the segment file), or `None` if there is no such batch.
     fn find(&self, disk: &dyn Disk, offset: i64) -> DiskResult<Option<(&Segment, u64)>> {
         for segment in &self.segments[self.segment_at(offset)..] {
             if let Some(position) = segment.position_of(disk, offset)? {
@@ -201,7 +204,8 @@ impl Log {
         Ok(None)
     }
 
-    /// Returns the first record at or after `from` in `segment` whose timestamp satisfies `wanted`.
+    /// Returns the first record of `segment`, at or after offset `from`, whose timestamp satisfies `wanted`. `reading`
+    /// selects whether a compressed batch is decoded in full or only up to the match.
     fn first_record(
         &self,
         disk: &dyn Disk,
@@ -236,7 +240,8 @@ enum DecodeMode {
     UpToIt,
 }
 
-/// Returns the offset and timestamp of the first record that satisfies `is_it`.
+/// Returns the (offset, timestamp) of the first record in `batch` for which `is_it(offset, timestamp)` is true, or
+/// `None`. `reading` selects whether a compressed batch is decoded in full or only up to the match.
 fn find_in(
     batch: &Batch,
     reading: DecodeMode,

@@ -101,8 +101,9 @@ impl Log {
         Ok((log, recovery))
     }
 
-    /// Opens the segments, trusting those that were durable and validating every batch of the others. The log ends at
-    /// the first invalid batch.
+    /// Opens the segments in `bases`, each given as (base offset, whether its index files exist). Trusts those that the
+    /// checkpoints in `from` show to be durable, and validates every batch of the others. The log is truncated at the
+    /// first invalid batch.
     fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
         // Set once a segment is truncated, because later segments no longer continue it.
@@ -156,8 +157,9 @@ impl Log {
     }
 }
 
-/// Loads a segment that was synced. Returns `false` if its indexes or its last batches are invalid and it needs
-/// recovery.
+/// Loads a synced segment using its indexes, and returns `false` if it is inconsistent and needs full recovery.
+/// `active` says whether it is the log's last segment, `end` is the next segment's base offset, and `clean` says
+/// whether the last shutdown was clean.
 fn load(segment: &mut Segment, disk: &mut dyn Disk, active: bool, end: Option<i64>, clean: bool) -> DiskResult<bool> {
     let last_fits = segment.offsets.last().is_none_or(|last| u64::from(last.position) < segment.size);
     let times_there = segment.size == 0 || active || segment.times.last().is_some() || clean;

@@ -24,8 +24,8 @@ pub struct Rejection {
     /// rejections before the append, and for corrupt or oversized batches (`ReplicaManager.appendRecordsToLeader`).
     #[serde(default)]
     pub by_log: bool,
-    /// Whether the whole request failed, in which case the response includes an error message
-    /// (`ProduceRequest.getErrorResponse`).
+    /// Whether the whole Produce request failed rather than just this partition. If so, the response includes an error
+    /// message (`ProduceRequest.getErrorResponse`).
     #[serde(default)]
     pub whole: bool,
 }
@@ -35,12 +35,14 @@ impl Rejection {
         Self { error: error.code(), message: message.into(), records: Vec::new(), by_log: false, whole: false }
     }
 
-    /// Creates a rejection for a case where Kafka throws an exception that has no error code.
+    /// Creates an `UNKNOWN_SERVER_ERROR` rejection, for a case where Kafka throws an exception that has no error code
+    /// of its own.
     fn unknown(message: impl Into<String>) -> Self {
         Self::new(ErrorCode::UnknownServerError, message)
     }
 
-    /// Marks the rejection as coming from the log, unless Kafka omits the log start offset for its error code.
+    /// Marks the rejection as raised by the log append, so that the Produce response includes the log start offset. The
+    /// mark is not set for the error codes with which Kafka omits that offset.
     #[must_use]
     pub fn by_log(self) -> Self {
         let without = [
@@ -103,16 +105,17 @@ pub fn single_batch(records: &Bytes, version: i16) -> Result<Bytes, Rejection> {
     Ok(records.slice(..len))
 }
 
-/// Returns whether the batch is transactional (`RequestUtils.hasTransactionalRecords`). Runs for every partition before
-/// any other check.
+/// Returns whether the first batch in a partition's produce data is transactional
+/// (`RequestUtils.hasTransactionalRecords`). Fails if its length or magic byte is corrupt. The broker calls this for
+/// every partition before any other check.
 pub fn is_transactional(records: &Bytes) -> Result<bool, Rejection> {
     const TRANSACTIONAL: u8 = 0x10;
     Ok(batch_len(records)?.is_some() && records[16] as i8 == MAGIC && attributes(records) & TRANSACTIONAL != 0)
 }
 
-/// Returns the rejection that fails the whole Produce request, if any. Kafka reads two fields before validating them,
-/// so a bad value in either has this effect: the codec before version 7 (`ProduceRequest.validateRecords`), and the
-/// producer id (`ReplicaManager.handleProduceAppend`).
+/// Checks one partition's `records` for the defects that make Kafka fail the whole Produce request, and returns that
+/// rejection, if any. They are an unknown codec before request `version` 7 (`ProduceRequest.validateRecords`), and a
+/// batch that ends before its producer id does (`ReplicaManager.handleProduceAppend`).
 pub fn request_level_rejection(records: &Bytes, version: i16) -> Option<Rejection> {
     const PRODUCER_ID_END: usize = 51;
     let is_batch = matches!(batch_len(records), Ok(Some(_))) && records[16] as i8 == MAGIC;
@@ -123,7 +126,8 @@ pub fn request_level_rejection(records: &Bytes, version: i16) -> Option<Rejectio
     short.then(|| Rejection::unknown("the batch ends before its producer id does"))
 }
 
-/// Returns the low byte of the attributes, which holds all the flags. A batch of minimum length includes it.
+/// Returns the low byte of a record batch's attributes field, which holds the codec and all flags. Even a batch of the
+/// minimum valid length includes this byte.
 fn attributes(batch: &[u8]) -> u8 {
     batch[22]
 }

@@ -86,7 +86,8 @@ impl Log {
         self.delete_segment(disk, 0, now_ms)
     }
 
-    /// Removes a segment from the log and schedules its files for deletion.
+    /// Removes the segment at index `at` from the log, and renames its files to `.deleted`. They are removed from disk
+    /// `file.delete.delay.ms` after `now_ms`.
     pub(super) fn delete_segment(&mut self, disk: &mut dyn Disk, at: usize, now_ms: i64) -> DiskResult<()> {
         let segment: &Segment = &self.segments[at];
         let paths = files::mark_deleted(disk, &self.dir, segment.base_offset)?;

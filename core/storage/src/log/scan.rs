@@ -19,8 +19,8 @@ pub(super) enum ScanError {
 }
 
 impl ScanError {
-    /// Converts this to a disk error. Used for segments that were valid when opened, where an invalid batch means disk
-    /// corruption.
+    /// Converts this to a disk error, with `what` naming the log or segment in the message. Use it for segments that
+    /// were valid when opened, where an invalid batch means disk corruption.
     pub(super) fn into_disk_error(self, what: &str) -> DiskError {
         match self {
             Self::Disk(error) => error,
@@ -35,7 +35,8 @@ impl From<DiskError> for ScanError {
     }
 }
 
-/// A sequential scan of `file` from `position`, a batch boundary, to `end`.
+/// Reads the record batches of a segment file in order, through a buffer. It starts at the byte `position`, where a
+/// batch must begin, and stops at byte `end`.
 pub(super) struct Scan {
     file: FileId,
     end: u64,
@@ -87,7 +88,8 @@ impl Scan {
         Ok(Some(header))
     }
 
-    /// `len` bytes from the current position.
+    /// Returns `len` bytes from the scan's current position without advancing it, refilling the read buffer from disk
+    /// if needed. Fails if fewer bytes remain.
     fn bytes(&mut self, disk: &dyn Disk, len: usize) -> Result<Bytes, ScanError> {
         let from = (self.position - self.window_at) as usize;
         if from.checked_add(len).is_none_or(|to| to > self.window.len()) {

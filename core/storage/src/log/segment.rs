@@ -34,7 +34,8 @@ pub(super) struct Segment {
     pub(super) offset_of_max_timestamp: i64,
     /// The first batch's timestamp, from which the segment's age is measured.
     pub(super) first_timestamp: Option<i64>,
-    /// The file's modification time when it was opened or emptied. Replaces `first_timestamp` if the first batch has none.
+    /// The file's modification time (Unix milliseconds) when the segment was opened or emptied. `segment.ms` is
+    /// measured from it if the first batch has no timestamp.
     created_ms: Option<i64>,
     bytes_since_index: u64,
     /// Whether the file was preallocated, and so may extend past the last batch.
@@ -53,7 +54,8 @@ impl Segment {
         Self::open_as(disk, dir, base_offset, "")
     }
 
-    /// Like `open`, for files whose names end with `suffix`.
+    /// Opens or creates the files of the segment at `base_offset` without scanning them, adding `suffix`, such as
+    /// `.cleaned`, to each file name.
     pub(super) fn open_as(disk: &mut dyn Disk, dir: &str, base_offset: i64, suffix: &str) -> DiskResult<Self> {
         let path = |kind| format!("{}{suffix}", files::path(dir, base_offset, kind));
         let file = disk.open(&path(files::LOG))?;
@@ -68,7 +70,8 @@ impl Segment {
         })
     }
 
-    /// Creates an empty placeholder that cannot be written to. It is replaced when the log's files are created.
+    /// Creates an empty segment with no files, for a new log that has not been written to yet. It cannot be appended
+    /// to, and is replaced when the log's files are created.
     pub(super) fn without_files(base_offset: i64) -> Self {
         Self {
             base_offset,
@@ -123,8 +126,9 @@ impl Segment {
         disk.modified_ms(self.file)
     }
 
-    /// The segment's age when `batch` arrives: in record time if its first batch has a timestamp, otherwise by the clock
-    /// (`LogSegment.timeWaitedForRoll`).
+    /// Returns the segment's age in milliseconds, for comparison with `segment.ms` (`LogSegment.timeWaitedForRoll`).
+    /// This is the timestamp of `batch` minus that of the first batch or, if the first batch has none, `now_ms` minus
+    /// the segment's creation time. Returns `None` if the segment is empty or a needed time is unknown.
     fn time_waited_for_roll(&self, batch: &BatchHeader, now_ms: Option<i64>) -> Option<i64> {
         match self.first_timestamp? {
             first @ 0.. => Some(batch.max_timestamp.saturating_sub(first)),
@@ -132,8 +136,9 @@ impl Segment {
         }
     }
 
-    /// Whether `batch` must start a new segment: because of size, age, a full index, or an offset too far from the base
-    /// offset (`LogSegment.shouldRoll`).
+    /// Whether the log must roll to a new segment before appending `batch`: because of size, age, a full index, or an
+    /// offset too far from the base offset (`LogSegment.shouldRoll`). `dir`, the log's directory, seeds the roll
+    /// jitter, and `now_ms` is needed only if the segment's first batch has no timestamp.
     pub(super) fn should_roll(&self, dir: &str, config: &LogConfig, batch: &BatchHeader, now_ms: Option<i64>) -> bool {
         let too_large = self.size + batch.total_len() as u64 > u64::from(config.segment_bytes);
         // `LogConfig.randomSegmentJitter`, derived deterministically from the segment's name.
@@ -160,7 +165,7 @@ impl Segment {
         disk.preallocate(self.file, bytes.into())
     }
 
-    /// Closes and removes its files.
+    /// Closes this segment's log and index files, and removes them from `dir` immediately.
     pub(super) fn delete(&self, disk: &mut dyn Disk, dir: &str) -> DiskResult<()> {
         self.close(disk);
         files::remove(disk, dir, self.base_offset)
@@ -171,7 +176,8 @@ impl Segment {
         (offset - self.base_offset).clamp(0, i64::from(i32::MAX)) as u32
     }
 
-    /// Appends `parts`, which contain `batches` in order, in a single write.
+    /// Appends record batches to the segment file in a single write, and updates the indexes. `parts` are the bytes to
+    /// concatenate, `batches` are the headers of the batches in them, and `index_interval` is `index.interval.bytes`.
     pub(super) fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -250,8 +256,8 @@ impl Segment {
     }
 
     /// Recovers the segment: validates each batch's checksum and offsets, truncates the file at the first invalid
-    /// batch, and rebuilds the indexes. Calls `visit` for each valid batch. Returns the number of bytes truncated and
-    /// the cause.
+    /// batch, and rebuilds the indexes. Calls `visit` for each valid batch. Returns (bytes truncated, the error that
+    /// caused it), or `None` if every batch was valid.
     pub(super) fn recover(
         &mut self,
         disk: &mut dyn Disk,
@@ -321,15 +327,17 @@ impl Segment {
         Ok(None)
     }
 
-    /// Returns the offset of the first index entry at or after `position` (`OffsetIndex.fetchUpperBoundOffset`).
+    /// Returns the offset in the first offset index entry that points at or after byte `position` of the segment file,
+    /// or `None` if there is no such entry (`OffsetIndex.fetchUpperBoundOffset`).
     pub(super) fn offset_at(&self, disk: &dyn Disk, position: u64) -> DiskResult<Option<i64>> {
         let before = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         let entry = (before < self.offsets.len()).then(|| self.offsets.get(disk, before)).transpose()?;
         Ok(entry.map(|entry| self.base_offset + i64::from(entry.last_offset)))
     }
 
-    /// Returns the last batch boundary in `from..=limit`, as (position, next offset). `from` must itself be a boundary.
-    /// If the result's position is `from`, its offset is meaningless.
+    /// Finds where the last complete batch within the byte range `from..=limit` ends. Returns (that byte position, the
+    /// next offset after the batch). A batch must start at `from`; if none fits, the position is `from` and the offset
+    /// is meaningless.
     pub(super) fn boundary_before(&self, disk: &dyn Disk, from: u64, limit: u64) -> DiskResult<(u64, i64)> {
         if limit >= self.size {
             return Ok((self.size, self.next_offset));
@@ -347,7 +355,8 @@ impl Segment {
         Ok((self.size, self.next_offset))
     }
 
-    /// Returns the end position and next offset of the batch at `start`.
+    /// Returns (the byte position after the batch, the offset after its last record) for the batch that begins at byte
+    /// `start` of the segment file.
     pub(super) fn end_of_batch(&self, disk: &dyn Disk, start: u64) -> DiskResult<(u64, i64)> {
         if let Some((end, last)) = self.tail.end_of_batch(start) {
             return Ok((end.unwrap_or(self.size), self.base_offset + i64::from(last) + 1));

@@ -5,13 +5,15 @@ use std::{collections::VecDeque, sync::Arc};
 
 use super::offset_index::OffsetEntry;
 
-/// Number of batches cached. This takes 8 KiB of memory and covers at least the last 100 KiB of a log of tiny batches.
+/// The number of recent batches of a segment whose file positions are cached. This takes 8 KiB of memory, and covers at
+/// least the last 100 KiB of a log even if its batches are tiny.
 const CAPACITY: usize = 1024;
-/// Entries per shared chunk. Every simulator keyframe clones every tail, and clones share all but the last partial
-/// chunk.
+/// The number of cached batch positions per chunk. Clones of the cache share full chunks, which keeps the simulator's
+/// frequent snapshots cheap.
 const CHUNK: usize = 32;
 
-/// One entry per batch, contiguous up to the end of the segment.
+/// A cache of the file position and last offset of each of a segment's most recent batches. It lets fetches near the
+/// log end skip the index lookup and scan.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tail {
     chunks: VecDeque<Arc<[OffsetEntry; CHUNK]>>,
@@ -34,7 +36,8 @@ impl Tail {
         *self = Self::default();
     }
 
-    /// Returns the position of the batch that contains the relative `offset`, if it is cached.
+    /// Returns the byte position of the batch that contains `offset`, which is relative to the segment's base offset.
+    /// Returns `None` if that batch is not cached.
     pub(super) fn position_of(&self, offset: u32) -> Option<u64> {
         let at = self.count(|entry| entry.last_offset < offset);
         let position = self.get(at)?.position;
@@ -42,8 +45,9 @@ impl Tail {
         (at > 0 || position == 0).then_some(position.into())
     }
 
-    /// Returns the last batch boundary at or before `limit` and the last offset before that boundary, if cached.
-    /// `limit` must be before the end of the segment.
+    /// Finds the last batch that starts at or before byte position `limit`. Returns (its byte position, the relative
+    /// last offset of the batch before it), or `None` unless both are cached. `limit` must be before the end of the
+    /// segment.
     pub(super) fn boundary_before(&self, limit: u64) -> Option<(u64, u32)> {
         let at = self.count(|entry| u64::from(entry.position) <= limit);
         // `at - 1` is the batch that begins at the boundary; the one before it ends there.
@@ -52,8 +56,9 @@ impl Tail {
         Some((u64::from(boundary.position), before.last_offset))
     }
 
-    /// Returns the end position (`None` for the end of the segment) and last offset of the batch at `start`, if it is
-    /// cached.
+    /// Looks up the batch that begins at byte position `start`, and returns (the byte position where it ends, its last
+    /// offset relative to the segment's base offset). The inner `None` means that it ends at the end of the segment,
+    /// and the outer `None` that it is not cached.
     pub(super) fn end_of_batch(&self, start: u64) -> Option<(Option<u64>, u32)> {
         let at = self.count(|entry| u64::from(entry.position) < start);
         let batch = self.get(at).filter(|entry| u64::from(entry.position) == start)?;
@@ -67,7 +72,8 @@ impl Tail {
         }
     }
 
-    /// Returns the number of leading entries that satisfy `is_before`.
+    /// Binary-searches the cached batches, and returns how many of the oldest satisfy `is_before`. The predicate must
+    /// be true for a prefix of them and false for the rest.
     fn count(&self, is_before: impl Fn(&OffsetEntry) -> bool) -> usize {
         // Fast path: almost all lookups are for the last batch or the log end.
         let whole = match self.newest.first() {

@@ -37,7 +37,8 @@ impl TimeIndex {
         }
     }
 
-    /// Returns a relative offset before which all records are older than `timestamp`.
+    /// Returns the offset from which to scan for the first record at or after `timestamp`; all earlier records in the
+    /// segment are older. The offset is relative to the segment's base offset.
     pub(super) fn offset_before(&self, disk: &dyn Disk, timestamp: i64) -> DiskResult<u32> {
         Ok(self.last_before(disk, |entry| entry.timestamp < timestamp)?.map_or(0, |entry| entry.offset))
     }

@@ -32,9 +32,10 @@ pub(super) struct Verification {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
-    /// Producer ids by the first offset of their open transaction.
+    /// The open transactions of the partition. Maps the offset of each one's first record to its producer id.
     ongoing: BTreeMap<i64, i64>,
-    /// Marker offsets of completed but unreplicated transactions, by first offset.
+    /// The completed transactions whose commit or abort marker is not yet below the high watermark. Maps each one's
+    /// first offset to its marker's offset.
     unreplicated: BTreeMap<i64, i64>,
     verifications: BTreeMap<i64, Verification>,
     last_guard: u64,
@@ -69,7 +70,9 @@ impl Transactions {
         }
     }
 
-    /// Starts or updates a verification. Returns the guard that must accompany the first batch when it is appended.
+    /// Starts or updates the check with the transaction coordinator that this partition is in the producer's
+    /// transaction. `sequence` is the batch's first sequence number, and `epoch_bump` says whether the producer bumps
+    /// its epoch for each transaction. Returns a token that must be presented when the batch is appended.
     pub fn verify(&mut self, producer_id: i64, producer_epoch: i16, sequence: i32, epoch_bump: bool) -> u64 {
         let guard = self.last_guard + 1;
         let new = Verification { guard, producer_epoch, lowest_sequence: sequence, epoch_bump, is_old: false };
@@ -85,7 +88,8 @@ impl Transactions {
         known.guard
     }
 
-    /// Expires verifications that no append followed.
+    /// Removes the pending transaction verifications that have seen no new request or append since the previous call,
+    /// and marks the others for removal by the next one.
     pub fn expire_verifications(&mut self) {
         self.verifications.retain(|_, verification| !std::mem::replace(&mut verification.is_old, true));
     }
@@ -94,8 +98,10 @@ impl Transactions {
         self.verifications.get(&producer_id)
     }
 
-    /// Clears the producer's verification after a batch or marker is appended. The exception is a marker that bumps the
-    /// epoch: a verification at the new epoch already belongs to the next transaction (`UnifiedLog.updateProducers`).
+    /// Clears the producer's pending transaction verification after one of its batches is appended. `marker_epoch` is
+    /// the producer epoch if that batch is a transaction marker, and `None` otherwise. A verification at the marker's
+    /// epoch is kept if the producer bumps its epoch per transaction, since it belongs to the next one
+    /// (`UnifiedLog.updateProducers`).
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {
@@ -108,7 +114,9 @@ impl Transactions {
 mod tests {
     use super::*;
 
-    /// Matches the bytecode of Kafka 4.3.1. A producer whose guard was cleared receives `INVALID_TXN_STATE`.
+    /// Tests that an append clears a pending transaction verification, unless it is the previous transaction's marker.
+    /// This matches the bytecode of Kafka 4.3.1. A producer whose verification was cleared receives
+    /// `INVALID_TXN_STATE`.
     #[test]
     fn only_the_marker_of_the_transaction_before_leaves_a_guard_alone() {
         for (epoch_bump, marker_epoch, stays) in

@@ -79,7 +79,8 @@ impl ValidBatch {
         Ok(Self { header: batch.header, records: batch.records_bytes(), origin })
     }
 
-    /// Applies `message.timestamp.type=LogAppendTime` to a marker or a coordinator's batch. Kafka does this in
+    /// Sets the broker's current time as the timestamp of a transaction marker or coordinator batch, if the topic has
+    /// `message.timestamp.type=LogAppendTime`. Client batches are returned unchanged. Kafka does this in
     /// `LogValidator`, but here such batches skip [`validate`].
     pub fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
         if rules.log_append_time && self.origin != Origin::Client {
@@ -181,8 +182,8 @@ struct Unchecked<'a> {
 }
 
 impl Unchecked<'_> {
-    /// Validates an uncompressed batch in place (`assignOffsetsNonCompressed`). The records' offset deltas are not
-    /// checked.
+    /// Validates the records of an uncompressed batch that is stored uncompressed, without re-encoding them
+    /// (`assignOffsetsNonCompressed`). Their offset deltas are not checked.
     fn validate_uncompressed(self) -> Result<ValidBatch, AppendError> {
         let mut seen = RecordValidator::new(&self);
         let mut rest = &self.records[..];
@@ -197,7 +198,8 @@ impl Unchecked<'_> {
         self.finish_in_place(seen)
     }
 
-    /// Validates a compressed batch in place (`validateMessagesAndAssignOffsetsCompressed`).
+    /// Validates the records of a compressed batch that keeps its codec. They are decompressed for checking, but stored
+    /// as they arrived (`validateMessagesAndAssignOffsetsCompressed`).
     fn validate_compressed(self) -> Result<ValidBatch, AppendError> {
         let mut seen = RecordValidator::new(&self);
         let mut dense = true;
@@ -310,7 +312,9 @@ impl<'a> RecordValidator<'a> {
         self.append_time.unwrap_or(self.base_timestamp.wrapping_add(delta))
     }
 
-    /// Validates one record against the topic's rules, and returns whether it is valid (`LogValidator.validateRecord`).
+    /// Checks the key and timestamp of the record at `index` in the batch against the topic's rules, and returns
+    /// whether it is valid (`LogValidator.validateRecord`). Also stores any error and updates the batch's maximum
+    /// timestamp.
     fn record(&mut self, index: i32, timestamp_delta: i64, has_key: bool) -> bool {
         let timestamp = self.timestamp(timestamp_delta);
         self.max_timestamp = self.max_timestamp.max(timestamp);
