@@ -8,16 +8,17 @@ use serde::Serialize;
 
 use crate::{Words, interview::LEVELS};
 
-/// An interview question with everything needed to practise it. Texts may contain `code` and **bold** marks.
+/// A common Kafka interview question with its model answer, key points, likely follow-up and typical mistake. Texts may
+/// contain `code` and **bold** marks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// For example `Q001`.
+    /// The interview question's id in `asked.md`, such as `Q001`.
     pub id: String,
     /// The difficulty level, as a letter from [`LEVELS`].
     pub level: String,
     pub question: String,
     pub kind: Kind,
-    /// The name of a module in `course.toml`.
+    /// The name of the course module in `course.toml` to which the question belongs.
     pub module: String,
     /// How central the question is, from 1 (specialised) to 3 (asked in most interviews).
     pub weight: u32,
@@ -60,7 +61,8 @@ pub struct KeyPoint {
 pub struct Evidence {
     pub kind: EvidenceKind,
     pub lesson: String,
-    /// The name of a step or, for [`EvidenceKind::Question`], of a question.
+    /// The name of the lesson step that teaches the point. If `kind` is [`EvidenceKind::Question`], it is the name of a
+    /// quiz question instead.
     pub name: String,
 }
 
@@ -89,7 +91,7 @@ pub struct Mistake {
     pub correction: String,
 }
 
-/// The lesson step that is most relevant to a question.
+/// A link from an interview question to the lesson step that illustrates it best.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
     pub lesson: String,
@@ -99,7 +101,7 @@ pub struct Link {
 }
 
 impl Link {
-    /// The step's address on the page.
+    /// Returns the URL fragment that opens this lesson step on the web page: `#lesson=LESSON&step=STEP`.
     pub fn address(&self) -> String {
         format!("#lesson={}&step={}", self.lesson, self.step)
     }
@@ -107,7 +109,8 @@ impl Link {
 
 static ANSWERS: OnceLock<Vec<Answer>> = OnceLock::new();
 
-/// All answers in the order of the file. Without the feature `folders`, there are none until [`load`] succeeds.
+/// Returns all interview questions with their model answers, in the order of `asked.md`. Without the Cargo feature
+/// `folders`, which compiles that file in, the list is empty until [`load`] succeeds.
 pub fn all() -> &'static [Answer] {
     #[cfg(feature = "folders")]
     if ANSWERS.get().is_none() {
@@ -120,7 +123,8 @@ pub fn get(id: &str) -> Option<&'static Answer> {
     all().iter().find(|answer| answer.id == id)
 }
 
-/// Makes the text of `asked.md` available through [`all`]. Only the first successful call has an effect.
+/// Parses `text`, the content of `asked.md`, and stores its interview questions for [`all`] to return. Only the first
+/// successful call has an effect.
 pub fn load(text: &str) -> Result<(), String> {
     let answers = parse(text)?;
     ANSWERS.get_or_init(|| answers);

@@ -16,11 +16,12 @@ use crate::{
     quiz::{self, AnswerOption, Question},
 };
 
-/// The maximum number of distractor events offered alongside the deciding event.
+/// The maximum number of wrong options in the follow-up question "Which event decided the outcome?".
 const MAX_DISTRACTORS: usize = 3;
 
-/// Builds the follow-up to the question that [`quiz::ask`] generated from the same arguments. Returns `None` if an
-/// action decided the outcome immediately, or if there are too few events to choose from.
+/// Builds the multiple-choice follow-up "Which event decided the outcome?" for the quiz question that [`quiz::ask`]
+/// generates from the same arguments. `facts` and `before` are the lesson's variables and its observations of `world`
+/// so far. Returns `None` if no single event decided the outcome, or if there are too few events to choose from.
 pub fn cause(
     lesson: &Lesson,
     template: &Template,
@@ -78,8 +79,9 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Returns the number of fork events up to the point where the answer reached its final value, and all events of
-    /// the fork. Returns `None` if no event decided the answer.
+    /// Runs the question's script on a copy of the simulation, to find when its answer took its final value. Returns
+    /// (the number of events up to that point, all events that the script caused), or `None` if no event decided the
+    /// answer.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();
@@ -118,7 +120,8 @@ impl Fork<'_> {
         Some((world, evidence))
     }
 
-    /// Evaluates the answer and each option's `holds` condition.
+    /// Evaluates the question's answer expression and each option's `holds` condition against the observations in
+    /// `evidence`. An expression that fails yields `Value::None`.
     fn answer(&self, evidence: &Evidence) -> Vec<Value> {
         let scope = self.variables.scope(evidence);
         let holds = self.template.options.iter().filter_map(|option| option.holds.as_ref());
@@ -126,8 +129,9 @@ impl Fork<'_> {
     }
 }
 
-/// Returns the deciding event and nearby events of other kinds as distractors. `at` is the event count at the turning
-/// point, and `words` is the question's text.
+/// Picks the options for "Which event decided the outcome?": returns (the deciding event, nearby events of other kinds
+/// as wrong options). `at` is the number of `events` up to the point where the answer became final, and `words` is the
+/// question's text. Returns `None` if there is no deciding event or fewer than two wrong options.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
     // Offer cluster state changes, not the messages or metadata records that caused them.
     let is_told = |event: &Event| {
@@ -172,7 +176,8 @@ mod tests {
         lesson,
     };
 
-    /// Returns the cause follow-ups, where they exist, of a lesson's first three questions in its initial cluster.
+    /// Returns (question name, its "Which event decided the outcome?" follow-up) for each of the lesson's first three
+    /// quiz questions that has such a follow-up.
     fn causes(lesson: &Lesson) -> Vec<(String, Question)> {
         let cause_of = |template: &Template| {
             let (session, progress) = prepare(lesson, &Round::of(lesson, template, 5).first).expect("a cluster");

@@ -40,23 +40,26 @@ pub struct Report {
     pub goals: usize,
     pub scripts: usize,
     pub questions: usize,
-    /// The number of question instances generated.
+    /// The number of times that a quiz question was generated and checked, over all seeds and simulation states.
     pub asked: usize,
     /// Diagnostics, each as `lessons/FILE:LINE: problem; fix hint`. Empty if the lesson is valid.
     pub troubles: Vec<String>,
 }
 
-/// The thoroughness of a check.
+/// How thoroughly a lesson is validated: the number of random seeds, and the number of simulation states at which its
+/// questions are tested.
 #[derive(Clone, Copy, Debug)]
 pub struct Effort {
     /// The number of seeds to run, starting at 1.
     pub seeds: u64,
-    /// The number of random moments per path at which each question is asked. Questions are also asked at the start, at
-    /// the end and, unless this is 0, after each completed step.
+    /// The number of random simulation states sampled from each script's run, at which the lesson's questions are
+    /// tested. Questions are also tested at the start, at the end and, unless this is 0, after each completed lesson
+    /// step.
     pub moments: usize,
 }
 
-/// Checks the lesson in `folder`.
+/// Validates the lesson whose files are in `folder`, by running its scripts and questions in the simulator. `effort`
+/// sets the number of seeds and samples, and the report lists every problem found.
 pub fn check(folder: &LessonFiles, effort: Effort) -> Report {
     check_in(folder, effort, |_| {})
 }
@@ -110,19 +113,22 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     report
 }
 
-/// The minimum number of seeds searched for pinned cases: as many as `lesson check` runs.
+/// The minimum number of seeds searched for each question's pinned case: the situation in which its answer was
+/// confirmed against Apache Kafka. It equals the number of seeds that `lesson check` runs.
 const PINNED_SEEDS: u64 = 20;
 
-/// The findings for one seed, or merged over all seeds.
+/// The state of validating one lesson: the problems and statistics found on one seed, or merged over all seeds.
 struct Check<'a> {
     lesson: &'a Lesson,
     moments: usize,
     /// The diagnostics by location and problem. Only the first occurrence of each is kept.
     found: BTreeMap<(String, String), Diagnostic>,
-    /// The number of times each question's pinned case occurred.
+    /// For each quiz question, by index, the number of times its pinned case occurred. That is the situation in which
+    /// its answer was confirmed against Apache Kafka.
     pinned: Vec<u64>,
     asked: usize,
-    /// Questions whose follow-up differed from the original on some seed.
+    /// The names of the questions whose interview follow-up (the same question with one setting changed) differed from
+    /// the original on at least one seed.
     anew: BTreeSet<String>,
     unsaid: UnshownSentences,
 }
@@ -144,7 +150,9 @@ impl<'a> Check<'a> {
         self.unsaid.intersect(&other.unsaid);
     }
 
-    /// Records a diagnostic. `when` describes the moment at which the problem occurred.
+    /// Records a problem in the lesson, unless the same one was already recorded there. `of` is the key of the lesson
+    /// section at fault, such as `quiz.NAME`, and `cure` is a hint for fixing it. `when` says on which seed and at what
+    /// point it occurred, and may be empty.
     fn report(&mut self, of: &str, when: &str, problem: impl Into<String>, cure: impl Into<String>) {
         let problem = problem.into();
         let kind = problem.chars().filter(|c| !c.is_ascii_digit()).collect();

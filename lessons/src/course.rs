@@ -18,7 +18,7 @@ pub struct Module {
     /// Prerequisite modules, which precede this one in the course.
     #[serde(default)]
     pub after: Vec<String>,
-    /// Lesson directory names.
+    /// The directory names of the module's lessons, in teaching order.
     pub lessons: Vec<String>,
 }
 
@@ -38,28 +38,30 @@ struct Course {
     paths: Vec<PathLessons>,
 }
 
-/// The part of a `[[path]]` table that is validated when a course is read from disk.
+/// The name and lessons of a learning path (`[[path]]` in `course.toml`). Only these fields are validated when a course
+/// is read from disk.
 #[derive(Deserialize)]
 struct PathLessons {
     name: String,
     lessons: Vec<String>,
 }
 
-/// A selection of lessons for one goal.
+/// A named selection of lessons from the course, in a suggested order, for learners with a particular goal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LearningPath {
     /// The path's name in the page address `#course=NAME`.
     pub name: &'static str,
     pub title: &'static str,
     pub summary: &'static str,
-    /// The name of one of the page's icons.
+    /// The name of the icon that the web page shows for this learning path.
     pub icon: &'static str,
     /// Lesson directory names, in the path's order.
     pub lessons: &'static [&'static str],
 }
 
 impl LearningPath {
-    /// Its lessons, in the path's order.
+    /// Returns the catalog entries of this learning path's lessons, in the path's order. Unknown lesson names are
+    /// skipped.
     pub fn entries(&self) -> Vec<&'static Entry> {
         self.lessons.iter().filter_map(|name| LIST.iter().find(|entry| entry.name == *name)).collect()
     }
@@ -118,7 +120,8 @@ fn read(text: &str) -> Result<Vec<Module>, String> {
 mod tests {
     use super::*;
 
-    /// The build script parses the course less strictly than `read` does.
+    /// Tests that the compiled-in course equals `course.toml` as `read` parses it, since the build script uses a less
+    /// strict parser.
     #[test]
     fn what_is_compiled_in_is_what_the_file_says() {
         let read = read(include_str!("../course.toml")).expect("it can be read");

@@ -12,7 +12,7 @@ pub use crate::deprecated::coverage::*;
 /// An interview question without its answer. These are compiled into every program, including the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct InterviewQuestion {
-    /// For example `Q001`.
+    /// The interview question's id in `asked.md`, such as `Q001`.
     pub id: &'static str,
     /// The difficulty level: B (beginner), I (intermediate) or A (advanced).
     pub level: &'static str,
@@ -20,8 +20,8 @@ pub struct InterviewQuestion {
 }
 
 impl InterviewQuestion {
-    /// Returns the first lesson question that covers this interview question, as `LESSON/NAME`. Incidents are skipped.
-    /// Works without loading any lesson files.
+    /// Returns the first quiz question in the course that covers this interview question, as `LESSON/NAME`, or `None`
+    /// if there is none. Incident lessons (troubleshooting exercises) are skipped. No lesson files need to be loaded.
     pub fn first_covered_by(&self) -> Option<&'static str> {
         crate::library::COVERED.iter().find(|(id, _)| *id == self.id).map(|(_, question)| *question)
     }
@@ -49,7 +49,8 @@ impl Status {
     }
 }
 
-/// Key points, counted by their evidence.
+/// The number of key points of interview answers that the lessons show on a running cluster, state only in text, or do
+/// not teach at all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Counts {
     pub simulated: usize,
@@ -83,7 +84,7 @@ impl Counts {
     }
 }
 
-/// The coverage of one interview question.
+/// How well the lessons teach one interview question: its key points, and the quiz questions that refer to it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Coverage {
     #[serde(flatten)]
@@ -97,7 +98,7 @@ pub struct Coverage {
     pub points: Vec<KeyPoint>,
 }
 
-/// All interview questions, in the order of the file.
+/// Returns all interview questions, without their answers, in the order of `asked.md`.
 pub fn all() -> impl Iterator<Item = InterviewQuestion> {
     crate::library::ASKED.iter().map(|&(id, level, text)| InterviewQuestion { id, level, text })
 }
@@ -106,7 +107,7 @@ pub(crate) fn asked(id: &str) -> Option<InterviewQuestion> {
     all().find(|asked| asked.id == id)
 }
 
-/// The coverage of every interview question.
+/// Returns, for every interview question in `asked.md`, how well the lessons teach the key points of its answer.
 pub fn coverage() -> Vec<Coverage> {
     let lessons = lessons();
     let quizzes: Vec<_> =

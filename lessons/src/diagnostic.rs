@@ -23,7 +23,8 @@ pub(crate) struct Source<'a> {
 }
 
 impl Source<'_> {
-    /// Creates a diagnostic at byte offset `at`.
+    /// Creates a lesson diagnostic for the line that contains byte offset `at` of this file. `problem` says what is
+    /// wrong, and `cure` how to fix it.
     pub fn diagnostic(&self, at: usize, problem: impl Into<String>, cure: impl Into<String>) -> Diagnostic {
         self.at_line(self.line(at), problem, cure)
     }
@@ -38,7 +39,8 @@ impl Source<'_> {
         Diagnostic { file, line, problem: problem.into(), cure: cure.into() }
     }
 
-    /// Converts a scenario error. `at` is the byte offset of the scenario's opening quotes.
+    /// Converts an error in a scenario embedded in this lesson file into a diagnostic with the file's line number. `at`
+    /// is the byte offset of the opening quotes of the scenario's TOML string.
     pub fn scenario(&self, at: usize, mistake: &ScenarioError) -> Diagnostic {
         // TOML drops a newline that directly follows the opening triple quotes.
         let begins_below = self.text[at..].get(3..).is_some_and(|text| text.starts_with(['\n', '\r']));
@@ -47,7 +49,8 @@ impl Source<'_> {
         Diagnostic { line: first.line + mistake.line - 1 + usize::from(begins_below), ..first }
     }
 
-    /// Converts an expression error. `at` is the byte offset of the expression's opening quote.
+    /// Converts an error in a goal expression embedded in this lesson file into a diagnostic with the file's line
+    /// number. `at` is the byte offset of the opening quote of the expression's TOML string.
     pub fn goal(&self, at: usize, error: &GoalError) -> Diagnostic {
         self.diagnostic(at + error.at + 1, error.problem.clone(), error.cure.clone())
     }

@@ -13,13 +13,14 @@ use crate::{Diagnostic, Lesson, diagnostic::Source, library::EXERCISES};
 
 pub use crate::deprecated::exercise::*;
 
-/// The file's name in a lesson's directory.
+/// The name of the file in a lesson's directory that holds its hands-on exercise.
 pub const FILE: &str = "exercise.toml";
 const START: &str = "kafka-lab practice up";
 const STOP: &str = "kafka-lab practice down";
 const MAX_STEPS: usize = 14;
 
-/// Commands to paste into one terminal, in order.
+/// A lesson's hands-on exercise: shell commands that the learner pastes into one terminal, in order, to try the lesson
+/// on a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exercise {
     pub goal: String,
@@ -40,7 +41,7 @@ pub struct Step {
     pub lacks: Vec<String>,
     /// Whether the command is expected to exit with a nonzero status.
     pub fails: bool,
-    /// The line of `run` in the file.
+    /// The line number of this step's `run` key in `exercise.toml`, for diagnostics.
     pub line: usize,
 }
 
@@ -65,10 +66,11 @@ struct RawStep {
     fails: bool,
 }
 
-/// The exercise files that the page has fetched, by lesson name.
+/// The contents of the `exercise.toml` files that the web page has downloaded, by lesson name.
 static REGISTERED: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
 
-/// Registers the exercise of a lesson that is not compiled in.
+/// Stores `text` as the `exercise.toml` of `lesson`, for an exercise that is not compiled in. The text is leaked, so it
+/// lives for the rest of the program.
 pub fn register(lesson: &str, text: String) {
     REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).insert(lesson.into(), text.leak());
 }
@@ -79,7 +81,8 @@ pub fn text(lesson: &str) -> Option<&'static str> {
     brought.or_else(|| EXERCISES.iter().find(|(name, _)| *name == lesson).map(|(_, text)| *text))
 }
 
-/// Reads and validates a lesson's exercise. `text` is `None` if it has no such file.
+/// Parses and validates a lesson's `exercise.toml`, whose content is `text`, or `None` if the file is missing. Returns
+/// `Ok(None)` if it is missing and the lesson needs no exercise, and otherwise the exercise or the problems found.
 pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Vec<Diagnostic>> {
     let source = Source { folder: &lesson.name, file: FILE, text: text.unwrap_or_default() };
     if text.is_none() {
@@ -99,7 +102,7 @@ pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Ve
     if troubles.is_empty() { Ok(Some(exercise)) } else { Err(troubles) }
 }
 
-/// A problem and its fix.
+/// A validation error in an exercise, as (description of the problem, hint for fixing it).
 type Mistake = (&'static str, &'static str);
 
 impl Exercise {
@@ -120,7 +123,8 @@ impl Exercise {
         Ok(Self { goal: raw.goal, steps })
     }
 
-    /// Returns each mistake in the exercise, with its line number.
+    /// Validates the exercise, and returns each violated rule as (line number in `exercise.toml`, (problem, hint for
+    /// fixing it)).
     fn mistakes(&self) -> Vec<(usize, Mistake)> {
         let first = &self.steps[0];
         let rules = [

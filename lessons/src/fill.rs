@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use lab_core::goal::{Evidence, Expr, GoalError, Scope, Value};
 
-/// Variable values by name.
+/// The named values that a lesson's `{placeholders}` and goal expressions can refer to.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Variables(pub BTreeMap<String, Value>);
 
 impl Variables {
-    /// Evaluates definitions in order, so a later one may refer to an earlier one.
+    /// Evaluates each (name, expression) in `definitions` against the observations in `evidence`, and stores the result
+    /// as a variable. They are evaluated in order, so a later one may refer to an earlier one.
     pub(crate) fn define(&mut self, definitions: &[(String, Expr)], evidence: &Evidence) -> Result<(), GoalError> {
         for (name, expr) in definitions {
             let value = expr.eval(&self.scope(evidence))?;
@@ -22,7 +23,8 @@ impl Variables {
         self.0.iter().fold(Scope::new(evidence), |scope, (name, value)| scope.with(name, value.clone()))
     }
 
-    /// Whether `expr` is true of `evidence` with these variables in scope.
+    /// Whether the goal expression `expr` is true for the cluster observations in `evidence`, with these variables in
+    /// scope. An evaluation error counts as false.
     pub fn holds(&self, expr: &Expr, evidence: &Evidence) -> bool {
         expr.eval(&self.scope(evidence)).is_ok_and(|value| value.is_true())
     }
@@ -33,8 +35,8 @@ impl Variables {
         expr.eval(&self.scope(evidence)).err().filter(GoalError::is_too_much_work).map_or(Ok(()), Err)
     }
 
-    /// Fills and returns the sentences of `text` whose values are all known. The other sentences stay hidden until
-    /// their values are set.
+    /// Returns `text` with its `{placeholders}` replaced by their values, omitting each sentence that has a placeholder
+    /// without a value yet.
     pub fn fill_known_sentences(&self, text: &str) -> String {
         let told = sentences(text).into_iter().filter(|sentence| self.knows(sentence));
         told.map(|sentence| self.fill(sentence)).collect::<Vec<_>>().join(" ")

@@ -7,13 +7,15 @@ use crate::{
     line::{self, Line},
 };
 
-/// A recording of a fork: its [`Action`]s, each with the preceding delay in milliseconds, and the delay after the last
-/// one.
+/// A record of the [`Action`]s that a question's script performed on a copy of the simulation, so that they can be
+/// replayed for the learner. Each action comes with the delay before it in milliseconds, and `then_ms` is the delay
+/// after the last one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
-    /// The position of `mark premise`: the number of actions before it, and the milliseconds since the last of them.
+    /// The position of the script line `mark premise`, which ends the setup that the question describes as already
+    /// done. It is (number of actions before the line, milliseconds since the last of them).
     premise: Option<(usize, u64)>,
 }
 
@@ -28,7 +30,8 @@ impl Reveal {
         }
     }
 
-    /// Splits off and returns the actions before `mark premise`, or `None` if the question has no premise.
+    /// Removes and returns the question's setup: the recorded actions before the script line `mark premise`, which the
+    /// question describes as already done. Returns `None` if the script has no such line.
     pub fn take_premise(&mut self) -> Option<Self> {
         let (count, then_ms) = self.premise.take()?;
         let actions = self.actions.drain(..count).collect();
@@ -37,17 +40,19 @@ impl Reveal {
     }
 }
 
-/// The timeout of an `until` line.
+/// The simulated time after which a script's `until CONDITION` line fails if the condition is still false.
 const UNTIL_MS: u64 = 60_000;
 const POLL_MS: u64 = 50;
-/// The interval between observer calls during a wait.
+/// The simulated time between calls to a script's observer callback while the script waits.
 const OBSERVE_INTERVAL_MS: u64 = 250;
 
-/// An observer that is called after each line, and periodically during a wait.
+/// A callback that receives the simulation and the observations so far. It is called after each script line, and
+/// periodically during a wait.
 pub(crate) type Observer<'a> = &'a mut dyn FnMut(&World, &Evidence);
 
-/// Runs `lines` in a copy of the world, and returns the observed evidence and a recording of the actions. The evidence
-/// starts at the fork, so earlier events cannot affect the answer.
+/// Runs a question's script `lines` on a copy of `world`, filling placeholders from `variables`. Returns (the
+/// observations of the copy, a record of the actions for replay). Observation starts at the copy, so earlier events
+/// cannot affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
     let (mut world, mut evidence) = copy(world);
     let mut reveal = Reveal::default();
@@ -55,7 +60,8 @@ pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Re
     Ok((evidence, reveal))
 }
 
-/// Returns a copy of the world with fresh evidence.
+/// Returns a copy of the simulation for a question's script to run on, with invariant checks off. It comes with a new
+/// `Evidence`, which collects observations from this point on.
 pub(crate) fn copy(world: &World) -> (World, Evidence) {
     let mut world = world.clone();
     world.set_checking(false);
@@ -65,7 +71,9 @@ pub(crate) fn copy(world: &World) -> (World, Evidence) {
     (world, evidence)
 }
 
-/// Runs the lines of a fork or a script. Rejects `answer` lines, which `check` handles itself.
+/// Runs script `lines` on `world`, filling placeholders from `variables`. Adds observations to `evidence`, records the
+/// actions in `reveal`, and calls `look`, if given, as the run proceeds. Fails on an `answer` line, which the lesson
+/// checker handles itself.
 pub(crate) fn run(
     lines: &[String],
     variables: &Variables,

@@ -20,7 +20,8 @@ pub struct Word {
 /// The horizontal rule in `glossary.md` below which terms need no introduction.
 const FURTHER_TERMS: &str = "\n---\n";
 
-/// Forms that name a symbol in the cluster diagram and are not Kafka terms.
+/// Glossary aliases that only name a symbol drawn in the cluster diagram. They are not Kafka terms, so they are not
+/// listed as synonyms.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
 
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
@@ -62,7 +63,7 @@ impl Word {
         aliases
     }
 
-    /// Its other forms: inflections, synonyms and abbreviations.
+    /// Returns the other ways in which this term may be written: its inflections, synonyms and abbreviations.
     pub fn forms(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.also.split(", ").filter(|form| !form.is_empty())
     }
@@ -79,7 +80,7 @@ fn read(text: &'static str) -> impl Iterator<Item = Word> {
     })
 }
 
-/// A span of text, as returned by [`find`].
+/// A span of lesson text as returned by [`find`]: either plain text, or a glossary term with its definition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Piece<'a> {
     Text(&'a str),
@@ -87,8 +88,9 @@ pub enum Piece<'a> {
     Word(&'a str, &'static Word),
 }
 
-/// Splits `text` into plain spans and the first occurrence of each term that is not in `known`, and adds those terms to
-/// `known`. If several forms match, the longest is used.
+/// Splits `text` into plain spans and glossary terms. Only the first occurrence of a term is marked, and only if it is
+/// not in `known`, the names of terms already seen; it is then added to `known`. If several spellings match, the
+/// longest is used.
 pub fn find<'a>(text: &'a str, known: &mut Vec<&'static str>) -> Vec<Piece<'a>> {
     let (mut pieces, mut from, mut at) = (Vec::new(), 0, 0);
     while at < text.len() {
@@ -107,7 +109,8 @@ pub fn find<'a>(text: &'a str, known: &mut Vec<&'static str>) -> Vec<Piece<'a>> 
     pieces
 }
 
-/// Returns the length and the term of the longest form that `text` starts with.
+/// Finds the longest glossary term, in any of its spellings, with which `text` starts as a whole word, ignoring ASCII
+/// case. Returns (the length of the match in bytes, the term).
 fn longest(text: &str) -> Option<(usize, &'static Word)> {
     let fits = |form: &str| {
         let begins = text.get(..form.len()).is_some_and(|start| start.eq_ignore_ascii_case(form));

@@ -9,7 +9,8 @@ use crate::{
     glossary::{self, Word},
 };
 
-/// The handbook's page on one module. Texts may contain `code` and **bold** marks.
+/// The handbook's reference page for one course module: a summary, a diagram, key terms, settings and comparison
+/// tables. Texts may contain `code` and **bold** marks.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Page {
     /// The module's name in `course.toml`.
@@ -24,10 +25,11 @@ pub struct Page {
     pub comparisons: Vec<Comparison>,
 }
 
-/// A setting and its trade-off. Its default is looked up when the page is shown.
+/// A Kafka setting listed on a handbook page, with a description of its trade-off. Its default value is not stored, but
+/// looked up when the page is shown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// `broker`, `topic`, `producer` or `consumer`.
+    /// The component that the setting configures: `broker`, `topic`, `producer` or `consumer`.
     pub scope: String,
     pub name: String,
     pub trade_off: String,
@@ -47,12 +49,14 @@ pub struct Comparison {
     pub lessons: Vec<&'static Entry>,
 }
 
-/// A module's name in addresses and file names: `consumer-groups`.
+/// Converts a course module's name to the form used in URLs and file names, such as `consumer-groups` for "Consumer
+/// groups".
 pub fn slug(module: &str) -> String {
     module.to_lowercase().replace(' ', "-")
 }
 
-/// Parses the page of every module from the directory's files, given by file name. An error names the file and the problem.
+/// Parses the handbook page of every course module. `files` maps each file name in the `handbook` directory to its
+/// content. An error names the file and the problem.
 pub fn parse(files: &BTreeMap<String, String>) -> Result<Vec<Page>, String> {
     let read = |module: course::Module| {
         let slug = slug(&module.name);
@@ -65,7 +69,8 @@ pub fn parse(files: &BTreeMap<String, String>) -> Result<Vec<Page>, String> {
     course::modules().into_iter().map(read).collect()
 }
 
-/// The files for [`parse`], compiled in. A program that never calls this does not contain them.
+/// Returns the compiled-in handbook files as a map from file name to content, for [`parse`]. The files are left out of
+/// a program that never calls this.
 #[inline]
 pub fn compiled_files() -> BTreeMap<String, String> {
     crate::library::HANDBOOK.iter().map(|(name, text)| ((*name).into(), (*text).into())).collect()

@@ -28,7 +28,8 @@ impl Check<'_> {
 #[derive(Default)]
 struct Reading {
     introduced: Vec<&'static str>,
-    /// Terms used before their introduction: the section key, the term and the surrounding text.
+    /// The glossary terms that were used before being introduced, as (key of the lesson section, term, text that uses
+    /// it).
     early: Vec<(String, &'static str, String)>,
 }
 
@@ -60,7 +61,8 @@ impl Reading {
         }
     }
 
-    /// Reads a question's stem, then its options, then their explanations.
+    /// Scans the quiz question `name` for glossary terms that have not been introduced yet. Reads in the learner's
+    /// order: the question, its options, then their explanations.
     fn question(&mut self, lesson: &Lesson, name: &str) {
         let key = format!("quiz.{name}");
         self.text(&key, lesson.words.heading(&key), false);
@@ -69,7 +71,9 @@ impl Reading {
         said.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
-    /// Reads one text. Only steps introduce terms, because the learner may skip other text.
+    /// Scans one `text` of the lesson section `key` for glossary terms, and records those used before their
+    /// introduction. If `introduces` is set, a term in bold counts as introduced; this is so only for lesson steps,
+    /// because the learner may skip other text.
     fn text(&mut self, key: &str, text: &str, introduces: bool) {
         // Variable names are not terms.
         for piece in inline(&Variables::default().fill(text)) {

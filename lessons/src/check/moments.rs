@@ -7,21 +7,23 @@ use crate::{Lesson, Progress, Step};
 
 /// A snapshot of the cluster and the learner's progress.
 pub(super) struct Moment {
-    /// A description of the moment, for diagnostics.
+    /// A description of when the snapshot was taken, such as "idle run, at 12 s", for use in error messages.
     pub when: String,
     pub world: World,
     pub progress: Progress,
 }
 
-/// Observes paths and samples moments from them.
+/// Collects snapshots of the simulation while a lesson's scripts run, so that its questions can be tested in those
+/// states. It keeps one after each completed lesson step, plus a random sample.
 pub(super) struct Moments<'a> {
     lesson: &'a Lesson,
     begin: &'a Progress,
     rng: fastrand::Rng,
-    /// The number of random moments kept per path, in addition to step completions.
+    /// The number of randomly sampled snapshots kept per script run, in addition to those taken when a lesson step
+    /// completes.
     most: usize,
     path: String,
-    /// Which steps are complete on the current path.
+    /// For each lesson step, by index, whether it is complete in the current script run.
     done: Vec<bool>,
     seen: usize,
     drawn: Vec<Moment>,
@@ -35,7 +37,8 @@ impl<'a> Moments<'a> {
         Self { lesson, begin, rng, most, path, done, seen: 0, drawn, kept }
     }
 
-    /// Starts a new path.
+    /// Starts sampling a new run from the lesson's initial state, and keeps the snapshots of the previous run. `name`
+    /// identifies the run in error messages.
     pub fn start_path(&mut self, name: impl Into<String>) {
         self.kept.append(&mut self.drawn);
         self.path = name.into();
@@ -43,8 +46,8 @@ impl<'a> Moments<'a> {
         self.seen = 0;
     }
 
-    /// Observes the next state of the path. Keeps it if a step has just completed, and otherwise applies reservoir
-    /// sampling.
+    /// Considers the current state of a script run for a snapshot. Always keeps it if a lesson step has just completed,
+    /// and otherwise uses reservoir sampling. Does nothing if the sample size is 0.
     pub fn observe(&mut self, world: &World, evidence: &Evidence) {
         if self.most == 0 {
             return;

@@ -17,7 +17,9 @@ use crate::{
 };
 
 impl Check<'_> {
-    /// Asks every question at the point where an interview asks it, and at sampled moments of every path.
+    /// Generates and checks each of the lesson's questions in the state where an interview asks it: `begin`, or `end`
+    /// (after a correct solution) for a question marked `at_end`. Also checks each in a random sample of the snapshots
+    /// in `moments`.
     pub(super) fn questions(&mut self, begin: &Moment, end: Option<&Moment>, moments: &[Moment], seed: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             let Some(home) = (if template.at_end { end } else { Some(begin) }) else { continue };
@@ -28,7 +30,8 @@ impl Check<'_> {
         }
     }
 
-    /// Checks the interview follow-ups, which repeat a question on an idle cluster with one setting changed.
+    /// Checks the interview follow-ups, which repeat a question on an idle cluster with one setting changed. `first` is
+    /// the lesson's initial state without that change, used to see whether each follow-up differs from its original.
     pub(super) fn follow_ups(&mut self, first: &Moment, seed: u64) {
         let lesson = self.lesson;
         let mut options: Vec<&String> = lesson.quizzes.iter().filter_map(|template| template.follow.as_ref()).collect();
@@ -58,7 +61,8 @@ impl Check<'_> {
         }
     }
 
-    /// Whether a follow-up differs from the original question in its text, its options or its correct answer.
+    /// Whether the question differs in its text, options or correct answer between two simulation states: `first`, the
+    /// original cluster, and `second`, the follow-up's cluster with one setting changed.
     fn follow_up_differs(&self, template: &Template, first: &Moment, second: &Moment, seed: u64) -> bool {
         let [first, second] = [first, second].map(|Moment { world, progress, .. }| {
             let facts = progress.variables(self.lesson);
@@ -85,7 +89,8 @@ impl Check<'_> {
         }
     }
 
-    /// Asks only the questions whose pinned case has not occurred yet.
+    /// Starts the lesson on an extra `seed`, and checks only the questions whose pinned case has not occurred yet. A
+    /// pinned case is the situation in which a question's answer was confirmed against Apache Kafka.
     pub(super) fn search_pinned_cases(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
         let mut world = World::new(scenario, seed);
@@ -102,7 +107,8 @@ impl Check<'_> {
         }
     }
 
-    /// Checks that a question is available at the point where an interview asks it.
+    /// Checks the lesson's question number `i` in `home`, the state in which an interview asks it, and reports a
+    /// problem if it cannot be asked there. `cluster` describes the seed and settings for error messages.
     fn check_available_in_interview(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
             let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
@@ -111,8 +117,9 @@ impl Check<'_> {
         }
     }
 
-    /// Asks and checks one question at `moment`. If the question cannot be asked then, returns the unmet precondition
-    /// as the error.
+    /// Generates the lesson's question number `i` in the simulation state `moment`, and reports any problem with it.
+    /// `cluster` describes the seed and settings for error messages. Returns `Err` with the unmet precondition only if
+    /// the question cannot be asked in that state.
     fn question(
         &mut self,
         i: usize,
@@ -143,7 +150,8 @@ impl Check<'_> {
         Ok(())
     }
 
-    /// Checks that grading accepts the correct answer and rejects every near miss.
+    /// Checks that grading accepts the question's correct answer and rejects each of its sample wrong answers. `when`
+    /// describes the seed and simulation state for error messages.
     fn check_grading(&mut self, template: &Template, question: &Question, when: &str) {
         let key = format!("quiz.{}", template.name);
         if !question.is_right(&question.right()) {
@@ -195,7 +203,8 @@ impl Check<'_> {
         self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
-    /// Whether every case pinned to Kafka's answer has occurred.
+    /// Whether each question whose answer was confirmed against Apache Kafka has been checked at least once in the
+    /// confirmed situation (its pinned case).
     pub(super) fn all_pinned_cases_occurred(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))
@@ -212,7 +221,7 @@ impl Check<'_> {
     }
 }
 
-/// Returns up to `most` moments, sampled randomly by `seed`.
+/// Returns up to `most` of the simulation snapshots in `moments`, chosen at random using `seed`.
 fn sample(moments: &[Moment], most: usize, seed: u64) -> impl Iterator<Item = &Moment> {
     let mut order: Vec<usize> = (0..moments.len()).collect();
     random::shuffle(&mut fastrand::Rng::with_seed(seed), &mut order);

@@ -59,8 +59,9 @@ impl Check<'_> {
         self.follow_ups(&begin, seed);
     }
 
-    /// Runs a script and checks its outcome. Returns the resulting world and progress, or `None` if the script failed
-    /// to run.
+    /// Runs one of the lesson's solution scripts on a copy of `world`, and reports a problem unless it meets or fails
+    /// the goals as it declares. `moments` collects snapshots along the way. Returns the final simulation and learner
+    /// progress, or `None` if the script could not run.
     fn script(
         &mut self,
         script: &Script,
@@ -117,14 +118,16 @@ impl Check<'_> {
     }
 }
 
-/// Advances a copy of the world without any action, calling `look` periodically.
+/// Runs a copy of `world` for 30 simulated seconds without any action, like a learner who only watches. Calls `look`
+/// periodically with the simulation and the observations so far.
 pub(super) fn idle(world: &World, progress: &Progress, mut look: impl FnMut(&World, &Evidence)) {
     let (mut world, mut evidence) = (world.clone(), progress.evidence.clone());
     fork::run(&[IDLE.into()], &progress.facts, &mut world, &mut evidence, &mut Reveal::default(), Some(&mut look))
         .expect("time passes");
 }
 
-/// Executes a script's lines as a learner would.
+/// Runs the `lines` of a lesson script on `world` as a learner would, including answering questions, and updates
+/// `progress`. Calls `look` after each action and periodically during waits. Fails if a line cannot be run.
 fn perform(
     lesson: &Lesson,
     lines: &[String],

@@ -5,7 +5,8 @@ use lab_core::goal::Evidence;
 use super::Check;
 use crate::{Lesson, Variables, fill::sentences};
 
-/// The sentences not shown so far, each with its section key.
+/// The sentences of a lesson that could not be shown yet, because their placeholders never all had values. Each entry
+/// is (key of the lesson section, sentence).
 #[derive(Default)]
 pub(super) struct UnshownSentences(Vec<(String, String)>);
 
@@ -19,7 +20,8 @@ impl UnshownSentences {
         Self(texts.collect())
     }
 
-    /// Removes the sentences that can be shown now.
+    /// Removes from the list each sentence whose placeholders all have values now. The values come from `facts` and
+    /// from the lesson's live variables, evaluated on `evidence`.
     pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();
@@ -28,7 +30,7 @@ impl UnshownSentences {
         }
     }
 
-    /// Keeps only the sentences that `other` has not shown either.
+    /// Merges the result of another seed: keeps only the sentences that were never shown in `other` either.
     pub fn intersect(&mut self, other: &Self) {
         self.0.retain(|sentence| other.0.contains(sentence));
     }

@@ -23,7 +23,7 @@ impl Check<'_> {
     }
 }
 
-/// A section in lower case, without its markup.
+/// Returns the paragraphs, list items and heading of the lesson section `key` as one lower-case string without markup.
 fn plain_text(words: &Words, key: &str) -> String {
     let texts = words.paragraphs(key).iter().chain(words.items(key)).map(String::as_str).chain([words.heading(key)]);
     let pieces = texts.flat_map(|text| inline(text).into_iter().chain([Inline::Plain("\n".into())]));
