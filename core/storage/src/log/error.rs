@@ -9,7 +9,8 @@ use crate::disk::DiskError;
 /// Maximum number of invalid records listed in a batch's error message.
 const MAX_RECORDS_IN_MESSAGE: usize = 3;
 
-/// The reason that a batch was not appended. The log is unchanged after any of these errors.
+/// The reason that a batch was not appended to a log. A leader's log is unchanged after any of these errors, but a
+/// follower may already have appended earlier batches of the same fetch.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum AppendError {
     /// A retry of one of the producer's last five batches (KIP-98). The response reports success with the original
