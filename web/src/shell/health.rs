@@ -19,7 +19,8 @@ pub(crate) struct HealthLineProps {
     pub snapshot: Rc<Snapshot>,
     /// The partition on screen. If a problem affects several partitions, the status line names this one.
     pub focus: TopicPartition,
-    /// A description of the current animation, shown after the status while the cluster is healthy.
+    /// Extra text that describes the animation now playing in the cluster diagram. It follows the health status, and is
+    /// shown only while the cluster is healthy.
     #[prop_or_default]
     pub note: Option<String>,
     /// Whether the line ends with a button that opens the inspector's Why tab.

@@ -9,8 +9,8 @@ use crate::memory;
 #[derive(Properties, PartialEq)]
 pub struct OneTabProps {
     pub address: AttrValue,
-    /// The lesson or interview to show. It is unmounted while it continues in another tab, and remounted from stored
-    /// progress when the user returns.
+    /// The lesson or interview to show. It is hidden while the user continues it in another browser tab. When the user
+    /// returns to this tab, it is rebuilt from the stored progress.
     pub children: Html,
 }
 

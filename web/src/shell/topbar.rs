@@ -72,7 +72,8 @@ fn tool(label: &'static str, icon: Html, onclick: Callback<MouseEvent>) -> Html 
     html! { <button class="sb-tool" aria-label={label} title={label} {onclick}>{ icon }<span>{ label }</span></button> }
 }
 
-/// Renders the name of the current section and the link to all lessons.
+/// Renders the top bar's label for the current mode ("Sandbox", "Live cluster" or "Attached cluster"), followed by a
+/// link to the course page.
 fn lessons_nav(snapshot: &Snapshot) -> Html {
     let place = match () {
         () if snapshot.no_faults.is_some() => html! { <b>{ "Attached cluster" }</b> },

@@ -12,7 +12,7 @@ use super::{
 #[derive(Properties, PartialEq)]
 pub(crate) struct ArticleListProps {
     pub chapter: Chapter,
-    /// The name of the article to scroll to and highlight.
+    /// The name of the reference entry (a glossary term, setting or error) to scroll to and highlight.
     #[prop_or_default]
     pub target: Option<&'static str>,
     /// Limits the list to the articles with these names.

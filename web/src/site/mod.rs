@@ -39,8 +39,8 @@ fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Scrolls a newly opened page to the top. Moves the focus to `heading` if the link that opened the page no longer
-/// exists.
+/// Scrolls a newly opened page to the top. If no element has the keyboard focus, as when the clicked link was removed
+/// with the old page, focuses `heading`.
 fn show_top(heading: &NodeRef) {
     gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
     let has_lost_focus = gloo::utils::document().active_element().is_none_or(|active| active.tag_name() == "BODY");

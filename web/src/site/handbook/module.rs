@@ -22,7 +22,7 @@ use crate::{
 
 #[derive(Properties, PartialEq)]
 pub(super) struct ModulePageProps {
-    /// The module's name in the course.
+    /// The name of the course module whose handbook page is shown, such as "KRaft controllers".
     pub module: String,
     /// The name of the comparison table on this page to scroll to, or empty for none.
     pub target: String,

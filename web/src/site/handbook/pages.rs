@@ -8,7 +8,7 @@ use yew::prelude::*;
 
 use crate::library;
 
-/// The name under which the site's HTML lists the handbook's content among its downloadable files.
+/// The key passed to `library::download` to fetch the handbook's content.
 const FILE: &str = "handbook/";
 
 static PAGES: OnceLock<Vec<Page>> = OnceLock::new();

@@ -54,7 +54,8 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     Title = 100,
-    /// One of a lesson's key terms, or an alias of a glossary term, setting or error.
+    /// A name that the item is also found by: one of a lesson's key terms, or an alias of a glossary term, setting or
+    /// error.
     Term = 85,
     Keyword = 50,
     /// Supporting text, such as a description or the name of the course module that contains a lesson.

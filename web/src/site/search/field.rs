@@ -8,7 +8,8 @@ use yew::prelude::*;
 use super::{MAX_QUERY_CHARS, results::Results};
 use crate::{hooks::use_keys, icon::Glyph, settings::Settings};
 
-/// CSS selector for the screens on which `/` opens search. On other screens, `/` opens the console.
+/// The CSS selector that matches the pages on which the `/` key focuses the search field. On other pages, that key
+/// opens the console.
 const SLASH_SCREENS: &str = ".hm-page, .ls-frame, .co-page, .hb-page";
 
 #[derive(Properties, PartialEq)]
