@@ -22,8 +22,8 @@ use super::MarkerPart;
 #[derive(Clone, Debug)]
 pub enum Effect {
     Answer(Reply, GroupResponse),
-    /// The results for some groups of a multi-group request are ready. The number is the id of the pending response
-    /// that collects them.
+    /// Partial results for a DeleteGroups or OffsetFetch request that covers several groups. The `u64` identifies the
+    /// pending response to add them to.
     Gathered(u64, Part),
     /// The result of writing a transaction marker to a `__consumer_offsets` partition.
     Marked(MarkerPart, Result<(), ErrorCode>),
@@ -50,16 +50,19 @@ pub enum Continuation {
     Nothing,
     /// Send the response. If the write failed, first convert it to an error response.
     Answer(Reply, GroupResponse),
-    /// The write is the first record of `group`, which a JoinGroup request has just created. Remove the group if the
-    /// write fails.
+    /// Remove `group` from memory if the write failed. Used for the first record of a group that a JoinGroup request
+    /// has just created.
     NewGroup { group: String },
     /// Distribute the leader's assignment to the members.
     Assignment { group: String, generation: i32, assignments: BTreeMap<String, Bytes> },
-    /// Complete the rejoin of a static member that got a new id without a rebalance (KIP-345).
+    /// Respond to the JoinGroup request of a static member that rejoined under a new member id without a rebalance
+    /// (KIP-345).
     StaticRejoin(Box<StaticRejoin>),
-    /// Add `part`, the results for some groups of a multi-group request, to the pending response whose id is `gather`.
+    /// Add the partial results `part` to the pending DeleteGroups or OffsetFetch response. `gather` is the id of that
+    /// response.
     Part { gather: u64, part: Part },
-    /// Report the result of writing a transaction marker.
+    /// Report the result of writing a transaction marker to the broker, which needs it for the WriteTxnMarkers
+    /// response.
     Marked(MarkerPart),
 }
 

@@ -35,9 +35,11 @@ pub enum Gathered {
 }
 
 impl GroupCoordinator {
-    /// Handles OffsetFetch for several groups. If `stable` is set, the response includes offsets that are written but
-    /// not yet replicated, and is delayed until they are. `may` returns whether the client is authorized to describe a
-    /// group or topic.
+    /// Handles OffsetFetch for one or more groups. `may` returns whether the client is authorized to describe a group
+    /// or topic.
+    ///
+    /// If `stable` is set, the latest written offsets are read, and the response waits until they are replicated. A
+    /// partition with an offset in an open transaction then gets `UNSTABLE_OFFSET_COMMIT`.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,

@@ -104,8 +104,8 @@ impl Offsets {
         self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
     }
 
-    /// Returns (group id, partition, topic id) for every offset commit, including those in open transactions. Used to
-    /// find the offsets to remove when a topic is deleted.
+    /// Returns the group id, partition and topic id of every stored offset, including those in open transactions. When
+    /// a topic is deleted, the caller searches these for offsets to remove.
     pub(super) fn deletable(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
         let written = self.latest.iter().flat_map(|(group, offsets)| {
             offsets.iter().map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))
@@ -113,7 +113,8 @@ impl Offsets {
         written.chain(self.in_transactions())
     }
 
-    /// The partitions for which a group has an offset, written or in an open transaction.
+    /// Returns the partitions for which `group` has committed an offset. Includes commits that are not yet replicated
+    /// or are in an open transaction.
     pub(super) fn partitions_of(&self, group: &str) -> BTreeSet<&TopicPartition> {
         let pending = self.in_transactions().filter(|(of, ..)| *of == group).map(|(_, partition, _)| partition);
         self.latest.get(group).into_iter().flat_map(BTreeMap::keys).chain(pending).collect()

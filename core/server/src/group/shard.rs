@@ -47,9 +47,11 @@ impl Shard {
         &self.offsets
     }
 
-    /// Removes a group and returns it. If it still has offsets, an empty group with the same id replaces it, because
-    /// expiration and DeleteGroups find offsets only through their group. This happens with logs from release 0.2.0, in
-    /// which a deleted group could have offsets in an open transaction.
+    /// Removes the group `id` and returns it, or `None` if it does not exist.
+    ///
+    /// If offsets of the group remain, an empty group takes its place, so that expiration and DeleteGroups can still
+    /// find them. Logs written by release 0.2.0 can contain such offsets, because it could delete a group with offsets
+    /// in an open transaction.
     fn remove_group(&mut self, id: &str, now_ms: i64) -> Option<ClassicGroup> {
         if self.offsets.partitions_of(id).is_empty() {
             self.groups.remove(id)

@@ -20,8 +20,8 @@ use super::{
 };
 use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 
-/// Identifies one transaction marker of a pending WriteTxnMarkers request, so that the result of writing it can be
-/// reported: the request's connection, and the marker's index among the request's writes.
+/// Identifies one marker write of a pending WriteTxnMarkers request. `conn` is the request's connection, and `part` is
+/// the index of the write within the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerPart {
     pub conn: ConnId,
@@ -29,9 +29,11 @@ pub struct MarkerPart {
 }
 
 impl GroupCoordinator {
-    /// Handles TxnOffsetCommit. `response` is prefilled with the request's partitions in the same order, and those that
-    /// already have an error are skipped. `guard` is the verification token, present if the transaction coordinator
-    /// confirmed that the group's `__consumer_offsets` partition is in the transaction.
+    /// Handles TxnOffsetCommit by passing it to the group's `__consumer_offsets` partition.
+    ///
+    /// `response` is prefilled with the request's partitions in the same order. Those that already have an error are
+    /// skipped. `guard` is `Some` if the transaction coordinator has verified that the `__consumer_offsets` partition
+    /// is part of the transaction.
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -49,8 +51,9 @@ impl GroupCoordinator {
         }
     }
 
-    /// Writes a transaction marker to a `__consumer_offsets` partition, which commits or aborts the transaction's
-    /// pending offsets (`completeTransaction`). The result is reported later as `Effect::Marked`, tagged with `part`.
+    /// Commits or aborts a transaction's pending offsets by writing its marker to `partition` of `__consumer_offsets`
+    /// (`completeTransaction`). The result arrives later in an `Effect::Marked`, which carries `part` to identify this
+    /// write.
     pub fn complete_transaction(
         &mut self,
         ctx: &mut Ctx,

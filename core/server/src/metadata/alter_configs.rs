@@ -48,7 +48,8 @@ impl ResourceResult {
 
 /// An AlterConfigs or IncrementalAlterConfigs request.
 pub trait AlterRequest: Request {
-    /// Whether the request replaces a resource's entire configuration.
+    /// Whether the request replaces a resource's entire configuration: true for AlterConfigs, false for
+    /// IncrementalAlterConfigs.
     const WHOLE: bool;
 
     fn changes(&self) -> Vec<ResourceChange>;
@@ -154,8 +155,8 @@ pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Returns the comma-separated list `current` after the items of the list `asked` are added (`operation` is APPEND) or
-/// removed (SUBTRACT). `current` is `None` if the config has no value (Kafka:
+/// Applies an APPEND or SUBTRACT `operation` to a comma-separated config value, and returns the new value. `current` is
+/// the old value, if any, and `asked` lists the items to add or remove (Kafka:
 /// `ConfigurationControlManager.incrementalAlterConfigResource`).
 pub fn changed_list(current: Option<&str>, operation: i8, asked: &str) -> String {
     let mut items: Vec<&str> = current.map_or_else(Vec::new, split);

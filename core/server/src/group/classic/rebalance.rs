@@ -82,9 +82,10 @@ impl ClassicGroup {
         self.set_timer(env, GroupTimerKind::Join, delay.delay_ms);
     }
 
-    /// Handles the expiry of the timer for members to send JoinGroup, normally by starting the next generation. In the
-    /// first rebalance of an empty group, waits longer instead if a member has just joined and the rebalance timeout
-    /// allows it (`tryCompleteInitialRebalanceElseSchedule`).
+    /// Handles the expiry of the join timer, which normally ends the join phase and starts the next generation.
+    ///
+    /// The first rebalance of an empty group is an exception. If a member joined during the last delay, the group waits
+    /// again for more members, up to the rebalance timeout (`tryCompleteInitialRebalanceElseSchedule`).
     pub(in crate::group) fn join_timed_out(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         if let Some(InitialDelay { delay_ms, remaining_ms }) = self.initial_delay
             && self.new_member_added
