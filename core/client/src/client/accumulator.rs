@@ -31,7 +31,8 @@ pub(super) struct Batch {
     pub(super) not_before_ms: u64,
     /// The producer ID, producer epoch and base sequence, assigned when the batch is first sent.
     pub(super) numbered: Option<(i64, i16, i32)>,
-    /// The trace event of the batch's first record, or of its latest state change.
+    /// The trace event to report as the cause of this batch's next event. It is the event of the batch's first record,
+    /// or of its latest state change.
     pub(super) cause: Option<EventId>,
 }
 
@@ -53,8 +54,8 @@ impl Batch {
         }
     }
 
-    /// Decodes the batch's first few records, for display. Returns none if the batch is still open and larger than
-    /// `MAX_PREVIEWED_BYTES`.
+    /// Decodes the batch's first few records, for display. Returns an empty list if the batch is still open and larger
+    /// than `MAX_PREVIEWED_BYTES`.
     pub(super) fn preview(&self) -> Vec<RecordPreview> {
         let bytes = match &self.content {
             Content::Sealed(bytes) => bytes.clone(),

@@ -66,7 +66,7 @@ pub struct ProducerConfig {
     /// Makes the producer transactional. Requires `acks` and `enable_idempotence` at their defaults.
     pub transactional_id: Option<String>,
     pub transaction_timeout_ms: i32,
-    /// The time from a transaction's first record until the simulated application commits it.
+    /// How long a simulated transactional producer keeps each transaction open, measured from its first record.
     pub transaction_ms: u64,
     /// Aborts one in this many transactions. 0 aborts none.
     pub aborts: u64,
@@ -154,7 +154,7 @@ pub struct ConsumerConfig {
     pub default_api_timeout_ms: u64,
     /// The subscribed topics. The consumer reads all their partitions, or those that its group assigns to it.
     pub topics: Vec<String>,
-    /// Additional, manually assigned partitions.
+    /// Individual partitions to read in addition to those of `topics`. Used only by a consumer without a group.
     pub partitions: Vec<TopicPartition>,
     pub auto_offset_reset: OffsetReset,
     /// `isolation.level=read_committed`: records of open or aborted transactions are not returned.

@@ -32,7 +32,8 @@ pub use producer::{Delivery, Producer, Record, SendError};
 pub use registry::{Client, ClientConfig, Results, client_settings};
 pub use settings::{CONSUMER_SETTINGS, PRODUCER_SETTINGS};
 
-/// A consumed position and the leader epoch of the last record, or -1 if the epoch is unknown (`OffsetAndMetadata`).
+/// The offset of the next record to consume, with the leader epoch of the last consumed record (`OffsetAndMetadata`).
+/// The epoch is -1 if unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct OffsetAndEpoch {
     offset: i64,

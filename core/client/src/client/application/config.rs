@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::client::{CONSUMER_SETTINGS, ConsumerConfig, PRODUCER_SETTINGS, ProducerConfig};
 
-/// The settings that [`ApplicationConfig::set`] accepts. The last five are specific to Kafka Lab.
+/// The names of the settings that [`ApplicationConfig::set`] accepts. The last five are specific to Kafka Lab; the
+/// others are Kafka's consumer and producer settings.
 pub const APPLICATION_SETTINGS: [&str; 22] = [
     "auto.offset.reset",
     "batch.size",

@@ -36,10 +36,11 @@ pub struct Application {
     given: VecDeque<FetchedRecord>,
     /// The first offset of the last poll, by partition.
     given_from: BTreeMap<TopicPartition, i64>,
-    /// The offsets that the current transaction commits.
+    /// The consumer offsets that were added to the current transaction. They become the group's committed offsets if it
+    /// commits.
     read_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
-    /// The producer's count of failed records at the last poll. A higher count after flushing means that some output
-    /// was not delivered.
+    /// The number of records that the producer had failed to deliver when the application last polled. If the number is
+    /// higher after a flush, some output of that poll was not delivered.
     failed_before: u64,
     /// The number of simulated side effects outside Kafka. Processing a record counts as one, like charging a payment.
     effects: u64,
@@ -49,7 +50,7 @@ pub struct Application {
     worked_to: BTreeMap<TopicPartition, i64>,
     committed: u64,
     aborted: u64,
-    /// Records polled since the driver last collected the results.
+    /// The records polled since the last call to `take_results`, which returns them.
     read: Vec<FetchedRecord>,
     closing: bool,
     /// The fatal error, if any.

@@ -20,7 +20,7 @@ const SOURCE: &str = "source";
 pub(super) enum State {
     /// Waiting for records.
     Polling,
-    /// Processing the first record, until `done_ms`.
+    /// Processing the polled records one at a time. The current record finishes at `done_ms`.
     Working { done_ms: u64 },
     /// The transaction is being committed or aborted.
     Ending,
@@ -132,7 +132,8 @@ impl Application {
         }
     }
 
-    /// Starts the commit once all polled records are processed. Always returns `true`, so that the loop continues.
+    /// Ends the processing of one poll's records. With exactly-once, starts committing the transaction with the
+    /// consumed offsets. Otherwise flushes the producer. Always returns `true`, so that the loop continues.
     fn finish(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if self.exactly_once {
             if let Some(offsets) = self.consumer.group_offsets() {
@@ -164,9 +165,8 @@ impl Application {
         true
     }
 
-    /// Seeks the consumer back to the first records of the last poll, so that they are processed again. These offsets
-    /// equal the group's committed offsets, but are not fetched, because a deposed coordinator could return stale
-    /// values.
+    /// Seeks the consumer back to where the last poll started, so that its records are processed again. The offsets are
+    /// remembered locally instead of fetched from the group, because a former coordinator could return stale ones.
     fn rewind(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
             // The seek fails for a revoked partition, which another member will process.

@@ -49,7 +49,8 @@ pub enum OffsetCommits {
 }
 
 impl OffsetCommits {
-    /// Parses the name used in scenarios.
+    /// Parses a commit strategy from its name in a scenario, such as `after` or `on-revoke`. Returns `None` for an
+    /// unknown name.
     pub fn parse(text: &str) -> Option<Self> {
         Some(match text {
             "never" => Self::Never,

@@ -12,8 +12,9 @@ use crate::client::{
 };
 
 impl Consumer {
-    /// Returns whether the application is inside `poll()`, or else when it last polled. Without a simulated
-    /// application, a closing consumer counts as inside `poll()`, because its caller has finished processing.
+    /// Returns `Poll::Inside` if the application is in a call to `poll()`, and otherwise `Poll::Outside` with the time
+    /// of its last poll. A closing consumer without a simulated application counts as inside, because its caller has
+    /// finished processing.
     pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),

@@ -232,8 +232,8 @@ impl Consumer {
 /// The aborted transactions in a fetch response (`CompletedFetch.abortedProducerIds`). Their records remain in the log,
 /// and a `read_committed` consumer skips them.
 struct Aborted {
-    /// The (first offset, producer ID) of each aborted transaction that starts after the batches seen so far, highest
-    /// offset first.
+    /// The aborted transactions that the scan of the response has not reached yet, as (first offset, producer ID).
+    /// Sorted in descending order, so that the next one is last.
     ahead: Vec<(i64, i64)>,
     producers: BTreeSet<i64>,
 }

@@ -49,9 +49,10 @@ pub struct FetchedRecord {
 #[derive(Clone, Debug)]
 enum Tag {
     Metadata,
-    /// The partitions and their requested timestamps, to detect a seek while the request was in flight.
+    /// A ListOffsets request, with the timestamp requested for each partition. The timestamps reveal whether a seek
+    /// happened while the request was in flight.
     ListOffsets(Vec<(TopicPartition, i64)>),
-    /// The partitions and their fetch offsets.
+    /// A Fetch request, with the offset requested for each partition.
     Fetch(Vec<(TopicPartition, i64)>),
 }
 

@@ -16,9 +16,10 @@ type Offsets = BTreeMap<TopicPartition, OffsetAndEpoch>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pool {
-    /// Unfinished records in the order of the poll. Those in progress come first.
+    /// The polled records that are not finished yet, in the order that `poll()` returned them. Those that a worker is
+    /// processing are at the front.
     tasks: VecDeque<Task>,
-    /// The offset after the highest finished record of this poll, for each partition.
+    /// For each partition, one more than the highest offset that a worker has finished since the last poll.
     finished: Offsets,
 }
 
@@ -53,8 +54,8 @@ impl Pool {
         self.tasks.iter_mut().take(config.workers.max(1)).map(start).min()
     }
 
-    /// Removes the first record that finishes at `done_ms`, and returns its partition and offset. `done_ms` must be a
-    /// time that [`Self::start_records`] returned.
+    /// Marks one record as processed, and returns its partition and offset. The record is the first whose processing
+    /// ends at `done_ms`, which must be a time that [`Self::start_records`] returned.
     pub(super) fn finish_record(&mut self, done_ms: u64) -> (TopicPartition, i64) {
         let index = self.tasks.iter().position(|task| task.done_ms == Some(done_ms));
         let task = index.and_then(|index| self.tasks.remove(index)).expect("a record is finished at this time");

@@ -16,14 +16,15 @@ const EARLIEST: i64 = -2;
 pub(super) struct Position {
     /// The offset of the next fetch. `None` if it must be looked up.
     pub(super) fetch_offset: Option<i64>,
-    /// The ListOffsets timestamp used to look up `fetch_offset`. `None` if there is no reset policy.
+    /// The timestamp to send in ListOffsets when `fetch_offset` is unknown: `EARLIEST`, `LATEST` or a Unix time. `None`
+    /// if `auto.offset.reset` is `none`.
     pub(super) reset_to: Option<i64>,
-    /// The offset of the fetch in flight.
+    /// The offset requested by the Fetch request in flight, or `None` if there is no such request.
     pub(super) asked: Option<i64>,
     /// Records fetched but not yet returned to the application.
     pub(super) records: VecDeque<FetchedRecord>,
-    /// The offsets at which the timestamp type changes within the latest fetched records. The flag is `true` for
-    /// LogAppendTime.
+    /// The timestamp types of the most recently fetched records, with one entry for each change of type. An entry is
+    /// (first offset, whether the type is LogAppendTime).
     timestamp_types: Vec<(i64, bool)>,
     /// Whether the application paused the partition (`KafkaConsumer.pause`).
     pub(super) paused: bool,
@@ -34,7 +35,8 @@ pub(super) struct Position {
     /// The high watermark from the last fetch response, or -1 before the first.
     pub(super) high_watermark: i64,
     pub(super) busy: bool,
-    /// The error in the record at `fetch_offset`, if it is corrupt. Fetching stops until the application seeks past it.
+    /// The decoding error, if the record at `fetch_offset` is corrupt. The partition is not fetched again until the
+    /// application seeks past that record.
     pub(super) unreadable: Option<BatchError>,
     pub(super) failures: u32,
     pub(super) not_before_ms: u64,
