@@ -43,7 +43,7 @@ macro_rules! error_codes {
                 }
             }
 
-            /// Returns a description in lower case, without a full stop.
+            /// Returns a short description of the error, in lower case and without a full stop.
             pub const fn message(self) -> &'static str {
                 match self {
                     $(Self::$variant => $message,)*

@@ -15,8 +15,8 @@ use super::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHead {
     pub api_key: ApiKey,
-    /// The requested version, which may be unsupported. Each API has its own way of responding to an unsupported
-    /// version.
+    /// The API version of the request. It is not validated here, because each API responds to an unsupported version in
+    /// its own way.
     pub api_version: i16,
     pub correlation_id: i32,
     pub client_id: Option<String>,
@@ -49,7 +49,8 @@ pub fn decode_body<M: Message>(version: i16, body: &Bytes) -> Result<M, DecodeEr
     M::decode(version, &mut Reader::new(body))
 }
 
-/// Encodes a request frame. Panics if `version`, which the caller chose, cannot carry the request.
+/// Encodes a request frame as pieces to send in order. Panics if the request cannot be encoded in `version`. Use
+/// [`try_request_parts`] to get an error instead.
 pub fn request_parts<R: Request>(version: i16, correlation_id: i32, client_id: &str, request: &R) -> Vec<Part> {
     let parts = try_request_parts(version, correlation_id, client_id, request);
     parts.unwrap_or_else(|error| panic!("version {version}: {error} in {request:?}"))
@@ -84,8 +85,9 @@ pub fn encode_error_text<R: Request>(version: i16, error: &EncodeError) -> Strin
     format!("cannot encode the {} request (version {version}): {cause}", R::KEY.name())
 }
 
-/// Encodes the response frame for a request of type `R`. Fields that `version` lacks are omitted ([`Writer::lenient`]).
-/// Panics if `version` does not exist, which cannot happen for a request that was decoded.
+/// Encodes the response to a request of type `R` as pieces of a frame, to send in order. Fields that `version` does not
+/// have are omitted ([`Writer::lenient`]). Panics if the API has no such version, which cannot happen once the request
+/// has been decoded.
 pub fn response_parts<R: Request>(version: i16, correlation_id: i32, response: &R::Response) -> Vec<Part> {
     let header = ResponseHeader { correlation_id };
     let parts = parts(Writer::lenient(), R::KEY.response_header_version(version), &header, version, response);

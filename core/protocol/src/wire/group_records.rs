@@ -7,11 +7,12 @@ use lab_derive::Message;
 
 use super::schema::Schema;
 
-/// The schemas of the record types in `__consumer_offsets`. Each key's schema is followed by that of its value.
+/// The schemas of the records in `__consumer_offsets`: for each record type, the key's schema and then the value's.
 pub const SCHEMAS: &[&Schema] =
     &[OffsetCommitKey::SCHEMA, OffsetCommitValue::SCHEMA, GroupMetadataKey::SCHEMA, GroupMetadataValue::SCHEMA];
 
-/// The key of a committed offset, written as type 1. Type 0, which Kafka wrote until 0.9, is also read.
+/// The key of an offset commit record in `__consumer_offsets`. It is written with record type 1. Record type 0, which
+/// Kafka wrote until 0.9, is also accepted when reading.
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 1, versions = "0", flexible = "none")]
 pub struct OffsetCommitKey {

@@ -119,7 +119,7 @@ impl OffsetFetchRequest {
     /// The first version that carries several groups (KIP-709).
     pub const BATCHED_SINCE: i16 = 8;
 
-    /// Builds the request for all committed offsets of one group for `version`.
+    /// Builds a request for all committed offsets of one group, using the fields that `version` supports.
     pub fn for_group(version: i16, group_id: &str) -> Self {
         let group_id = group_id.to_owned();
         if version >= Self::BATCHED_SINCE {

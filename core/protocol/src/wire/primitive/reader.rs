@@ -10,7 +10,8 @@ pub struct Reader<'a> {
     frame: &'a Bytes,
     /// The unread part of the frame, or of the current tagged field.
     left: &'a [u8],
-    /// The position in the frame at which `left` ends.
+    /// The position in the frame at which the unread bytes (`left`) end: the end of the frame, or of the current tagged
+    /// field.
     end: usize,
 }
 
@@ -141,8 +142,8 @@ impl<'a> Reader<'a> {
         Ok(usize::try_from(self.i16()?).ok())
     }
 
-    /// Reads the header of a tagged field and confines further reads to that field until [`Self::end_tag`]. Returns
-    /// (tag number, end position of the enclosing data); pass the latter to `end_tag`.
+    /// Reads the header of a tagged field, and limits further reads to that field's content. Returns (tag number,
+    /// previous read limit). Pass the limit to [`Self::end_tag`] to continue after the field.
     pub fn begin_tag(&mut self) -> Result<(u32, usize), DecodeError> {
         let tag = self.uvarint()?;
         let len = self.uvarint()? as usize;
