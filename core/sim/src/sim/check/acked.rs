@@ -17,8 +17,8 @@ use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMa
 pub(super) struct Acked {
     /// The acknowledged batches, by partition and base offset.
     batches: BTreeMap<TopicPartition, SharedMap<i64, Batch>>,
-    /// The offset at which each record was acknowledged, by producer and partition. The inner key is the record's
-    /// handle, a number that increases in send order.
+    /// For each producer and partition, maps a record's handle to the offset at which it was acknowledged. A handle is
+    /// a number that increases in send order.
     order: BTreeMap<(NodeId, TopicPartition), SharedMap<u64, i64>>,
     /// For each leader replica, the leader epoch in which its log was last checked. The check runs once per epoch.
     looked: BTreeMap<(NodeId, PartitionKey), i32>,

@@ -37,10 +37,10 @@ pub(super) struct Committed {
     /// Maps each partition name to the key (topic id and index) of the partition that has it now. Clients identify
     /// partitions by name only.
     names: BTreeMap<TopicPartition, PartitionKey>,
-    /// The offset up to which each replica's log has been compared.
+    /// For each replica, the offset up to which its log has been compared with the partition's committed history.
     compared: BTreeMap<(NodeId, PartitionKey), i64>,
-    /// The replicas that were leaders at their last check. A leader may advance its high watermark and step down within
-    /// one input.
+    /// The replicas that were leaders at their last check. Needed because a leader may advance its high watermark and
+    /// step down between two checks, which would otherwise look as if a follower had advanced it.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
     /// Records written by consume-transform-produce applications whose transactions have ended since the last
@@ -61,7 +61,7 @@ struct CommittedLog {
     transactions: Transactions,
     outputs: Outputs,
     matching: LogMatching,
-    /// Whether compaction may remove records, and with them whole batches.
+    /// Whether the partition has had compaction enabled, so that records and whole batches may be missing from its log.
     is_compacted: bool,
     has_lost: bool,
 }
@@ -83,7 +83,7 @@ struct BatchIdentity {
     producer_id: i64,
     producer_epoch: i16,
     base_sequence: i32,
-    /// The timestamp of the first record, or -1. Compaction may change it.
+    /// The timestamp of the batch's first record, or -1 if it has none. Compaction may change it.
     timestamp: i64,
 }
 
@@ -283,9 +283,11 @@ impl Committed {
         }
     }
 
-    /// Checks that the batch `delivery`, acknowledged at `base_offset` with acks=all, is already below the high
-    /// watermark (`DelayedProduce`). Returns `true` if the durability and ordering checks apply to it: it is in the
-    /// committed history, and the leader had not lost its producer's state.
+    /// Checks that `delivery`, a batch acknowledged at `base_offset` with acks=all, is already below the high watermark
+    /// (`DelayedProduce`).
+    ///
+    /// Returns whether the caller should also check the batch's durability and order. Returns `false` if the batch is
+    /// not in the committed history, or if the leader had lost the producer's state when it appended the batch.
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,
@@ -455,8 +457,9 @@ impl CommittedLog {
         }
     }
 
-    /// Truncates the committed history to offset `from`. Then rebuilds each producer's last sequence number from the
-    /// batches at or after the log start offset `start`, because the leader may have no state for earlier producers.
+    /// Truncates the committed history to offset `from` after an unclean election, and rebuilds each producer's last
+    /// sequence number. Only batches at or after `start`, the new leader's log start offset, are used, because the
+    /// leader may not know earlier producers.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);

@@ -26,12 +26,13 @@ pub(super) struct Compaction {
 struct History {
     records: SharedMap<i64, Written>,
     end: i64,
-    /// The highest offset seen on any replica for each non-transactional producer.
+    /// Maps each non-transactional producer id to the last offset of its newest batch on any replica. Compaction must
+    /// retain that batch.
     producers: BTreeMap<i64, i64>,
     /// The offsets of the tombstones that each replica had after its last cleaning.
     tombstones: BTreeMap<NodeId, Vec<i64>>,
-    /// The last unclean election, as (leader epoch, first offset that may be lost). Only records from that offset
-    /// onwards are checked, because compaction may have removed earlier ones in favour of the lost records.
+    /// The last unclean election, as (new leader epoch, first offset that may be lost). Earlier offsets are no longer
+    /// checked, because compaction may have removed their records when newer values, now lost, superseded them.
     cut: Option<(i32, i64)>,
 }
 

@@ -32,7 +32,8 @@ struct Request {
     groups: BTreeMap<String, Position>,
 }
 
-/// The state of a group's partition of `__consumer_offsets` when the request arrived.
+/// A snapshot of a group's `__consumer_offsets` partition, taken when a DeleteGroups or OffsetDelete request arrives.
+/// Offsets written before that point must stay deleted.
 #[derive(Clone, Copy, Debug)]
 struct Position {
     leader_epoch: i32,

@@ -17,7 +17,8 @@ pub(super) struct Durability {
     voters: BTreeMap<NodeId, Synced>,
 }
 
-/// The progress of scanning the synced bytes of a voter's newest segment.
+/// A cursor over the fsynced part of one voter's metadata log, so that each check reads only the new bytes of the
+/// newest segment.
 #[derive(Clone, Debug, Default)]
 struct Synced {
     segment: String,

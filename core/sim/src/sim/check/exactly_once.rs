@@ -27,9 +27,10 @@ pub(super) struct Output {
 /// transactions end.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outputs {
-    /// The outputs of open transactions, by producer id.
+    /// The result records written by transactions that are still open, by producer id.
     open: BTreeMap<i64, Vec<Output>>,
-    /// The outputs whose transactions ended since the last `take_ended`, each with whether it was committed.
+    /// The result records whose transactions have ended since the last `take_ended`, as (record, whether the
+    /// transaction committed).
     ended: Vec<(Output, bool)>,
 }
 

@@ -97,8 +97,8 @@ impl HighWatermark {
         }
     }
 
-    /// Checks that a replica joining the ISR has every record below offset `committed`, since it may be elected leader
-    /// immediately (`Partition.isFollowerInSync`).
+    /// Checks that the replica in `joined`, which has just joined the ISR, has every record below offset `committed`.
+    /// It needs them because it may be elected leader immediately (`Partition.isFollowerInSync`).
     pub(super) fn joined(&self, joined: Joined, committed: i64, found: &mut Findings) {
         found.cover("a replica joins the ISR");
         let seen = self.replicas.get(&(joined.replica, joined.key));

@@ -116,13 +116,13 @@ pub struct Lost {
     pub leader_epoch: i32,
 }
 
-/// The violations and permitted losses found by the checkers.
+/// The results of the invariant checks: violations, record losses that Kafka permits, and coverage statistics.
 #[derive(Debug, Default)]
 pub struct Findings {
     pub broken: Vec<Broken>,
     pub lost: Vec<Lost>,
-    /// The coverage points that were reached: named situations that must sometimes occur for an invariant to be
-    /// exercised.
+    /// The names of the situations worth testing that occurred, such as "a replica joins the ISR". They show which
+    /// invariants the run actually exercised.
     pub came_by: Vec<&'static str>,
     /// The names of the exemptions that applied. An exemption is a known situation in which an invariant is not
     /// required to hold.
@@ -130,7 +130,8 @@ pub struct Findings {
 }
 
 impl Findings {
-    /// Records a coverage point: a situation that must sometimes occur for an invariant to be exercised.
+    /// Records that the situation named `what` occurred, such as "a replica joins the ISR". This shows which invariants
+    /// the run actually exercised.
     fn cover(&mut self, what: &'static str) {
         self.came_by.push(what);
     }
@@ -139,8 +140,8 @@ impl Findings {
         self.broken.push(Broken { promise, detail });
     }
 
-    /// Returns `applies`, which says whether the caller skips an invariant check because of `exemption`. If it is true,
-    /// records that the exemption was used.
+    /// Records that `exemption` was used to skip an invariant check, if `applies` is true. Returns `applies` unchanged,
+    /// so that the call can be part of a condition.
     fn waive(&mut self, exemption: Exemption, applies: bool) -> bool {
         self.exempted.extend(applies.then(|| exemption.name()));
         applies
@@ -217,7 +218,8 @@ impl Checks {
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
     }
 
-    /// Checks that a majority of voters has synced the log up to the committed `offset`.
+    /// Checks that the metadata log is synced up to the committed `offset` on a majority of the `voters`' disks. Adds
+    /// any violation to `found`.
     pub fn quorum_disks<'a>(
         &mut self,
         offset: i64,
