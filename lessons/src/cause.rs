@@ -19,9 +19,11 @@ use crate::{
 /// The maximum number of wrong options in the follow-up question "Which event decided the outcome?".
 const MAX_DISTRACTORS: usize = 3;
 
-/// Builds the multiple-choice follow-up "Which event decided the outcome?" for the quiz question that [`quiz::ask`]
-/// generates from the same arguments. `facts` and `before` are the lesson's variables and its observations of `world`
-/// so far. Returns `None` if no single event decided the outcome, or if there are too few events to choose from.
+/// Builds the multiple-choice follow-up question "Which event decided the outcome?".
+///
+/// It follows the quiz question that [`quiz::ask`] generates from the same arguments. `facts` holds the lesson's
+/// variables, and `before` holds the observations of `world` so far. Returns `None` if no single event decided the
+/// outcome, or if there are too few events to offer as options.
 pub fn cause(
     lesson: &Lesson,
     template: &Template,
@@ -79,9 +81,11 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Runs the question's script on a copy of the simulation, to find when its answer took its final value. Returns
-    /// (the number of events up to that point, all events that the script caused), or `None` if no event decided the
-    /// answer.
+    /// Finds the event that decided the question's answer, by running the question's script on a copy of the
+    /// simulation.
+    ///
+    /// Returns `(count, events)`. `events` are the events recorded on the copy, and the answer became final after the
+    /// first `count` of them. Returns `None` if no event decided the answer.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();
@@ -120,8 +124,9 @@ impl Fork<'_> {
         Some((world, evidence))
     }
 
-    /// Evaluates the question's answer expression and each option's `holds` condition against the observations in
-    /// `evidence`. An expression that fails yields `Value::None`.
+    /// Computes the values that determine the question's correct answer, given the observations in `evidence`. They are
+    /// the result of its `answer` expression, then that of each option's `holds` condition (whether the option is
+    /// correct). A failed evaluation yields `Value::None`.
     fn answer(&self, evidence: &Evidence) -> Vec<Value> {
         let scope = self.variables.scope(evidence);
         let holds = self.template.options.iter().filter_map(|option| option.holds.as_ref());
@@ -129,9 +134,11 @@ impl Fork<'_> {
     }
 }
 
-/// Picks the options for "Which event decided the outcome?": returns (the deciding event, nearby events of other kinds
-/// as wrong options). `at` is the number of `events` up to the point where the answer became final, and `words` is the
-/// question's text. Returns `None` if there is no deciding event or fewer than two wrong options.
+/// Selects the options of the question "Which event decided the outcome?" from `events`.
+///
+/// The original question's answer became final after the first `at` events. `words` is that question's text; events on
+/// a partition that it names are preferred. Returns the deciding event, and nearby events of other kinds to use as
+/// wrong options. Returns `None` if there is no deciding event or there are fewer than two wrong options.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
     // Offer cluster state changes, not the messages or metadata records that caused them.
     let is_told = |event: &Event| {

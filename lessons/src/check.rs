@@ -121,14 +121,15 @@ const PINNED_SEEDS: u64 = 20;
 struct Check<'a> {
     lesson: &'a Lesson,
     moments: usize,
-    /// The diagnostics by location and problem. Only the first occurrence of each is kept.
+    /// The problems found in the lesson, keyed by lesson section and by problem text without its digits. A problem that
+    /// recurs with different numbers is therefore reported only once.
     found: BTreeMap<(String, String), Diagnostic>,
     /// For each quiz question, by index, the number of times its pinned case occurred. That is the situation in which
     /// its answer was confirmed against Apache Kafka.
     pinned: Vec<u64>,
     asked: usize,
-    /// The names of the questions whose interview follow-up (the same question with one setting changed) differed from
-    /// the original on at least one seed.
+    /// The names of the questions that have a useful follow-up in a practice interview. A follow-up repeats the
+    /// question with one setting changed. It is useful if its text, options or answer differ on at least one seed.
     anew: BTreeSet<String>,
     unsaid: UnshownSentences,
 }

@@ -49,7 +49,7 @@ struct PathLessons {
 /// A named selection of lessons from the course, in a suggested order, for learners with a particular goal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LearningPath {
-    /// The path's name in the page address `#course=NAME`.
+    /// The learning path's identifier in the web page's URL, as in `#course=NAME`.
     pub name: &'static str,
     pub title: &'static str,
     pub summary: &'static str,

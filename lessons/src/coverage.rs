@@ -31,9 +31,11 @@ impl InterviewQuestion {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
-    /// Every key point is taught, and more than half of them are shown on a running cluster.
+    /// The lessons teach every key point of the model answer, and demonstrate more than half of them on a simulated
+    /// cluster.
     Simulated,
-    /// Every key point is taught, but half or more only in text.
+    /// The lessons teach every key point of the model answer, but explain at least half of them only in text, without a
+    /// simulation.
     TextOnly,
     /// At least one key point is in no lesson.
     Missing,
@@ -89,8 +91,8 @@ impl Counts {
 pub struct Coverage {
     #[serde(flatten)]
     pub asked: InterviewQuestion,
-    /// The lesson questions, as `LESSON/NAME`, that list this interview question in `covers`. `touched_by` holds those
-    /// that list it in `touches`. Neither affects `status`.
+    /// The quiz questions that fully cover this interview question, each as `LESSON/NAME`. `touched_by` lists those
+    /// that cover it in part. Neither list affects `status`.
     pub covered_by: Vec<String>,
     pub touched_by: Vec<String>,
     pub status: Status,

@@ -24,7 +24,8 @@ const MAX_STEPS: usize = 14;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exercise {
     pub goal: String,
-    /// The steps of the file, and a last one that removes the practice cluster.
+    /// The steps listed in `exercise.toml`, followed by an automatically added step that stops and deletes the
+    /// learner's practice cluster.
     pub steps: Vec<Step>,
 }
 

@@ -14,8 +14,9 @@ use crate::{
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
-    /// The position of the script line `mark premise`, which ends the setup that the question describes as already
-    /// done. It is (number of actions before the line, milliseconds since the last of them).
+    /// The point at which the question's setup ends, if its script has a `mark premise` line. The setup is the actions
+    /// that the question describes as already done. The pair holds the number of those actions, and the milliseconds
+    /// between the last of them and the mark.
     premise: Option<(usize, u64)>,
 }
 
@@ -50,9 +51,10 @@ const OBSERVE_INTERVAL_MS: u64 = 250;
 /// periodically during a wait.
 pub(crate) type Observer<'a> = &'a mut dyn FnMut(&World, &Evidence);
 
-/// Runs a question's script `lines` on a copy of `world`, filling placeholders from `variables`. Returns (the
-/// observations of the copy, a record of the actions for replay). Observation starts at the copy, so earlier events
-/// cannot affect the answer.
+/// Runs a question's script `lines` on a copy of the simulation `world`, filling placeholders from `variables`.
+///
+/// Returns the observations made during the run, and the actions performed, for replay to the learner. Events from
+/// before the copy are not observed, so they cannot affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
     let (mut world, mut evidence) = copy(world);
     let mut reveal = Reveal::default();
@@ -71,9 +73,11 @@ pub(crate) fn copy(world: &World) -> (World, Evidence) {
     (world, evidence)
 }
 
-/// Runs script `lines` on `world`, filling placeholders from `variables`. Adds observations to `evidence`, records the
-/// actions in `reveal`, and calls `look`, if given, as the run proceeds. Fails on an `answer` line, which the lesson
-/// checker handles itself.
+/// Runs the script `lines` on the simulation `world`, filling placeholders from `variables`.
+///
+/// Observations are added to `evidence`, and actions are recorded in `reveal` for replay. The callback `look` is called
+/// after each line and periodically during waits. Fails if a line is invalid, cannot be performed or times out. An
+/// `answer` line also fails, because only the lesson checker can answer questions.
 pub(crate) fn run(
     lines: &[String],
     variables: &Variables,

@@ -71,8 +71,10 @@ impl Reading {
         said.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
-    /// Scans one `text` of the lesson section `key` for glossary terms, and records those used before their
-    /// introduction. If `introduces` is set, a term in bold counts as introduced; this is so only for lesson steps,
+    /// Records the glossary terms that `text` uses before they are introduced. `key` names the lesson section that
+    /// contains the text.
+    ///
+    /// If `introduces` is true, a term in bold counts as introduced from here on. Callers set it only for lesson steps,
     /// because the learner may skip other text.
     fn text(&mut self, key: &str, text: &str, introduces: bool) {
         // Variable names are not terms.

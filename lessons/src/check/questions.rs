@@ -17,9 +17,11 @@ use crate::{
 };
 
 impl Check<'_> {
-    /// Generates and checks each of the lesson's questions in the state where an interview asks it: `begin`, or `end`
-    /// (after a correct solution) for a question marked `at_end`. Also checks each in a random sample of the snapshots
-    /// in `moments`.
+    /// Checks that each quiz question of the lesson can be generated and graded on this `seed`.
+    ///
+    /// A question is checked in the simulation state that a practice interview uses for it. That is the lesson's
+    /// initial state `begin` or, for a question marked `at_end`, the state `end` after a correct solution. It is also
+    /// checked in a random sample of the snapshots in `moments`.
     pub(super) fn questions(&mut self, begin: &Moment, end: Option<&Moment>, moments: &[Moment], seed: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             let Some(home) = (if template.at_end { end } else { Some(begin) }) else { continue };
@@ -30,8 +32,11 @@ impl Check<'_> {
         }
     }
 
-    /// Checks the interview follow-ups, which repeat a question on an idle cluster with one setting changed. `first` is
-    /// the lesson's initial state without that change, used to see whether each follow-up differs from its original.
+    /// Checks that each follow-up question can be generated and graded. In a practice interview, a follow-up repeats a
+    /// quiz question with one cluster setting changed.
+    ///
+    /// Also records which follow-ups differ from their original question. The original is generated from `first`, the
+    /// lesson's initial state with unchanged settings.
     pub(super) fn follow_ups(&mut self, first: &Moment, seed: u64) {
         let lesson = self.lesson;
         let mut options: Vec<&String> = lesson.quizzes.iter().filter_map(|template| template.follow.as_ref()).collect();
@@ -74,7 +79,8 @@ impl Check<'_> {
         first != second
     }
 
-    /// Reports follow-ups that were identical to their question on every seed.
+    /// Reports each question whose follow-up adds nothing. A follow-up repeats the question with one setting changed,
+    /// so its text, options or answer must differ on at least one seed.
     pub(super) fn report_identical_follow_ups(&mut self) {
         let lesson = self.lesson;
         let again = |t: &&Template| t.follow.is_some() && !self.anew.contains(&t.name);
@@ -117,9 +123,10 @@ impl Check<'_> {
         }
     }
 
-    /// Generates the lesson's question number `i` in the simulation state `moment`, and reports any problem with it.
-    /// `cluster` describes the seed and settings for error messages. Returns `Err` with the unmet precondition only if
-    /// the question cannot be asked in that state.
+    /// Generates the quiz question `template` from the simulation snapshot `moment`, and records any problem with it.
+    ///
+    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages. Returns
+    /// `Err` with the reason only if the question does not apply to this snapshot.
     fn question(
         &mut self,
         i: usize,

@@ -20,8 +20,9 @@ impl UnshownSentences {
         Self(texts.collect())
     }
 
-    /// Removes from the list each sentence whose placeholders all have values now. The values come from `facts` and
-    /// from the lesson's live variables, evaluated on `evidence`.
+    /// Removes the sentences that can now be shown, because all their placeholders have values. The values come from
+    /// `facts`, which are fixed at the start of the lesson, and from the lesson's `[live]` variables, which are
+    /// recomputed from the observations in `evidence`.
     pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();
@@ -30,7 +31,8 @@ impl UnshownSentences {
         }
     }
 
-    /// Merges the result of another seed: keeps only the sentences that were never shown in `other` either.
+    /// Keeps only the sentences that are also in `other`, the result for another seed. A sentence therefore remains
+    /// only if it could be shown on neither seed.
     pub fn intersect(&mut self, other: &Self) {
         self.0.retain(|sentence| other.0.contains(sentence));
     }
