@@ -88,9 +88,9 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
     }
 }
 
-/// Returns the value that a topic or group config `key` inherits from the broker's configuration or Kafka's default,
-/// and its source. The value is converted to the key's unit, such as hours to milliseconds, but not otherwise
-/// normalized.
+/// Returns the value that the topic or group config `key` has without an override, and the source of that value: the
+/// broker's configuration or Kafka's default. Time units are converted to those of `key`, but the text is not parsed
+/// into its canonical form.
 pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
     let (broker, cluster) = (ConfigResource::broker(node.node_id), ConfigResource::cluster());
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
@@ -109,8 +109,10 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// Converts `text`, a value set under the alternative config name `synonym`, to the unit of the main key, for example
-/// from hours to milliseconds. A negative time becomes -1, which means unlimited (Kafka: `logRetentionTimeMillis`).
+/// Converts the value `text` of a broker config to the unit of the config that inherits it, for example from
+/// `log.retention.hours` to `retention.ms`. `synonym` names the broker config and gives the factor. A negative
+/// retention time, or a negative time in a coarser unit, becomes -1, which means unlimited (Kafka:
+/// `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -246,8 +248,8 @@ impl<'a> Layers<'a> {
     }
 }
 
-/// Returns the millisecond configs that take precedence over the broker config `name` when set dynamically, such as
-/// `log.retention.ms` for `log.retention.hours`.
+/// Returns the names of the broker configs that express the same setting as `name` in milliseconds, such as
+/// `log.retention.ms` for `log.retention.hours`. If one of them is set dynamically, it overrides `name`.
 fn overriding(name: &str) -> impl Iterator<Item = &'static str> {
     const FINER: [&str; 4] = ["log.flush.interval.ms", "log.retention.ms", "log.roll.jitter.ms", "log.roll.ms"];
     FINER.into_iter().filter(move |finer| *finer != name && table::broker_synonyms(finer).contains(&name))

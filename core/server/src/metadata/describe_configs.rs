@@ -127,8 +127,9 @@ fn entries(
     }
 }
 
-/// Checks that the resource name `name` is this node's id, because a broker can describe only its own configuration.
-/// `or` is appended to the expected id in the error message.
+/// Checks that the requested resource `name` is this node's id, because a broker can describe only its own
+/// configuration. `or` is extra text for the error message that names any other accepted value, such as the empty
+/// string.
 fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),

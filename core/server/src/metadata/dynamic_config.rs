@@ -13,12 +13,13 @@ use lab_protocol::{
 
 use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 
-/// The keys that can be set with a listener prefix at cluster level as well as per broker.
+/// The per-listener configs (`listener.name.NAME.KEY`) that may be set as a cluster-wide default. All other
+/// per-listener configs must be set on a specific broker.
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
     ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Validates `proposed`, the complete new set of dynamic configs, against the current configuration `old`. It applies
-/// to one broker if `per_broker` is set, and otherwise to the cluster-wide default.
+/// Validates a change to the dynamic broker configs. `old` is the current configuration. `proposed` replaces all
+/// dynamic configs of this broker if `per_broker` is set, and all cluster-wide defaults otherwise.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -67,8 +68,9 @@ pub(super) fn require(holds: bool, why: impl Into<String>) -> Result<(), String>
     if holds { Ok(()) } else { Err(format!("requirement failed: {}", why.into())) }
 }
 
-/// Returns a duration in milliseconds from the first config in `names` that has a value. Each entry is (config name,
-/// milliseconds per unit of that config) (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
+/// Returns a duration in milliseconds that can be configured in several units, such as `log.roll.ms` and
+/// `log.roll.hours`. `names` pairs each config name with the milliseconds in its unit. The first config that has a
+/// value wins (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
 fn time_ms(layers: &Layers<'_>, names: &[(&str, i64)]) -> Option<i64> {
     names.iter().find_map(|(name, unit_ms)| layers.number(name).map(|number| number.saturating_mul(*unit_ms)))
 }
@@ -244,8 +246,9 @@ fn check_connections(name: &str, number: Option<i64>) -> Result<(), String> {
     if number == Some(0) { Err(format!("Invalid {name} 0")) } else { Ok(()) }
 }
 
-/// Checks that the new value of the thread count config `name` is positive, and between half and double the old one.
-/// `what` is the start of the error message (Kafka: `DynamicThreadPool.validateReconfiguration`).
+/// Validates a change of the thread count config `name` from `old` to `new`. The new count must be positive, and
+/// between half and double the old one (Kafka: `DynamicThreadPool.validateReconfiguration`). `what` is a prefix for the
+/// error message.
 fn check_threads(name: &str, old: Option<i64>, new: Option<String>, what: &str) -> Result<(), String> {
     let (Some(old), Some(new)) = (old, new.and_then(|new| value::integer(value::trim(&new)))) else { return Ok(()) };
     let refuse = |why: String| Err(format!("{what} update validation failed for {name}={new}, {why}"));
@@ -303,11 +306,11 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the current value of the list-valued broker config `name`, for an APPEND or SUBTRACT to modify: its value in
-/// `set`, or else Kafka's default. `what` names the operation in the error message.
+/// Returns the list that an APPEND or SUBTRACT on the broker config `name` starts from. This is its value in `set`, the
+/// current dynamic configs, or else Kafka's default. `what` is the operation's name, for the error message.
 ///
 /// # Errors
-/// The key is unknown or is not a list. As in Kafka, an unset key with no default fails without a message.
+/// The key is unknown or is not a list. As in Kafka, a required key that is unset fails without a message.
 pub fn list_before<'a>(
     set: &'a BTreeMap<String, String>,
     name: &str,

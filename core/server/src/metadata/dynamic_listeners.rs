@@ -49,9 +49,11 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// Returns (key, value) for each connection limit or network thread count that `new` sets for a single broker listener
-/// of `old`. The keys are returned without their prefix `listener.name.NAME.`, in which the name must be lowercase
-/// (Kafka: `ListenerName.configPrefix`).
+/// Returns the per-listener connection limits and network thread counts in the `new` configuration, as (key, value)
+/// pairs. Only the non-controller listeners of the `old` configuration are considered.
+///
+/// Each key is returned without its `listener.name.NAME.` prefix. `NAME` matches only in lowercase (Kafka:
+/// `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
@@ -71,9 +73,11 @@ pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static st
         .collect()
 }
 
-/// Rejects listener changes that a running node cannot apply. As in Kafka, an existing listener must keep its security
-/// protocol. Unlike in Kafka, every listener must be PLAINTEXT, and `listeners` may only stay unchanged or revert to
-/// the properties file's value, because the node never opens or closes ports while running.
+/// Checks that a running node can change its listener configs from `old` to `new`.
+///
+/// As in Kafka, an existing listener must keep its security protocol. Unlike in Kafka, every listener must be
+/// PLAINTEXT. The node also never opens or closes ports while running, so `listeners` must stay unchanged or revert to
+/// its value in the properties file.
 ///
 /// # Errors
 /// The message for the first violation.

@@ -9,7 +9,7 @@ use lab_protocol::wire::{
     metadata_records::{ClientQuotaRecord, EntityData},
 };
 
-/// A quota entity type. Variants are in the iteration order of Kafka's maps.
+/// The type of entity that a client quota applies to. The variants sort in the order in which Kafka lists the types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EntityType {
     ClientId,
@@ -82,7 +82,7 @@ pub type Quotas = BTreeMap<QuotaEntity, BTreeMap<String, u64>>;
 
 /// The entity names that one component of a DescribeClientQuotas filter matches.
 enum NameFilter {
-    /// Matches this name; `None` matches the default entity.
+    /// Matches only the entity with this name, or the default entity if the name is `None`.
     Exactly(Option<String>),
     Any,
 }

@@ -59,7 +59,8 @@ macro_rules! metadata_records {
                 match self { $(Self::$name(_) => stringify!($name),)* }
             }
 
-            /// Returns a two-letter label for the record's cell in the log view.
+            /// Returns a two-letter abbreviation of the record type, such as `PC` for `PartitionChange`, for display in
+            /// the UI.
             pub const fn mark(&self) -> &'static str {
                 match self { $(Self::$name(_) => $text,)* }
             }
@@ -172,7 +173,7 @@ mod tests {
         digits.chunks(2).map(byte).collect::<Vec<_>>().into()
     }
 
-    /// The expected bytes come from the bootstrap checkpoint of Kafka 4.3.1.
+    /// Checks the encoding of a `FeatureLevelRecord` against bytes from the bootstrap checkpoint of Kafka 4.3.1.
     #[test]
     fn a_feature_level_is_written_as_kafka_writes_it() {
         let kafka = bytes("01 0c 00 11 6d65746164617461 2e76657273696f6e 001e 00");
@@ -181,7 +182,8 @@ mod tests {
         assert_eq!(MetadataRecord::decode(&kafka), Ok(record));
     }
 
-    /// The expected bytes come from the metadata log of Kafka 4.3.1.
+    /// Checks the encoding of client quota and SCRAM credential records against bytes from the metadata log of Kafka
+    /// 4.3.1.
     #[test]
     fn quotas_and_credentials_are_written_as_kafka_writes_them() {
         let part = |kind: &str, name: Option<&str>| EntityData {

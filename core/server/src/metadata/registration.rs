@@ -59,9 +59,8 @@ impl BrokerRegistration {
         !self.fenced && !self.in_controlled_shutdown
     }
 
-    /// Returns the address of the named listener, or of the first listener if none has that name. Brokers need this
-    /// fallback to reach each other, because releases up to 0.2.0 register their only listener as `PLAINTEXT`, whatever
-    /// its name.
+    /// Returns the broker's address on `listener`, or its first address if it has no such listener. The fallback lets
+    /// brokers reach one that runs Kafka Lab 0.2.0 or earlier, which always registers its only listener as `PLAINTEXT`.
     pub fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
         self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
     }
@@ -229,7 +228,8 @@ pub struct PartitionRegistration {
     /// The eligible leader replicas (KIP-966). They left the ISR when it fell below the minimum size, and so have all
     /// committed records.
     pub elr: Vec<NodeId>,
-    /// The last known leader, if the ISR is empty.
+    /// The partition's last leader, recorded while the ISR is empty (KIP-966). Despite the field's name, it holds that
+    /// leader rather than former ELR members.
     pub last_known_elr: Vec<NodeId>,
     pub removing_replicas: Vec<NodeId>,
     pub adding_replicas: Vec<NodeId>,
