@@ -36,13 +36,13 @@ pub struct Card {
     fenced: bool,
     description: String,
     strips: Vec<Strip>,
-    /// Number of hosted partitions that are not shown.
+    /// The number of this broker's replicas that its card does not show. It is the N of the card's "+N" button.
     more: usize,
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether the partition that the user selected is assigned to this broker. If it is and the card shows no replica,
-    /// the broker has not opened that partition's log yet.
+    /// Whether the selected partition is assigned to this broker. If so, an empty card explains that the broker has not
+    /// opened that partition's log yet.
     awaits_picked: bool,
     foot: AttrValue,
     /// The ids of the groups for which this broker is the group coordinator.
@@ -92,9 +92,9 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// Chooses up to `density.replicas` partitions from `headlines` to draw: the selected one (`picked`) first, then
-    /// the rest of its topic, then others. Within each group, empty internal partitions come last. `unfolded` is
-    /// whether the user has expanded the broker cards.
+    /// Chooses which of the cluster's partitions (`headlines`) the broker cards show, up to `density.replicas` of them.
+    /// The selected partition (`picked`) has priority, then the rest of its topic, then other topics. Empty internal
+    /// partitions rank last within each of these. `unfolded` is whether the user has expanded the cards.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
             let Headline { partition, log_end_offset, .. } = &headlines[*at];
@@ -298,7 +298,8 @@ fn state_badges(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// Whether to draw the replica on a single line. Ignored if `big` is set.
+    /// Whether to draw the replica on a single line. Ignored for the selected partition's replica (`big`), which is
+    /// always drawn in full.
     pub flat: bool,
     /// Whether this is the card's first replica, which is the only one that the Tab key stops at.
     pub first: bool,

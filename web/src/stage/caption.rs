@@ -71,8 +71,9 @@ pub fn Caption(props: &CaptionProps) -> Html {
     }
 }
 
-/// Removes the UUID that `ClassicGroup.generateMemberId` appends to each member id in the event description `text`,
-/// leaving only the name. If the event (`kind`) is about the id itself, the first four digits of the UUID are kept.
+/// Shortens the group member ids in `text`, the description of an event of type `kind`. It removes the UUID that
+/// `ClassicGroup.generateMemberId` appends to the name. If the event is about the member id itself, the UUID's first
+/// four digits are kept.
 fn without_uuids(text: &str, kind: &EventKind) -> String {
     const UUID: &[u8] = b"-00000000-0000-0000-0000-000000000000";
     let fits = |(form, letter): (&u8, &u8)| if *form == b'-' { *letter == b'-' } else { letter.is_ascii_hexdigit() };

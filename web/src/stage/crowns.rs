@@ -11,8 +11,8 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Crown, lab::Snapshot, settings::less_motion};
 
-/// The longest advance of simulated time between two renders, in milliseconds, for which a leader change is animated. A
-/// longer jump counts as a seek on the timeline.
+/// The largest time step, in simulated milliseconds between two renders, in which a leader change is still animated. A
+/// larger step is treated as a jump on the timeline.
 const LONGEST_MS: u64 = 3000;
 
 #[derive(Properties, PartialEq)]

@@ -46,7 +46,7 @@ pub struct FleetProps {
 enum Cell {
     Leader,
     InSync,
-    /// In the ISR, but behind the highest log end offset.
+    /// The replica is in the ISR, but its log end offset is lower than that of another replica of the partition.
     Behind,
     Out,
     /// The broker's process is down.
