@@ -29,8 +29,9 @@ pub fn partition_for_key(key: &[u8], partitions: usize) -> usize {
     (murmur2(key) & 0x7fff_ffff) as usize % partitions
 }
 
-/// The sticky partitioner: keyless records go to one partition until its batches fill (KIP-794). Kafka also weights
-/// partitions by queue length; here all partitions with a leader are equally likely.
+/// The state of the sticky partitioner (KIP-794), which sends keyless records to one partition for about a batch and
+/// then picks again. Every partition with a leader is equally likely to be picked. Kafka also takes queue lengths into
+/// account.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sticky {
     partition: Option<usize>,
@@ -62,9 +63,9 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// Counts `bytes` appended to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). The next record
-    /// picks a partition again after `batch_size` bytes if `all_full` is set, and always after twice that many.
-    /// `all_full` means that the partition has no partly filled batch.
+    /// Adds `bytes` to the amount appended to the sticky partition, and releases that partition once it has had enough
+    /// (`BuiltInPartitioner.updatePartitionInfo`). The limit is `batch_size` bytes if `all_full` is set, and twice that
+    /// otherwise. `all_full` means that the partition has no partly filled batch.
     pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {
@@ -106,7 +107,8 @@ mod tests {
         assert_eq!(murmur2(&all), -1_948_347_274);
     }
 
-    /// The expected switch points are those of `updatePartitionInfo`.
+    /// Checks that the partitioner switches partitions after as many bytes as Kafka's
+    /// `BuiltInPartitioner.updatePartitionInfo` does, and that it avoids a partition without a leader.
     #[test]
     fn sticks_until_full_batches_are_worth_it_and_avoids_partitions_without_leader() {
         let mut rng = fastrand::Rng::with_seed(1);

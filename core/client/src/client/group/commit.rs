@@ -150,8 +150,9 @@ impl Membership {
         true
     }
 
-    /// Bundles `offsets` with the member ID and generation of the assignment, for a transactional commit. The
-    /// coordinator uses these to fence a member that has been removed (KIP-447).
+    /// Builds the offset commit for a transaction: the `offsets` of the partitions that this member owns, with its
+    /// member ID and generation. The coordinator uses the last two to fence a member that was removed from the group
+    /// (KIP-447).
     pub(in crate::client) fn offsets_for_transaction(
         &self,
         mut offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,

@@ -53,12 +53,13 @@ pub(super) enum Poll {
     },
 }
 
-/// A member's offset commit counters, for the invariant checkers. At most one commit is in flight.
+/// Counts the OffsetCommit requests of a group member, so that the simulator can check its invariants. A member has at
+/// most one such request in flight.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The ordinal of the last offset commit that the coordinator accepted: the value that `sent` had once that commit
-    /// was sent.
+    /// The number of the last offset commit that the coordinator accepted, counting all sent commits from 1. Equal to
+    /// `sent` if the latest commit was accepted.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
@@ -110,7 +111,8 @@ pub(super) struct Membership {
     assignor: Option<Assignor>,
     /// Whether the member must rejoin as soon as possible.
     rejoin: bool,
-    /// Whether the offset commit that precedes a rebalance, a revocation or leaving the group was already attempted.
+    /// Whether the member has already tried to commit its offsets before the upcoming rejoin, revocation or leave. It
+    /// tries only once each time.
     prepared: bool,
     /// The API version and bytes of a JoinGroup response, kept until the application is next inside `poll()`.
     join_answer: Option<(i16, Bytes)>,
@@ -119,13 +121,15 @@ pub(super) struct Membership {
     /// Whether the member lost its partitions, and the application has not been notified yet.
     lost: bool,
     owned: BTreeSet<TopicPartition>,
-    /// The member ID and generation in which `owned` was assigned. The generation alone is ambiguous: a generation
-    /// without an assignment is never persisted, so its number can be reused after a coordinator failover.
+    /// The (member ID, generation) that this member had when it was assigned the partitions in `owned`. The member ID
+    /// is needed because a generation number can be reused: a generation without an assignment is never persisted, so a
+    /// new coordinator does not know it.
     owned_as: (String, i32),
     /// The partitions that the member owned before its last eager revocation, and their generation. Sticky assignors
     /// try to restore them.
     had: (Vec<TopicPartition>, i32),
-    /// Group leader only: the partition count of each topic at the last assignment.
+    /// The partition count of each topic when this member, as group leader, last computed the assignment. A change
+    /// triggers a rebalance. `None` if this member is not the leader.
     shared_out: Option<BTreeMap<String, i32>>,
 
     /// Owned partitions whose committed offsets have not been fetched yet.

@@ -139,9 +139,10 @@ impl Membership {
         self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
-    /// Runs `assignor` as the group leader, and returns each member's assignment for the SyncGroup request. Returns
-    /// none if the coordinator tells a rejoining static leader to skip the assignment, but still records the partition
-    /// counts (KIP-814, `ConsumerCoordinator.onLeaderElected`).
+    /// Runs `assignor` as the group leader, and returns each member's assignment for the SyncGroup request
+    /// (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if `response` says to skip the assignment, as it
+    /// does when a static leader rejoins (KIP-814). In both cases, remembers the topics' partition counts to detect
+    /// later changes.
     fn perform_assignment(
         &mut self,
         assignor: Assignor,
@@ -204,9 +205,9 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// Applies the assignment received from SyncGroup, if any, and revokes the partitions that it omits. If the
-    /// application commits on revocation, first commits `positions` in the new generation
-    /// (`ConsumerCoordinator.onJoinComplete`). Called only inside `poll()`.
+    /// Applies the assignment received in a SyncGroup response, if any (`ConsumerCoordinator.onJoinComplete`). Owned
+    /// partitions that are no longer assigned are revoked. If the application commits on revocation, `positions` is
+    /// committed first, and a later call applies the assignment. Called only inside `poll()`.
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();

@@ -11,9 +11,9 @@ use super::{Producer, Tag};
 use crate::client::links::Peer;
 
 impl Producer {
-    /// Makes `acks=0` batches complete only after the broker has read them. The producer sends an ApiVersions request
-    /// after each Produce request. Its response is the confirmation, because a broker handles the requests of a
-    /// connection in order.
+    /// Makes the producer report an `acks=0` batch as delivered only after the broker has read it. To find out, the
+    /// producer follows each Produce request with an ApiVersions request and waits for that response. This works
+    /// because a broker handles a connection's requests in order.
     pub fn confirm_writes(&mut self) {
         self.confirms_writes = true;
     }

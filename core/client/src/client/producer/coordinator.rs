@@ -9,7 +9,7 @@ use lab_runtime::{net::backoff_ms, seam::Ctx};
 use super::{Producer, Tag};
 use crate::client::links::Peer;
 
-/// The FindCoordinator key type.
+/// The kind of coordinator to look up. The discriminant is the `key_type` of a FindCoordinator request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CoordinatorType {
     Group = 0,

@@ -16,8 +16,8 @@ pub(super) struct Generator {
 }
 
 impl Producer {
-    /// Sends the records that each load generator owes at its configured rate. Those that do not fit in the producer's
-    /// buffer are skipped.
+    /// Sends the records that are due from each load generator, according to its configured rate. Records that do not
+    /// fit in the producer's buffer are skipped.
     pub(super) fn generate(&mut self, ctx: &mut Ctx<'_>) {
         for i in 0..self.generators.len() {
             let g = &self.generators[i];

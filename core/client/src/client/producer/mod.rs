@@ -56,7 +56,8 @@ enum Tag {
     EndTxn,
     /// A Produce request, with the topic, partition and `Batch::serial` of each of its batches.
     Produce(Vec<(String, i32, u64)>),
-    /// The ApiVersions request that confirms an `acks=0` Produce request, with the batches of that Produce request.
+    /// An ApiVersions request sent after an `acks=0` Produce request. Its response proves that the broker has read the
+    /// listed batches, each given as (topic, partition, `Batch::serial`).
     Confirmation(Vec<(String, i32, u64)>),
 }
 
@@ -81,10 +82,11 @@ pub struct Producer {
     identity_failures: u32,
     identity_not_before_ms: u64,
     transactions: Transactions,
-    /// The producer ID and epoch of the last transaction that the coordinator reported as ended, and whether it was
-    /// committed.
+    /// The result of the last transaction that ended with an EndTxn response, as ((producer ID, epoch), whether it
+    /// committed).
     last_verdict: Option<((i64, i16), bool)>,
-    /// Whether to request a producer ID before there is anything to send.
+    /// Whether `init_transactions` was called. If so, the producer requests its producer ID without waiting for the
+    /// first record.
     inits: bool,
     transaction_coordinator: Coordinator,
     /// The offsets to commit in the transaction. Cleared once the group coordinator accepts them.
@@ -230,8 +232,8 @@ impl Producer {
         self.links.request_error().map(str::to_owned).or_else(of_topic)
     }
 
-    /// Returns the last error that delayed delivery. It explains why a record failed with REQUEST_TIMED_OUT after
-    /// `delivery.timeout.ms`.
+    /// Describes why the producer is retrying: the last retriable error, a partition without a leader, or a refused
+    /// connection. Use it to explain a record that failed with REQUEST_TIMED_OUT after `delivery.timeout.ms`.
     pub fn retry_cause(&self) -> Option<String> {
         let leaderless = || {
             let mut topics = self.topics.keys().filter_map(|name| self.metadata.topic(name));
