@@ -65,8 +65,9 @@ impl Terminal {
     }
 }
 
-/// Runs one command to completion, with `typed` as its input. Whenever there is new output, `tell` receives the entire
-/// output so far and whether the command is still running. Closing `typed` interrupts the command.
+/// Runs the Kafka tool command `line` against the cluster at `bootstrap`, blocking until it ends. `typed` supplies its
+/// input lines, and closing that channel interrupts it. On each change, `tell` receives all output so far and whether
+/// the command is still running.
 pub fn run(bootstrap: &str, line: &str, mut typed: UnboundedReceiver<String>, tell: impl Fn(&str, bool)) -> Outcome {
     let client = AdminConfig {
         id: NodeId(NodeId::FIRST_CLIENT),

@@ -220,8 +220,8 @@ fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     });
 }
 
-/// A hook that holds the notification shown to the user, if any. It clears the notification after a timeout, unless it
-/// has a link to copy.
+/// A hook that holds the notification shown to the user, if any. A notification disappears after `NOTIFICATION_MS`,
+/// unless it contains a link for the user to copy.
 #[hook]
 fn use_notification() -> UseStateHandle<Option<Notification>> {
     let said = use_state(|| None::<Notification>);

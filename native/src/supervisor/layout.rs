@@ -285,8 +285,9 @@ impl Layout {
         file.nodes.iter().map(check).collect()
     }
 
-    /// Checks, before a node starts, that neither its `log.dirs` nor any link would make it write outside its
-    /// directory. If its data directory is a symbolic link, marks the target as belonging to this node.
+    /// Checks that a node that is about to start cannot write outside its own directory through `log.dirs` or a link.
+    /// If its data directory is a symbolic link, also writes an owner file into the target, so that a copy of the
+    /// cluster cannot use the same data.
     pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
         confine::check_links(&entry.dir, &self.file.cluster_id)?;
         confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;
@@ -430,7 +431,7 @@ fn controller_port(wish: &ClusterSpec, index: u16) -> u16 {
     wish.port.saturating_add(100).saturating_add(index)
 }
 
-/// Returns the 0-based index of a combined node, whose IDs start at 1.
+/// Returns the 0-based position of a node that is both broker and controller, which is its node ID minus 1.
 fn combined_index(entry: &NodeEntry) -> u16 {
     (entry.id.0 - 1) as u16
 }

@@ -40,9 +40,9 @@ pub fn begin(text: &str, seed: u64) -> Result<String, String> {
 
 /// A cluster that the page can observe and control.
 pub enum Backend {
-    /// Simulated in this page.
+    /// A cluster that is simulated in the browser.
     Sim(Box<Sim>),
-    /// Real processes behind a WebSocket.
+    /// A real cluster, reached through a WebSocket to the server that served the page.
     Live(Live),
 }
 
@@ -53,7 +53,7 @@ pub enum Ability {
     Fork,
     Share,
     Bytes,
-    /// Stopping, killing and disconnecting processes.
+    /// Injecting faults: stopping, killing and disconnecting the cluster's processes.
     Faults,
 }
 
@@ -63,7 +63,7 @@ pub enum Ability {
 pub struct StandInNote {
     /// Text that describes the simulated cluster and how it differs from the real one.
     pub says: String,
-    /// A link to the simulation that shows the answer.
+    /// A URL fragment that opens the simulation on which the quiz answer was computed.
     pub link: String,
 }
 
@@ -83,8 +83,8 @@ pub struct Branch {
     pub current: bool,
     /// The index of the branch that this one split from, and the simulated time of the split. `None` for the first run.
     pub parent: Option<(usize, Time)>,
-    /// The number of events that this branch shares with its parent. It is `u64::MAX` for a rerun with a changed
-    /// setting.
+    /// The number of events that this branch shares with the branch it split from. It is `u64::MAX` if this branch is a
+    /// rerun from the start with a changed setting.
     pub seen: u64,
     pub head: Time,
 }
@@ -114,7 +114,8 @@ impl Backend {
         }
     }
 
-    /// The time at which the cluster has started up, where the timeline begins.
+    /// Returns the time at which the page's timeline begins: the end of a simulated cluster's startup, or zero for a
+    /// real cluster.
     pub fn opens_at(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.opens_at(),
@@ -130,7 +131,7 @@ impl Backend {
         }
     }
 
-    /// Number of events up to [`Self::now`].
+    /// Returns the number of events that the cluster has emitted up to the displayed time, [`Self::now`].
     pub fn event_count(&self) -> usize {
         match self {
             Self::Sim(sim) => sim.event_count(),
@@ -138,7 +139,8 @@ impl Backend {
         }
     }
 
-    /// Returns the retained events from position `index` on, oldest first.
+    /// Returns the cluster's events, oldest first, skipping the first `index` that it emitted. Old events that have
+    /// been discarded are omitted.
     pub fn events_since(&self, index: usize) -> Vec<Event> {
         match self {
             Self::Sim(sim) => sim.events_since(index),
@@ -161,9 +163,9 @@ impl Backend {
         }
     }
 
-    /// Computes a quiz question on a copy of the simulation. `facts` are the lesson's variables, and `before` is the
-    /// cluster history observed so far. For a real cluster a similar simulated one is used instead, and the returned
-    /// note describes it.
+    /// Generates a quiz question from `template`, and computes its answer on a copy of the simulation. `facts` are the
+    /// lesson's variables, `before` is the cluster history observed so far, and `seed` determines the random choices. A
+    /// real cluster cannot be copied, so a similar simulated one is used, and the returned note describes it.
     pub fn compute_question(
         &self,
         lesson: &Lesson,
@@ -198,8 +200,9 @@ impl Backend {
         Some(format!("The simulation stopped at {}: {}.", crate::pace::seconds(halt.at), halt.why))
     }
 
-    /// Returns a message that says when the quiz question `template` can be asked, or `None` if it can be asked now.
-    /// Always `None` for a real cluster, whose questions are computed on a separate simulation.
+    /// Checks whether the quiz question `template` can be asked now. Returns `None` if it can, or else a message that
+    /// says when it can. `facts` are the lesson's variables, and `before` is the cluster history observed so far.
+    /// Always `None` for a real cluster, whose questions use a separate simulation.
     pub fn unmet_precondition(
         &self,
         lesson: &Lesson,
@@ -243,9 +246,9 @@ impl Backend {
         }
     }
 
-    /// Moves the simulation to the next or previous event, as `step` selects, and returns it. `background` makes a
-    /// plain step also stop at routine traffic such as heartbeats. Returns `None` if there is no such event, or on a
-    /// real cluster.
+    /// Moves the simulation to the next or previous event, as `step` selects, and returns that event. `Step::Next` and
+    /// `Step::Previous` skip routine events such as heartbeats unless `background` is set. Returns `None` if there is
+    /// no such event, or on a real cluster.
     pub fn step(&mut self, step: Step, background: bool) -> Option<Event> {
         match self {
             Self::Sim(sim) => sim.step(step, background),
@@ -253,8 +256,8 @@ impl Backend {
         }
     }
 
-    /// Returns (send time, arrival time) of the in-flight message that arrives next, among those that `is_shown`
-    /// accepts. Returns `None` if there is none, or on a real cluster.
+    /// Returns (send time, arrival time) of the next simulated network message to arrive. Only messages that are in
+    /// flight and pass the filter `is_shown` count. Returns `None` if there is none, or on a real cluster.
     pub fn flight(&mut self, is_shown: &dyn Fn(&FrameFacts) -> bool) -> Option<(Time, Time)> {
         match self {
             Self::Sim(sim) => sim.flight(is_shown),
@@ -262,7 +265,8 @@ impl Backend {
         }
     }
 
-    /// The brokers of a simulated cluster, without the cost of a whole view.
+    /// Returns the broker IDs in the simulation's scenario, or an empty list for a real cluster. This is cheaper than
+    /// building a `ClusterView`.
     pub(crate) fn brokers(&self) -> Vec<NodeId> {
         self.world().map(|world| world.scenario().brokers.clone()).unwrap_or_default()
     }
@@ -292,8 +296,8 @@ impl Backend {
         }
     }
 
-    /// Checks that the simulation can be rerun with the changed scenario `setting`. Returns the current scenario, seed
-    /// and actions encoded as in a share link, or the reason that it cannot be rerun.
+    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2`. On success, returns the
+    /// unchanged scenario, seed and actions, encoded as in a share link. The error says why a rerun is not possible.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -319,9 +323,9 @@ impl Backend {
         }
     }
 
-    /// If the current run is a rerun with changed settings, plays the original run to `until`, for comparison. Returns
-    /// the original's state at that time and its non-background events since the last call, or since the start on the
-    /// first call.
+    /// Advances the original run to the time `until`, so that it can be compared with the current rerun that has
+    /// changed settings. Returns the original's cluster state and its events since the previous call, without routine
+    /// ones such as heartbeats. Returns `None` if the current run is not such a rerun.
     pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         match self {
             Self::Sim(sim) => sim.play_original(until),
@@ -369,12 +373,13 @@ impl Backend {
         }
     }
 
-    /// Returns the simulated world's scenario text, one line per item.
+    /// Returns the simulation's scenario as text, with one line for each topic, client or other item. Returns `None`
+    /// for a real cluster.
     pub fn scenario(&self) -> Option<String> {
         self.world().map(|world| write(&world.scenario().lines()))
     }
 
-    /// Seed of a simulated world.
+    /// Returns the simulation's random seed, or `None` for a real cluster.
     pub fn seed(&self) -> Option<u64> {
         match self {
             Self::Sim(sim) => Some(sim.seed()),
