@@ -31,7 +31,8 @@ const SHOWN_MS: u64 = 800;
 const MAX_IN_FLIGHT: usize = 200;
 /// The redraw interval for animated messages.
 const REDRAW_MS: u32 = 80;
-/// The maximum number of inspected frames whose bytes are cached.
+/// The maximum number of Kafka requests and responses whose raw bytes the page caches after fetching them from the
+/// server.
 const MAX_CACHED_FRAMES: usize = 100;
 
 /// The state of the page's WebSocket connection to a real cluster.
@@ -53,19 +54,20 @@ struct Shared {
     clock: Option<(Time, f64)>,
     flying: VecDeque<FrameView>,
     events: Vec<Event>,
-    /// The number of events discarded before `events`.
+    /// The number of events that the page no longer has or never received, because the page or the server dropped them.
     forgotten: usize,
     /// Error messages of rejected actions, not yet shown.
     refused: Vec<String>,
     /// Callbacks that await the response to an action, by request id.
     waiting: BTreeMap<u64, ActionCallback>,
-    /// Cached frame bytes; `None` while the request is pending.
+    /// The raw bytes of Kafka requests and responses, keyed by the ID of their `Sent` event. A value is `None` until
+    /// the server supplies the bytes.
     frames: BTreeMap<EventId, Option<Bytes>>,
     typed: Option<TerminalCommand>,
     socket: Option<WebSocket>,
     next_id: u64,
-    /// The lesson whose topics and clients the server should set up. The next two fields hold the ID and the result of
-    /// that request.
+    /// The name of the lesson whose topics and clients the server should set up. `lesson_asked` holds the ID of that
+    /// setup request, and `lesson_begun` its result.
     lesson: Option<String>,
     lesson_asked: Option<u64>,
     lesson_begun: Option<Result<(), String>>,
@@ -129,7 +131,8 @@ impl Live {
         self.shared.borrow().state.clone()
     }
 
-    /// Returns the state that the nodes report, with the clients as the brokers see them.
+    /// Returns the cluster's current state as its nodes report it. Clients do not report, so their state is derived
+    /// from what the brokers know about them.
     pub fn view(&self) -> ClusterView {
         let shared = self.shared.borrow();
         let mut view = shared.view.view().clone();
@@ -189,7 +192,8 @@ impl Live {
         }
     }
 
-    /// The latest command of this page's terminal, with its output.
+    /// Returns the latest Kafka tool command typed into the page's console, with its output so far, or `None` if there
+    /// is none.
     pub fn typed(&self) -> Option<TerminalCommand> {
         self.shared.borrow().typed.clone()
     }
@@ -218,8 +222,8 @@ impl Shared {
         Ok(self.next_id)
     }
 
-    /// Removes messages whose animation has ended. Returns whether a redraw is needed, that is, whether any
-    /// non-background message was in flight. Background messages are redrawn only on view updates.
+    /// Removes the network messages whose animation has ended. Returns whether the page needs a redraw, which it does
+    /// if any message was being animated. Routine traffic such as heartbeats does not count.
     fn expire_in_flight(&mut self) -> bool {
         let now = self.now();
         let flew = self.flying.iter().any(|frame| !frame.facts.background);

@@ -27,11 +27,11 @@ const MAX_STEPS_PER_CALL: usize = 20_000;
 /// The maximum number of simulator steps that are run before a shared link is first displayed, which takes a few
 /// seconds. The rest of a longer run is replayed while the page is interactive.
 const OPENING_STEPS: usize = 200_000;
-/// The maximum number of steps for a session that must be replayed in one call, such as a saved lesson position or a
-/// link that compares two runs.
+/// The maximum number of simulator steps for a replay that must finish in one call, such as restoring a saved lesson or
+/// opening a link that compares two runs.
 const MAX_REPLAY_STEPS: usize = 2_000_000;
-/// The number of recent events that are searched for frames in flight. Older frames have either arrived or are stalled
-/// for a long time.
+/// The number of recent events that are scanned when the cache of in-flight network messages is rebuilt. A message sent
+/// before those events has either arrived or is stalled for a long time.
 const LOOK_BACK_EVENTS: usize = 600;
 /// The maximum number of characters of an action in a branch name.
 const MAX_ACTION_CHARS: usize = 60;
@@ -40,8 +40,8 @@ pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
     flying: InFlightCache,
-    /// The playback position that a newly opened session should reach, if it was too long to replay in full before
-    /// being shown.
+    /// The saved playback position of a newly opened session, if the initial replay hit its step limit before getting
+    /// there. `None` if the replay finished.
     unreached: Option<Time>,
 }
 
@@ -49,7 +49,8 @@ pub struct Sim {
 /// only once. The page queries it hundreds of times per animation frame.
 #[derive(Default)]
 struct InFlightCache {
-    /// The branch that was last scanned, the number of its events scanned, and the simulated time of the scan.
+    /// The extent of the last scan for in-flight messages: (timeline branch index, number of events scanned, simulated
+    /// time). The next scan resumes from there.
     seen: (usize, usize, Time),
     /// The frames in flight, each with its send time.
     frames: Vec<(Time, FrameFacts)>,
@@ -58,7 +59,8 @@ struct InFlightCache {
 /// A separate copy of the original run, which is played alongside a rerun with changed settings so that the two can be
 /// compared.
 struct Original {
-    /// The branch index of the original run and its number of actions. If either changes, this copy is rebuilt.
+    /// Identifies the run that was copied: (timeline branch index, number of user actions). If either changes, the copy
+    /// is rebuilt.
     run: (usize, usize),
     timeline: Timeline,
     /// The number of the original run's events that `play_original` has already processed.
@@ -107,8 +109,8 @@ impl Sim {
         }
     }
 
-    /// Creates a simulation by replaying `session` towards its saved playback position, for at most `max_steps`
-    /// simulator steps. If that is not enough, `unreached` holds the position still to be reached.
+    /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position.
+    /// The replay stops early after `max_steps` simulator steps, and the `unreached` field then holds that position.
     fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
         let (mut timeline, cursor) = Timeline::at_start(session)?;
         let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
@@ -121,8 +123,8 @@ impl Sim {
         self.unreached
     }
 
-    /// Simulates ahead to the time `head`, then returns to the current playback position, so that a restored session
-    /// regains the history that followed it. Runs at most `OPENING_STEPS` simulator steps.
+    /// Rebuilds the history that lies ahead of the playback position in a restored session. Simulates up to the time
+    /// `head`, for at most `OPENING_STEPS` simulator steps, then rewinds to the playback position.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -165,8 +167,8 @@ impl Sim {
         self.timeline.session().to_link()
     }
 
-    /// Returns the session's link. Fails if the session exceeds the limits for links, because the link could not be
-    /// opened.
+    /// Returns the simulation's scenario, seed and actions, encoded for a share link. Fails if they exceed the limits
+    /// that are checked when a link is opened.
     pub fn shareable_link(&self) -> Result<String, String> {
         let link = self.link();
         Session::from_link(&link).map_err(|error| format!("This session cannot be shared: {error}."))?;

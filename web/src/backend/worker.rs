@@ -57,7 +57,8 @@ pub struct RunningWorker {
 }
 
 impl RunningWorker {
-    /// Starts a worker for `task`. Calls `told` with each seed's result as it arrives, or with an error.
+    /// Starts a web worker that runs the simulations in `task`. The callback `told` receives each seed's result as it
+    /// arrives, or an error if the task is invalid.
     pub fn begin(task: &Task, told: impl Fn(Result<SeedResult, String>) + 'static) -> Result<Self, String> {
         let worker = start().ok_or("this browser does not allow the page to start a web worker")?;
         let (to, task) = (worker.clone(), serde_json::to_string(task).expect("a task is JSON"));

@@ -107,8 +107,8 @@ fn opening_text(lab: &Lab) -> String {
     edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
 }
 
-/// Returns the callback for the "Start this cluster" button. It receives (scenario text, URL fragment) for a validated
-/// scenario, and restarts the page's cluster at that fragment.
+/// Returns the callback for the "Start this cluster" button, which restarts the page with the new cluster. Its argument
+/// is (scenario text, URL fragment that opens the scenario); only the fragment is used.
 fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     let lab = lab.clone();
     Callback::from(move |(_, address): (String, String)| {

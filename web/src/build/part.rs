@@ -13,7 +13,7 @@ pub enum LineEdit {
     /// Sets the named key of the line to a value. `None` restores the key's default.
     Choice(&'static str, Option<String>),
     Name(String),
-    /// Removes the line.
+    /// Removes the line from the scenario text.
     Nothing,
 }
 

@@ -17,7 +17,8 @@ use crate::{
 use plot::ChartFormat;
 use series::{Chart, ChartWindow};
 
-/// During playback, a chart is redrawn each time the clock advances by its width divided by this number.
+/// Limits chart redraws during playback: a chart is redrawn only when time has advanced by `1 / STEPS` of the time
+/// range that it shows.
 const STEPS: u64 = 200;
 
 #[derive(Properties, PartialEq)]
@@ -89,8 +90,8 @@ fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source
     charts.into_iter().map(|chart| chart.with_baseline(&before)).collect()
 }
 
-/// Returns the time that the charts end at. During playback it is rounded down to a multiple of a small step, to limit
-/// redraws.
+/// Returns the time at the right edge of the charts, which is the displayed time. During playback it is rounded down,
+/// so that the charts are not redrawn in every animation frame.
 fn instant(s: &Snapshot) -> Time {
     if !s.playing {
         return s.now;

@@ -34,7 +34,7 @@ impl Ink {
         }
     }
 
-    /// The CSS custom property of this colour.
+    /// Returns the name of the CSS custom property that defines this colour, such as `--leader`.
     pub fn token(self) -> &'static str {
         match self {
             Self::Plain => "--ink-2",
@@ -72,8 +72,8 @@ pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// The events after the end of the range, if any are known. If the ISR does not change within the range, the first
-    /// ISR change among them gives its earlier size.
+    /// The known events after the end of the chart's time range. If the ISR has not changed by that end, the first ISR
+    /// change among them shows what size it had.
     pub after: &'a [Event],
 }
 
@@ -237,8 +237,8 @@ impl Chart {
         self
     }
 
-    /// Returns, as text, the latest value of the line with the same name in the baseline (comparison) run. Returns
-    /// `None` if there is no such line.
+    /// Returns the latest value that `line` has in the baseline run (the same seed before a setting was changed), as
+    /// text. Returns `None` if that run has no line with the same name.
     pub fn baseline_value(&self, line: &Line) -> Option<String> {
         self.before.iter().find(|before| before.name == line.name).map(Line::now)
     }

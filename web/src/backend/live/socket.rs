@@ -15,7 +15,8 @@ use web_sys::{MessageEvent, WebSocket};
 
 use super::{LiveState, MAX_EVENTS, MAX_IN_FLIGHT, SHOWN_MS, Shared};
 
-/// Fetches the session token and opens the socket with it.
+/// Opens the WebSocket to the live cluster, using a token fetched from `api/session`. Each server message then updates
+/// `shared` and calls `changed`.
 pub(super) async fn open(shared: Rc<RefCell<Shared>>, changed: Rc<dyn Fn()>) -> Result<(), String> {
     let none = "There is no running cluster behind this page. Start one with: kafka-lab up";
     let window = web_sys::window().ok_or("no window")?;
