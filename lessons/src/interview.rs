@@ -35,8 +35,8 @@ pub struct InterviewOptions {
     /// The interview's duration, one of [`MINUTES`].
     pub minutes: usize,
     pub seed: u64,
-    /// The subjects that the learner should review, each mapped to its urgency; the highest is asked first. A key is a
-    /// lesson question's concept or an open question's ID.
+    /// The subjects that are due for review, each mapped to its urgency. More urgent subjects are asked first. A
+    /// subject is the `concept` of a lesson's quiz question, or the ID of an interview question in `asked.md`.
     pub due: BTreeMap<String, u32>,
 }
 
@@ -75,7 +75,8 @@ pub enum Turn {
 }
 
 impl Turn {
-    /// Returns the names of the lessons whose files are needed to ask this question.
+    /// Returns the names of the lessons that must be loaded before this interview question can be asked. The list is
+    /// empty for a question that does not come from a lesson.
     pub fn into_lessons(self) -> Vec<String> {
         match self {
             Self::Open { .. } => Vec::new(),
@@ -98,9 +99,10 @@ pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round
     select(lessons, &[], wish).into_iter().filter_map(round).collect()
 }
 
-/// Whether the page should show the cluster while the learner answers this question. It is hidden if the question
-/// relies on a cited source or a tool's output, creates its own topic, or does not depend on the cluster's current
-/// state.
+/// Whether the web page should show the cluster diagram while the learner answers the quiz question `template`.
+///
+/// Returns `false` if the question is answered from a cited source, shows a Kafka tool's output, creates its own topic,
+/// or does not depend on the cluster's current state.
 pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
     if matches!(template.answered_by, AnsweredBy::Source(_))
         || template.output.is_some()
@@ -120,8 +122,10 @@ pub fn own_topic(template: &Template) -> Option<&str> {
     template.lines.first()?.strip_prefix("create-topic ")?.split(' ').next()
 }
 
-/// Returns the kind of visualization to show with a question. It is that of the lesson step that asks the question, or
-/// else of the first step (the last, for a question about the lesson's end).
+/// Returns the kind of diagram to show with the quiz question `template`.
+///
+/// This is the diagram of the lesson step that asks the question. If no step asks it, the first step's diagram is used,
+/// or the last step's for a question about the lesson's final state. The default is the replication diagram.
 pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
     let asking = lesson.steps.iter().find(|step| step.kind == StepKind::Predict(template.name.clone()));
     let step = asking.or(if template.at_end { lesson.steps.last() } else { lesson.steps.first() });
@@ -173,8 +177,10 @@ pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }
 
-/// Simulates the cluster that the interview question `asked` is about, up to the moment at which it is asked. Returns a
-/// session that replays this run, and the lesson's progress with the events observed in it.
+/// Runs the simulation up to the point at which the interview question `asked` is put to the learner.
+///
+/// Returns a `Session` that replays the run, and a `Progress` that holds the lesson's variables and the observations of
+/// the run. Fails if the question's scenario is invalid or the lesson's solution script cannot be run.
 pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), String> {
     let mut world = World::new(Scenario::parse(&asked.scenario)?, asked.seed);
     world.set_checking(false);

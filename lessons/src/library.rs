@@ -30,8 +30,8 @@ pub struct Entry {
     pub boss: bool,
     /// The standard Kafka terms that the lesson teaches.
     pub terms: &'static [&'static str],
-    /// The terms that the lesson's steps introduce, by writing them in bold or linking them to an element of the
-    /// diagram.
+    /// The glossary terms that this lesson introduces. A step introduces a term by writing it in bold, or by linking it
+    /// to an element of the diagram.
     pub introduces: &'static [&'static str],
 }
 

@@ -7,15 +7,15 @@ use lab_core::{goal::Expr, id::NodeId, sim::read_action, view::Action};
 #[derive(Clone, Debug, PartialEq)]
 pub enum Line {
     Act(Action),
-    /// Performs the action if it is currently possible. The learner may already have performed it when a question is
-    /// asked.
+    /// An action that is skipped if it is not currently possible, instead of failing the script. This suits a
+    /// question's script, because the learner may already have performed the action.
     Try(Action),
     /// Advances time by this many milliseconds.
     Wait(u64),
     /// Advances time until the condition holds, for at most a minute.
     Until(Expr),
-    /// Adds this number to the count of events that the learner has stepped through one at a time, which a goal can
-    /// test.
+    /// Simulates the learner single-stepping through this many events. It only increases a counter that goals can test,
+    /// and does not advance the simulation.
     Step(i64),
     /// Saves a snapshot of the cluster's state under this name, so that later expressions can refer to it.
     Mark(String),

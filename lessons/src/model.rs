@@ -65,10 +65,11 @@ pub struct Step {
     pub name: String,
     pub kind: StepKind,
     pub done: Option<Expr>,
-    /// The script commands that the step shows as buttons. Their labels are list items of the section `step.NAME` in
-    /// `en.md`.
+    /// The script commands that the learner can run in this step, one per button. The button labels are list items in
+    /// the section `step.NAME` of the lesson's text file, `en.md`.
     pub offer: Vec<String>,
-    /// The partition that the step's text refers to, such as `orders-{home}`.
+    /// The name of the partition that the step's diagram focuses on. It may contain placeholders for lesson variables,
+    /// as in `orders-{home}`.
     pub about: Option<String>,
     pub show: Vec<String>,
     /// The step's visualization settings: which diagram it shows, what it highlights and what it runs. Set for every
@@ -91,7 +92,8 @@ pub struct Goal {
     pub is: Expr,
     /// The condition under which the goal can no longer be met.
     pub broken: Option<Expr>,
-    /// Script lines that meet the goal on the learner's behalf.
+    /// Script commands that achieve this goal, for a learner who has used all its hints. The web page does not use
+    /// them.
     pub offer: Option<String>,
 }
 
@@ -150,7 +152,8 @@ pub struct Choice {
 /// The origin of a question's correct answer: the simulator, or a cited source.
 #[derive(Clone, Debug)]
 pub enum AnsweredBy {
-    /// The simulator computes the answer. The value is one case whose result was verified on Apache Kafka.
+    /// The simulator computes the answer. `Pinned` holds a reference case with the answer that Apache Kafka gave,
+    /// against which the simulator's answer is checked.
     Kafka(Pinned),
     /// No cluster can compute the answer, so it comes from the cited source.
     Source(String),

@@ -44,8 +44,8 @@ impl<'a> Candidate<'a> {
         matches!(self, Self::Open(_))
     }
 
-    /// Returns how commonly interviewers ask about this question's subject. It is the highest weight among the open
-    /// questions in `answers` that overlap with this one, or 1 if none does.
+    /// Returns this question's selection weight, which is higher for subjects that come up more often in job
+    /// interviews. It is the highest weight among the model `answers` on the same subject, or 1 if there is none.
     fn weight(self, answers: &[Answer]) -> u32 {
         let related = answers.iter().filter(|answer| self.overlaps(Candidate::Open(answer)));
         related.map(|answer| answer.weight).max().unwrap_or(1)
@@ -121,9 +121,11 @@ fn pool<'a>(
 /// question.
 const ONE_QUESTION: i64 = 1000;
 
-/// Divides an interview's `count` questions among the modules in `pool`, in proportion to the weights of their open
-/// questions. Each share is in thousandths of a question, plus a random fraction so that small modules are sometimes
-/// selected too.
+/// Returns how many of an interview's `count` questions each course module in `pool` should get, in thousandths of a
+/// question.
+///
+/// A module's quota is proportional to the total weight of its model `answers`. A random fraction of one question is
+/// added, so that small modules are sometimes selected too.
 fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
     let weight = |module: &str| {
         let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);

@@ -5,7 +5,8 @@ use lab_core::sim::Scenario;
 use super::{Lesson, Step, reader::Reader};
 use crate::raw::RawFormer;
 
-/// The steps, scenario and seed that a lesson had in release 0.2.0. Each field is set only if it has changed since.
+/// The data needed to resume a lesson from progress saved by release 0.2.0: the lesson's steps, scenario and seed in
+/// that release. Each field is `None` if that part is unchanged.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Former {
     /// Maps each step index of release 0.2.0 to the index of the current step at which the learner resumes.

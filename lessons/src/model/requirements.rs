@@ -12,8 +12,11 @@ const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
 impl Reader<'_> {
-    /// Checks that `en.md` has the section `key`, that it is short enough, and that its placeholders are all in
-    /// `names`. A missing section is reported at `of`, the value in `source` that requires it.
+    /// Validates the section `key` of the lesson's text file, `en.md`. The section must exist, stay within the word
+    /// limit, and use only the variables in `names` as placeholders.
+    ///
+    /// `of` is the TOML value in the file `source` that requires the section. A missing section is reported at its
+    /// line.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
@@ -44,9 +47,11 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports sections of `en.md` that nothing refers to, which are usually misspelled, and required ones that are
-    /// missing. `sections` lists the keys allowed besides those of steps, goals and questions; the first is required.
-    /// `boss` marks an incident, which needs no `simplified` section.
+    /// Reports unused and missing sections in the lesson's text file, `en.md`. An unused section is usually misspelled.
+    ///
+    /// The given `steps`, `goals` and question `templates` use their own sections. `sections` lists further allowed
+    /// keys, of which the first is required. The `simplified` section is also required, unless `boss` is true (the
+    /// lesson is a module's final troubleshooting challenge).
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],

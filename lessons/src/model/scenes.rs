@@ -17,8 +17,8 @@ use crate::{
 const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
-/// The script command that follows each step's completion when a lesson is run from a script. The page makes the same
-/// pause, to let records arrive.
+/// A short wait that is inserted after each completed lesson step when the steps run as a script. It matches the pause
+/// that the web page makes to let records in flight arrive.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
@@ -147,8 +147,9 @@ impl Reader<'_> {
         SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
-    /// Checks a step's text in `en.md`: its list items must have valid labels, such as `instruction:`, and its links
-    /// must point to elements that `scene` draws.
+    /// Validates the text of one lesson step in `en.md`. Each list item must start with a known label, such as
+    /// `instruction:`, and the labels that this kind of step requires must be present. Each link must refer to a kind
+    /// of element in the step's diagram, `scene`.
     fn step_words(&mut self, step: &RawStep, scene: Scene) {
         let key = format!("step.{}", step.name.get_ref());
         let required: &[&str] = match step.kind.get_ref().as_str() {

@@ -184,9 +184,11 @@ impl Reader<'_> {
         kind
     }
 
-    /// Checks that an answer option sets exactly one of the TOML keys `value`, `holds` and `at`, and that it suits the
-    /// question's format. `has_answer` is whether the question has an `answer` expression, without which `value` is not
-    /// allowed.
+    /// Reports an answer option that does not have exactly the one TOML key that its question needs.
+    ///
+    /// In an ordering question, that key is `at` (the event's time). Other kinds need `holds` (the condition under
+    /// which the option is correct). They may use `value` instead if `has_answer` is true, meaning that the question
+    /// has an `answer` expression.
     fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {
