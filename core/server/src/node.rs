@@ -153,8 +153,9 @@ fn check_config(config: &NodeConfig) -> Result<(), StartError> {
     Ok(())
 }
 
-/// Returns the initial feature levels of a new cluster: the Kafka 4.3 features that the lab implements. Kafka's own
-/// checkpoint also finalizes the group, share and streams versions.
+/// Returns the `FeatureLevelRecord`s with which a new cluster starts: metadata version, eligible leader replicas and
+/// transaction version, at Kafka 4.3's levels. Kafka also enables the group, share and streams features, which are not
+/// implemented here.
 pub fn bootstrap_records() -> Vec<MetadataRecord> {
     let level = |name: &str, feature_level| FeatureLevelRecord { name: name.into(), feature_level }.into();
     vec![
@@ -244,7 +245,7 @@ mod tests {
         assert!(matches!(read_bootstrap(&disk), Err(StartError::Damaged { .. })));
     }
 
-    /// The file was written by `kafka-storage format` of Kafka 4.3.1.
+    /// Checks that a `meta.properties` file written by `kafka-storage format` of Kafka 4.3.1 can be parsed.
     #[test]
     fn kafkas_own_file_is_read() {
         let text = "#\n#Sat Nov 21 08:52:35 UTC 2026\nnode.id=1\ndirectory.id=T8NU0swS8KGDkArwk9_g0Q\nversion=1\n\

@@ -260,7 +260,8 @@ mod tests {
         image
     }
 
-    /// Encoding, decoding and replaying a snapshot's records reproduces the image.
+    /// Checks that quotas and SCRAM credentials are unchanged after the image is written as snapshot records and
+    /// replayed.
     #[test]
     fn quotas_and_credentials_survive_a_snapshot() {
         let user = |name: Option<&str>| QuotaEntity([(EntityType::User, name.map(String::from))].into());

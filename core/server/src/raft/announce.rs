@@ -207,8 +207,10 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Handles a BeginQuorumEpoch or EndQuorumEpoch response from the voter `from`, and returns whether it acknowledged
-    /// the request. `heard` is the response's (leader epoch, leader id, error code), or `None` if the response has no
+    /// Handles a BeginQuorumEpoch or EndQuorumEpoch response from the voter `from`. Returns true if the voter accepted
+    /// the request and this node has not changed role since sending it.
+    ///
+    /// `heard` holds the response's leader epoch, leader id and error code. It is `None` if the response contains no
     /// partition.
     fn handle_announcement_response(
         &mut self,

@@ -102,9 +102,9 @@ impl Raft {
         }
     }
 
-    /// Checks whether this node may grant its vote, or a pre-vote, to `candidate`, and returns the reason if not.
-    /// `its_log` is the candidate's (last log epoch, log end offset). Mirrors Kafka's `EpochState.canGrantVote` and
-    /// `unattachedOrProspectiveCanGrantVote`.
+    /// Checks whether this node may grant `candidate` a vote, or a pre-vote if `pre_vote` is set. The error is the
+    /// reason for rejecting it. `its_log` holds the epoch of the candidate's last record and its log end offset (Kafka:
+    /// `EpochState.canGrantVote`, `unattachedOrProspectiveCanGrantVote`).
     fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {

@@ -10,10 +10,11 @@ pub enum RaftEvent {
     /// This node is the leader, and all records of earlier epochs have been delivered (Kafka's
     /// `RaftClient.Listener.handleLeaderChange`). The controller may now serve requests from its state and append.
     BecameLeader { epoch: i32 },
-    /// The leadership announced by [`Self::BecameLeader`] has ended. Appended records that were not delivered may never
-    /// commit.
+    /// This node is no longer the leader of `epoch`. Records that it appended but has not yet reported as `Committed`
+    /// may be lost. Only follows a [`Self::BecameLeader`].
     LostLeadership { epoch: i32 },
-    /// The leader changed, or is unknown. Also sent when this node is elected, before [`Self::BecameLeader`].
+    /// The quorum's leader has changed. `leader` is `None` if no leader is known. When this node is elected, this event
+    /// precedes [`Self::BecameLeader`].
     LeaderChanged { leader: Option<(NodeId, Endpoint)>, epoch: i32 },
     /// A batch below the high watermark. Control batches carry no records and only advance the offset.
     Committed {
@@ -22,7 +23,7 @@ pub enum RaftEvent {
         epoch: i32,
         /// Append time, Unix milliseconds.
         timestamp: i64,
-        /// Values of the records (frames of `metadata::record`).
+        /// The batch's records, each an encoded `MetadataRecord`.
         records: Vec<Bytes>,
     },
     /// Replace all state with these records, which represent the log below `end_offset`.

@@ -41,8 +41,8 @@ struct FetchParams {
     last_fetched_epoch: i32,
     current_leader_epoch: i32,
     max_bytes: i32,
-    /// The high watermark known to the fetching replica (KIP-1166). Older request versions omit it, so such a fetch is
-    /// not completed early when the high watermark advances.
+    /// The high watermark that the fetching replica already knows. The leader responds without waiting if its own is
+    /// higher (KIP-1166). Older request versions lack the field, and never get such an early response.
     high_watermark: i64,
 }
 
@@ -98,8 +98,9 @@ impl Raft {
         }
     }
 
-    /// Whether the fetch response `answer` must be sent now instead of waiting for data. True if it has an error,
-    /// records, a diverging epoch, a snapshot id, or a higher high watermark than the request `asked` reported.
+    /// Whether a fetch must be completed now instead of waiting for data. True if the response `answer` has an error,
+    /// records, a diverging epoch or a snapshot id. Also true if its high watermark is above the one in the request
+    /// `asked`.
     fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()

@@ -273,8 +273,8 @@ impl Raft {
 
 /// The reason why a fetch response could not be applied.
 pub(super) enum ApplyError {
-    /// Retriable: the disk is full or the response was invalid.
+    /// A retriable error, such as a full disk or an invalid response. The replica backs off and fetches again.
     Later,
-    /// Fatal: the cluster contradicts records that this replica knows to be committed.
+    /// A fatal error, with its message: the leader requires this replica to truncate committed records.
     Never(String),
 }

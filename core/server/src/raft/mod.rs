@@ -74,14 +74,15 @@ pub struct Raft {
     is_voter: bool,
     rng: fastrand::Rng,
 
-    /// The durable election state; `store` persists it.
+    /// The current epoch, its leader and this node's vote. `store` persists them in the `quorum-state` file.
     election: ElectionState,
     store: Store,
     log: MetadataLog,
 
     role: Role,
-    /// The number of role transitions so far. Each request records this value when it is sent. If it has changed when
-    /// the response arrives, the response is used only to learn of a newer epoch or leader.
+    /// A counter of role transitions, used to detect stale responses. Each request records the counter when it is sent.
+    /// If the counter has changed by the time of the response, only a newer epoch or leader is taken from that
+    /// response.
     round: u64,
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
@@ -97,20 +98,21 @@ pub struct Raft {
     delivered: i64,
     /// Append time of the last delivered record.
     delivered_timestamp: i64,
-    /// Whether committed records remain because the last delivery of events hit its size limit. If so, an immediate
-    /// wakeup is requested.
+    /// Whether more committed records are waiting to be emitted as `RaftEvent`s, because only a limited number of bytes
+    /// is emitted at a time. If so, the replica requests an immediate wakeup.
     has_more_to_deliver: bool,
     /// Whether `RaftEvent::BecameLeader` has been emitted for this node's current leadership.
     announced: bool,
     events: Vec<RaftEvent>,
-    /// During a graceful shutdown, the time at which to stop waiting for a successor.
+    /// The deadline of a graceful shutdown, after which the replica stops waiting for a new leader to be elected.
+    /// `None` if it is not shutting down.
     shutdown: Option<Time>,
     shutdown_complete: bool,
     /// The fatal error, such as a failed sync of the log, after which this replica no longer participates.
     failure: Option<String>,
-    /// Whether the disk was full when `drive` last ran.
+    /// Whether the disk was full at the previous check, so that only a change is traced.
     was_full: bool,
-    /// When `drive` last ran.
+    /// The current monotonic time, as of the latest input or request.
     now: Time,
 }
 
@@ -170,8 +172,9 @@ impl Raft {
     }
 
     /// Handles a timer wakeup, a network event or a completed disk sync, then does any work that has become due.
-    /// Ignores inputs for connections and syncs that this replica did not start, except that it takes note of any
-    /// closed connection.
+    ///
+    /// Inputs for connections and syncs that this replica did not start are ignored. The exception is a closed inbound
+    /// connection, whose pending responses are dropped.
     pub fn handle_input(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
             Input::Opened { .. } | Input::Closed { .. } | Input::Frame { .. } => self.handle_connection(ctx, input),
@@ -263,13 +266,14 @@ impl Raft {
         self.log.start_offset()
     }
 
-    /// Returns the current epoch and the candidate that this node voted for in it, if any. Returns `None` while that
-    /// state has not yet been synced to disk, and so has not been sent to any node.
+    /// Returns the current epoch and this node's vote in it, if it has voted. Returns `None` until the `quorum-state`
+    /// file that holds them has been synced to disk.
     pub fn durable_vote(&self) -> Option<(i32, Option<ReplicaKey>)> {
         self.store.is_durable().then_some((self.election.epoch, self.election.voted))
     }
 
-    /// Returns about `max_bytes` of batches from `offset` on, or none if the disk cannot be read.
+    /// Reads about `max_bytes` of record batches from the metadata log, starting at `offset`. Returns an empty list if
+    /// the disk cannot be read.
     pub fn batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         self.log.batches(disk, offset, max_bytes)
     }
