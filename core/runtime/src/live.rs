@@ -21,10 +21,10 @@ use crate::{
 /// The response to `GET /api/session`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionInfo {
-    /// Whether a real cluster runs behind this server. If not, the server only serves the page.
+    /// Whether this server is attached to a cluster of real processes. If not, it only serves the web page's files.
     pub live: bool,
-    /// The token for `/api/live`. Presenting it proves that the client could read this response. Empty if there is no
-    /// cluster.
+    /// The token that a client must present to open the `/api/live` WebSocket. Only a same-origin page can read it.
+    /// Empty if the server has no cluster.
     pub token: String,
 }
 
@@ -44,11 +44,13 @@ pub enum ServerMessage {
     /// The parts of the displayed cluster state that changed since the previous update. All times in it use the clock
     /// of the supervisor, the process that runs the nodes.
     Update(Box<Update>),
-    /// Events in the order received. `dropped` counts earlier events that were discarded because they arrived too fast.
+    /// New trace events from the cluster, in the order in which the server received them. `dropped` counts earlier
+    /// events that were discarded because they arrived too fast.
     Events { events: Vec<Event>, dropped: u64 },
     /// The response to the action with this id. `error` is set if the action failed.
     Done { id: u64, error: Option<String> },
-    /// The current contents of the terminal in the web page that opened this connection. Sent whenever they change.
+    /// The state of the command run in the web page's terminal, including its output so far. Sent whenever it changes,
+    /// and only to that page.
     Typed(TerminalCommand),
     /// The response to [`LiveRequest::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
     /// `len` is its full length.

@@ -34,7 +34,7 @@ pub struct Schema {
 /// The schema of one field. A struct lists its fields in Kafka's order.
 #[derive(Debug)]
 pub struct Field {
-    /// Kafka's name in snake case, with a trailing `_` if it is a Rust keyword.
+    /// The field's name in Kafka's schema, converted to snake case. A name that is a Rust keyword has a trailing `_`.
     pub name: &'static str,
     pub kind: &'static Kind,
     pub versions: Versions,

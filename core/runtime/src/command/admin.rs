@@ -106,9 +106,9 @@ impl AdminCommand {
         self.send_with(FrameEncoder)
     }
 
-    /// Builds the Kafka request for this command, passes it to the sender `somebody`, and returns the sender's result.
-    /// The request can go to any broker, which forwards it to the controller, except that [`Self::DeleteRecords`] must
-    /// go to the partition's leader.
+    /// Builds the Kafka request for this command, sends it through the given [`AdminSender`], and returns that sender's
+    /// result. A [`Self::DeleteRecords`] request must go to the partition's leader. The others can go to any broker,
+    /// which forwards them to the controller.
     pub fn send_with<A: AdminSender>(&self, somebody: A) -> A::Answer {
         match self.clone() {
             Self::DeleteTopic { topic } => somebody.ask(6, &delete_topic(topic), |response| {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ConsumerCommand {
-    /// Sets the processing time per record.
+    /// Sets how many milliseconds the simulated application takes to process each record.
     Processing {
         ms: u64,
     },
@@ -81,7 +81,7 @@ pub enum OffsetReset {
     Earliest,
     #[default]
     Latest,
-    /// No reset: the consumer fails instead.
+    /// The consumer fails instead of choosing an offset (`auto.offset.reset=none`).
     None,
     /// The first record that is at most this many milliseconds old (KIP-1106).
     ByDuration(u64),

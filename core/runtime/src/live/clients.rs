@@ -29,7 +29,8 @@ pub fn add_clients(view: &mut ClusterView) {
     view.clients.extend(foreign);
 }
 
-/// Returns a producer view if the brokers have received a Produce request from `client`.
+/// Returns the displayed state of `client` as an external producer, or `None` if no broker has received a Produce
+/// request from it.
 fn producer(client: &ConnectedClient) -> Option<ProducerView> {
     client.versions.iter().any(|(api, _)| api == "Produce").then(|| ProducerView {
         id: client.id,
@@ -44,8 +45,8 @@ fn name(client: &ConnectedClient) -> String {
     if client.client_id.is_empty() { "unnamed".into() } else { client.client_id.clone() }
 }
 
-/// Returns the consumers that `client` represents: one for each of `members`, the group members that use its client id.
-/// If `members` is empty, returns a single consumer without a group.
+/// Returns the displayed state of the consumers that share the client id of `client`. `members` are the group members
+/// with that client id, and each yields one consumer. If there are none, returns a single consumer without a group.
 fn consumers_of(
     view: &ClusterView,
     client: ConnectedClient,

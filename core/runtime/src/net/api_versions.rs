@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use lab_protocol::wire::{api::Request, api_versions::ApiVersionsResponse};
 
-/// Returns the version to use without ApiVersions negotiation, which is this build's latest. Every node in the cluster
-/// is assumed to support it (Kafka: `NodeApiVersions.create`). In Kafka, followers derive the version from
-/// `metadata.version`, and the quorum and controller channels negotiate it.
+/// Returns the API version in which to send `R` on a connection that skips ApiVersions negotiation: the latest that
+/// this build supports. Every node in the cluster is assumed to support it (Kafka: `NodeApiVersions.create`). Kafka
+/// differs: its followers derive the version from `metadata.version`, and its quorum and controller channels negotiate
+/// it.
 pub fn assumed_version<R: Request>() -> i16 {
     *R::versions().end()
 }

@@ -28,7 +28,7 @@ pub(super) struct Connection<T> {
     pub(super) conn: ConnId,
     pub(super) state: ConnectionState,
     pub(super) opened_at: Time,
-    /// The time at which the attempt times out if it is still connecting.
+    /// The time at which the connection attempt times out, unless the connection is established by then.
     pub(super) setup_deadline: Time,
     /// In-flight requests, oldest first. Responses arrive in the same order.
     pub(super) in_flight: VecDeque<InFlight<T>>,

@@ -26,14 +26,14 @@ const WAITING_MAX: usize = 128;
 #[derive(Clone, Debug, Default)]
 pub struct Connections<C> {
     conns: BTreeMap<ConnId, Connection<C>>,
-    /// Idle connections that have a frame waiting.
+    /// The connections that have a queued request and none in progress, in the order in which they are served.
     ready: VecDeque<ConnId>,
     /// The connections whose request started while the current input was being handled. `mute_busy` mutes those that
     /// still await a response.
     begun: Vec<ConnId>,
     quotas: Quotas,
-    /// New connections that wait, oldest first, until the connection limits allow them. They are marked busy and are
-    /// not read meanwhile.
+    /// New connections that the connection limits have not admitted yet, oldest first. Nothing is read from them while
+    /// they wait.
     backlog: VecDeque<ConnId>,
 }
 
@@ -53,7 +53,8 @@ pub struct Connection<C> {
     waiting_bytes: usize,
 }
 
-/// Keeps `connection.principal` compiling. It was a field of `Connection` up to version 0.2.0.
+/// Dereferences to the connection's `Session` for backward compatibility: up to version 0.2.0, `principal` was a field
+/// of `Connection` itself.
 impl<C> std::ops::Deref for Connection<C> {
     type Target = Session;
 
@@ -234,8 +235,9 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Sends an encoded response frame. Unlike `respond_with_frame`, it records the current trace event as the
-    /// response's cause, not the request's arrival. Use it for a delayed request that this event completed.
+    /// Sends an encoded response frame for a delayed request that the current trace event has completed. The trace
+    /// shows that event as the response's cause, whereas `respond_with_frame` shows the event saved in `reply`. Does
+    /// nothing if the connection has closed.
     pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);
@@ -243,7 +245,8 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Completes the connection's current request, with or without a response.
+    /// Marks the connection's current request as complete, so that its next request can be read and handled. Sends no
+    /// response.
     pub fn done(&mut self, ctx: &mut Ctx, conn: ConnId) {
         let Some(c) = self.conns.get_mut(&conn) else { return };
         debug_assert!(c.busy, "a request must complete exactly once");

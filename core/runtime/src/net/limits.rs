@@ -79,7 +79,8 @@ fn host_of(peer: &str) -> String {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Admission {
     Admitted,
-    /// The server is at its connection count or creation rate. The connection is not read until that changes.
+    /// The server has reached its limit on open connections or on the connection creation rate. The new connection
+    /// stays open but is not read until the limits allow it.
     Wait,
     /// The host already has `limit` connections. The connection is closed.
     TooManyFromHost {
@@ -93,8 +94,8 @@ pub(super) struct Quotas {
     pub(super) limits: Limits,
     total: u64,
     by_host: BTreeMap<String, u64>,
-    /// The state of the rate limit on new connections. Each connection moves this time forward by its share of a
-    /// second, and new ones wait while it is more than `RATE_WINDOW_US` ahead of the clock.
+    /// The time up to which the allowance of `max.connection.creation.rate` has been used. Each new connection advances
+    /// it by one second divided by the rate. New connections wait while it is more than `RATE_WINDOW_US` in the future.
     rate_spent_until: Time,
 }
 
