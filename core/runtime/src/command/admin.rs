@@ -106,7 +106,7 @@ impl AdminCommand {
         self.send_with(FrameEncoder)
     }
 
-    /// Builds the Kafka request for this command, sends it through the given [`AdminSender`], and returns that sender's
+    /// Builds the Kafka request for this command, sends it through the given `AdminSender`, and returns that sender's
     /// result. A [`Self::DeleteRecords`] request must go to the partition's leader. The others can go to any broker,
     /// which forwards them to the controller.
     pub fn send_with<A: AdminSender>(&self, somebody: A) -> A::Answer {
