@@ -50,7 +50,7 @@ pub fn decode_body<M: Message>(version: i16, body: &Bytes) -> Result<M, DecodeEr
 }
 
 /// Encodes a request frame as pieces to send in order. Panics if the request cannot be encoded in `version`. Use
-/// [`try_request_parts`] to get an error instead.
+/// `try_request_parts` to get an error instead.
 pub fn request_parts<R: Request>(version: i16, correlation_id: i32, client_id: &str, request: &R) -> Vec<Part> {
     let parts = try_request_parts(version, correlation_id, client_id, request);
     parts.unwrap_or_else(|error| panic!("version {version}: {error} in {request:?}"))
