@@ -39,9 +39,9 @@ pub struct Comparison {
 pub struct Side {
     /// The simulated milliseconds by which this branch was run forward for the comparison.
     pub played_on_ms: u64,
-    /// The notable events, oldest first.
+    /// The notable events that occurred only in this branch, oldest first. Batch retries are left out.
     pub events: Vec<Event>,
-    /// A readable description of each entry of `events`, in the same order, using this branch's node names.
+    /// The display text of each entry of `events`, in the same order. It uses the node names of this branch.
     pub words: Vec<String>,
     /// The number of further notable events that are not listed.
     pub more: usize,

@@ -42,15 +42,15 @@ pub(super) struct Joined {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Ledger {
-    /// The offset up to which the log has been replayed.
+    /// The offset of the next metadata log record to replay.
     offset: i64,
     /// The states of each partition, by partition epoch.
     partitions: BTreeMap<PartitionKey, BTreeMap<i32, PartitionState>>,
     names: BTreeMap<Uuid, String>,
     /// The state of each broker, as (fenced, in controlled shutdown).
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The broker that the metadata batch being replayed unfences, if any. That batch may elect it leader even during
-    /// controlled shutdown, which happens when a delayed heartbeat unfences it (`brokerToAdd` of
+    /// The broker that the current metadata batch unfences, if any. That batch may elect the broker leader even if it
+    /// is in controlled shutdown. This happens when a delayed heartbeat unfences it (`brokerToAdd` of
     /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
     /// The history of `min.insync.replicas` by topic, as (metadata offset of the change, new value). The empty topic

@@ -23,13 +23,14 @@ pub(in crate::sim) struct Losses {
     /// The newest registration of each partition seen on any controller, as (metadata offset at which it was seen,
     /// registration).
     decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
-    /// Leader epochs that started with an unclean election and whose leader has not been observed yet.
+    /// For each partition, the leader epoch of an unclean election whose losses are still unknown, because the checkers
+    /// have not yet seen the new leader's log.
     pending: BTreeMap<PartitionKey, i32>,
     /// The unclean elections of each partition, as (new leader epoch, offset from which records of earlier epochs may
     /// be lost).
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// For each partition name, the offsets from which unclean elections may have lost records. It repeats `cuts`,
-    /// because clients and coordinators know a partition only by name.
+    /// For each partition name, the offsets from which unclean elections may have lost records. Indexed by name as well
+    /// as by topic id, because clients and coordinators know a partition only by name.
     lost: BTreeMap<TopicPartition, Vec<i64>>,
     /// The partition counts of `__consumer_offsets` and `__transaction_state`.
     offsets_partitions: i32,
@@ -41,8 +42,8 @@ pub(in crate::sim) struct Losses {
 }
 
 impl Losses {
-    /// Detects unclean elections in a controller's newly committed metadata. Adds a violation to `found` if one passed
-    /// over a replica with every committed record, without being enabled or requested.
+    /// Records the unclean elections in the metadata that `controller` has newly committed. Adds a violation to `found`
+    /// if a replica with every committed record was available, unless unclean elections were enabled or requested.
     pub(super) fn controller(&mut self, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         let count = |name| image.topic(name).map_or(0, |topic| topic.partitions.len() as i32);

@@ -22,7 +22,7 @@ pub(super) struct MetadataCheck {
     end: i64,
     /// For each node, the offset up to which its metadata log has been compared with the committed batches.
     compared: BTreeMap<NodeId, i64>,
-    /// The newest quorum epoch whose leader has been checked to have every committed batch.
+    /// The last quorum epoch for which Raft's leader completeness was checked. The check runs once per epoch.
     led: i32,
     images: SharedMap<i64, MetadataImage>,
     /// The offset of the last image checked, by node.

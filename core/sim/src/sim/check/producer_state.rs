@@ -17,11 +17,11 @@ use lab_server::replica::partition::Partition;
 pub(super) struct ProducerStateHistory {
     /// Each replica's log end offset at its last check; `i64::MAX` once its process has exited.
     ends: BTreeMap<NodeId, i64>,
-    /// Each replica's log start offset when it last reset its log or reloaded its producer state. The replica may have
-    /// no producer state for earlier offsets.
+    /// For each replica, the offset below which it may have no producer state. This is its log start offset when it
+    /// last reset its log or reloaded that state.
     begins: BTreeMap<NodeId, i64>,
-    /// Each replica's log end offset when it last reloaded its producer state. A snapshot holds only each producer's
-    /// last batch (`UnifiedLog.rebuildProducerState`).
+    /// Each replica's log end offset when it last reloaded its producer state. Below that offset it may know only each
+    /// producer's last batch, because a producer snapshot stores no more (`UnifiedLog.rebuildProducerState`).
     reloads: BTreeMap<NodeId, i64>,
     /// Offsets of batches appended by a leader that had lost the producer's earlier state.
     failed_at: BTreeSet<i64>,

@@ -11,7 +11,8 @@ pub(super) struct Producers {
     /// The time (Unix milliseconds) at which a batch last failed without the producer knowing whether it was stored, by
     /// producer id and partition.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
-    /// The number of records that the producer had accepted when its last batch failed, by producer and partition.
+    /// For each producer and partition, the number of records that had been passed to the producer when its last batch
+    /// failed. The idempotence guarantees cover only later records.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
 }
 

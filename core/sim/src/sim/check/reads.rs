@@ -52,9 +52,11 @@ impl Reads {
         records.keep_last(100_000);
     }
 
-    /// Checks that consumer `id` skipped no record between its previous read and `record`. Only reads in the same group
-    /// `generation` are compared, since a new one restarts from the committed offset. `next_to_read` maps an offset to
-    /// the first one at or after it that must be delivered, skipping markers and possibly aborted transactions.
+    /// Checks that consumer `id` skipped no record between its previous read and `record`. Reads are compared only
+    /// within one group `generation`, because a new generation resumes from the committed offset.
+    ///
+    /// `next_to_read(offset)` returns the first offset at or after `offset` that the consumer must receive. It skips
+    /// transaction markers and, for `read_committed`, open or aborted transactions.
     pub(super) fn check_no_gap(
         &mut self,
         id: NodeId,

@@ -46,7 +46,8 @@ enum WatchedRequest {
         request: OffsetCommitRequest,
         generation: i32,
     },
-    /// A Heartbeat request, with its arrival time. The response may come later, after earlier writes are replicated.
+    /// A Heartbeat request, with its arrival time. The time is stored because the coordinator may delay the response
+    /// until its earlier writes are replicated.
     Heartbeat {
         request: HeartbeatRequest,
         at: Time,

@@ -28,8 +28,8 @@ const CLEANING_MS: u64 = 15_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retention {
-    /// The highest log start offset that any replica of each partition has had. Other replicas may advance to it
-    /// without meeting a retention limit themselves.
+    /// The highest log start offset that any replica of each partition has had. Other replicas may delete records up to
+    /// it even if their own retention limits are not exceeded.
     starts: BTreeMap<PartitionKey, i64>,
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
     /// The highest offset that a DeleteRecords request named for each partition.

@@ -49,8 +49,9 @@ impl Replica {
         self.segments.iter().filter(|segment| segment.base_offset >= offset).map(|segment| segment.bytes).sum()
     }
 
-    /// Whether retention may delete `segment` if `bytes_left` bytes would remain (`UnifiedLog.deleteOldSegments`). A
-    /// segment without timestamps counts as expired here; [`Retention`] checks its age.
+    /// Whether `retention.ms` or `retention.bytes` allows deleting `segment` at time `now`
+    /// (`UnifiedLog.deleteOldSegments`). `bytes_left` is the size of the log after the deletion. A segment without
+    /// timestamps counts as expired here; the [`Retention`] checker verifies its age.
     fn may_delete(&self, segment: &SegmentSummary, bytes_left: u64, now: Now) -> bool {
         let is_expired = segment.max_timestamp < 0 || now.wall_ms - segment.max_timestamp > self.retention_ms;
         (self.retention_ms >= 0 && is_expired) || u64::try_from(self.retention_bytes).is_ok_and(|it| bytes_left >= it)
@@ -105,9 +106,11 @@ pub(super) fn audit(id: NodeId, partition: &Partition, disk: &MemDisk, found: &m
     }
 }
 
-/// Checks a follower whose truncation moved its log start past its previous end offset (`before.end`). Its log must now
-/// be empty, with no producer state, and start no later than the highest log start offset seen on any replica
-/// (`AbstractFetcherThread.fetchOffsetAndTruncate`).
+/// Checks a follower that fell behind its leader's log start offset and reset its log
+/// (`AbstractFetcherThread.fetchOffsetAndTruncate`). The new log must be empty, have no producer state, and start no
+/// later than the highest log start offset seen on any replica.
+///
+/// `before` is the replica's state before the truncation. Does nothing unless the log now starts after `before.end`.
 fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention: &Retention, found: &mut Findings) {
     let (name, log, start) = (&partition.name, &partition.log, partition.log.log_start_offset());
     if start <= before.end {

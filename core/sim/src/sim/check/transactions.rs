@@ -49,8 +49,8 @@ pub(super) struct Transactions {
     /// marker offset.
     decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
-    /// Batches whose transaction marker was in a new leader's log but above its high watermark. Maps each base offset
-    /// to `true` for a commit marker and `false` for an abort marker.
+    /// The outcome of each batch whose transaction marker a new leader has in its log, but which is not yet known to be
+    /// replicated. Maps the batch's base offset to `true` for a commit and `false` for an abort.
     inherited: BTreeMap<i64, bool>,
     /// The transaction outcomes seen since the last `take_ended`.
     ended: Vec<Verdict>,
@@ -83,10 +83,11 @@ impl Transactions {
         }
     }
 
-    /// Records the commit and abort markers in `rest`, the batches beyond the committed log that a new leader reloaded.
-    /// The leader may treat these markers as replicated, because a snapshot does not store
-    /// `ProducerStateManager.unreplicatedTxns`. Kafka 4.3.1 also serves such a transaction after a restart, and its
-    /// outcome does not change.
+    /// Records the transactions that a new leader may treat as ended, although their markers are not yet known to be
+    /// replicated. `rest` holds the batches that the leader reloaded beyond the end of the committed log.
+    ///
+    /// A producer snapshot does not store `ProducerStateManager.unreplicatedTxns`, so Kafka 4.3.1 also serves such a
+    /// transaction after a restart. Its outcome does not change.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
         for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
@@ -135,8 +136,8 @@ impl Transactions {
     }
 
     /// Discards the transaction state from offset `from` onwards, after an unclean election lost those records.
-    /// Transactions open at that offset are no longer checked: the old leader may have ended them, while the new leader
-    /// ends them with their producer's next marker.
+    /// Transactions that were open at that offset are no longer checked, because they may have two outcomes. The old
+    /// leader may have ended them one way, while the new leader applies the producer's next marker.
     pub(super) fn lose(&mut self, from: i64, found: &mut Findings) {
         let reopened = self.decided.split_off(self.decided.partition_point(|(_, marker)| *marker < from));
         let open = std::mem::take(&mut self.open).into_values().flat_map(|(_, batches)| batches);
