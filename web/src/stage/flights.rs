@@ -36,7 +36,8 @@ pub struct FlightsProps {
     pub geometry: Rc<Geometry>,
     pub background: bool,
     pub picked: Option<EventId>,
-    /// SVG content to draw above the messages' paths but below their markers.
+    /// Extra SVG content, such as latency labels. It is drawn on top of the lines that in-flight messages travel along,
+    /// and underneath the messages themselves.
     pub children: Html,
 }
 
@@ -117,8 +118,8 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     (all, surplus)
 }
 
-/// Chooses which message markers show their letters, and returns their indices in `places` (the markers' centres). The
-/// marker at index `first` is always chosen, then each one that overlaps none already chosen.
+/// Chooses the in-flight message markers that show their API label, so that no two labels overlap. `places` holds the
+/// centre of every marker, and the result holds indices into it. The marker at index `first` is always chosen.
 fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     let mut seen: Vec<usize> = first.into_iter().collect();
     for (at, (x, y)) in places.iter().enumerate() {
@@ -157,9 +158,9 @@ fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Chooses the side on which to put the label `words` of the message at (`x`, `y`), avoiding the other message markers
-/// (`chips`) and staying within the diagram's `width`. Returns `Some(true)` for right, `Some(false)` for left, or
-/// `None` if neither side is free.
+/// Returns whether a message's text label goes to the right of its marker (`Some(true)`) or to the left
+/// (`Some(false)`), or `None` if it fits on neither side. The marker is at (`x`, `y`), and `words` is the label. The
+/// label must stay within the diagram's `width` and clear of the marker centres in `chips`.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {

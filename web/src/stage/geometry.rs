@@ -70,7 +70,7 @@ pub struct Density {
     lanes: f64,
 }
 
-/// Default number of replicas on a card.
+/// The number of replicas drawn on a broker's card when there is enough space and the user has not expanded the cards.
 const DEFAULT_REPLICAS: usize = 3;
 
 /// Returns the cluster diagram's possible levels of detail, from the most detailed to the most compact. Each has space
@@ -233,8 +233,9 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position at which a connection line meets the lower edge of the `broker`th card. `slot` counts
-    /// these attachment points from the left: other brokers use the outer ones, and clients the middle ones.
+    /// Returns the x position at which a connection line attaches to the bottom of a broker's card. `broker` is the
+    /// card's index, and `slot` is the attachment point's index, both counted from the left. Lines to other brokers use
+    /// the outer points, and lines to clients the middle ones.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;

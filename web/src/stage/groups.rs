@@ -51,9 +51,11 @@ pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
 #[derive(Properties, PartialEq)]
 pub struct GroupProps {
     pub group: Group,
-    /// Whether this is the first group, whose Add button does not name the group.
+    /// Whether this is the first consumer group shown. Its button is then labelled "Add consumer", without the group
+    /// id, and shows the keyboard shortcut.
     pub first: bool,
-    /// Whether to use one line per member: in the Partitions and Fleet layouts, on phones, and with many members.
+    /// Whether to draw the group compactly, with one line per member instead of one per assigned partition. Used in the
+    /// Partitions and Fleet layouts, on phones, and for groups with many members.
     #[prop_or_default]
     pub row: bool,
 }

@@ -86,8 +86,9 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns (broker id, label, is a fault) for the line that joins each broker to the controllers. The label shows the
-/// broker's metadata offset or, as a fault, that its session is expiring or that it is fenced.
+/// Returns the label of each broker's line to the controllers, as (broker id, text, whether the text reports a fault).
+/// The text normally shows the broker's metadata offset. It reports a fault if the broker session is expiring or has
+/// expired, or if the broker is fenced.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -157,8 +158,9 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Adds a "+N ms" label at (`x`, `y`) to `said`, the (x, y, delay) labels placed so far. If a nearby label shows the
-/// same delay, nothing is added; if it shows a different one, the new label moves below it.
+/// Places the "+N ms" label of a link with `ms` of added latency at (`x`, `y`), by appending it to `said`, the list of
+/// (x, y, latency) labels placed so far. The label is omitted if a nearby one shows the same latency, and moved down if
+/// a nearby one shows a different latency.
 fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

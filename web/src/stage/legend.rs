@@ -13,7 +13,8 @@ use crate::{
 const REPLICATED: &str = "replicated\nA filled record is below the high watermark: every in-sync replica has it, so consumers may read it. Its colour stands for its key.";
 const APPENDED: &str = "appended\nA hollow record is in this replica's log, but is not yet below its high watermark.";
 
-/// Flags for the rarer record symbols that the legend lists only while the cluster has such records.
+/// The optional entries that the legend shows: truncated records, aborted records, transaction markers and records
+/// being processed. Each flag is set only while that symbol can appear in the cluster diagram.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Symbols {
     truncated: bool,

@@ -14,7 +14,7 @@ use crate::{
 pub struct LogProps {
     pub strip: Strip,
     pub size: Size,
-    /// Called for a click outside the records.
+    /// Called when the user clicks the drawing of the log anywhere except on a record.
     #[prop_or_default]
     pub onclick: Callback<MouseEvent>,
 }

@@ -132,8 +132,9 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
     active.or_else(|| furthest(true)).or_else(|| furthest(false))
 }
 
-/// Returns a label such as "held by 101, 102" that lists the controllers whose metadata log has caught up with that of
-/// `log`, in the same epoch. Empty if there are none.
+/// Returns a label such as "held by 101, 102", which lists the controllers that have the whole displayed metadata log.
+/// `log` is the controller whose log is displayed. A controller is listed if it is in the same quorum epoch and has
+/// reached the same log end offset. The label is empty if none is.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
     let whole = |n: &&lab_core::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)

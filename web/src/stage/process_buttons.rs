@@ -24,8 +24,8 @@ pub struct ProcessButtonsProps {
 }
 
 thread_local! {
-    /// The node whose button was pressed last. When its state changes and the buttons are replaced, the first new
-    /// button takes the focus.
+    /// The node whose process button (such as Kill or Start) was pressed last. Pressing a button replaces that node's
+    /// buttons, and this lets the first new one take the keyboard focus.
     static PRESSED: Cell<Option<NodeId>> = const { Cell::new(None) };
 }
 
