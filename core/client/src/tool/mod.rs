@@ -107,10 +107,12 @@ struct Spec {
     about: &'static str,
     /// The arguments, as `--help` summarizes them.
     usage: &'static str,
-    /// The flags that the tool accepts, as text in the format described at [`flags::Kind`].
+    /// The names of the flags that the tool accepts, separated by spaces, such as `"list topic= config*"`. A suffix
+    /// gives each flag's [`flags::Kind`].
     flags: &'static str,
     run: Run,
-    /// Formats an error as this tool prints it, given the tool's arguments.
+    /// Formats an error in the way that this tool prints it. The second argument is the command line after the tool's
+    /// name.
     refused: fn(&ToolError, &str) -> String,
 }
 
@@ -198,8 +200,8 @@ pub fn is_storage_tool(name: &str) -> bool {
 }
 
 impl Tool {
-    /// Starts the tool that `config.line` names, for the web page's console. Read its output with
-    /// [`Self::console_output`].
+    /// Starts the command line in `config.line` in the web page's console. The tool's output is collected as text; read
+    /// it with [`Self::console_output`].
     ///
     /// # Panics
     /// Panics if the line does not start with a tool's name. See [`is_tool`].
@@ -207,17 +209,19 @@ impl Tool {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// Starts a command line like [`Self::start`], but against a real cluster. Local ports other than the cluster's own
-    /// are rejected, because they may belong to another cluster.
+    /// Like [`Self::start`], but for a console that is connected to a real cluster instead of a simulated one. A
+    /// bootstrap address on a local port that is not one of this cluster's is rejected, because it may belong to
+    /// another cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
 
-    /// Starts a tool as a program. `words` holds its name and arguments. The bootstrap servers come from `host`, not
-    /// from `client`.
+    /// Starts a tool as a command-line program, with files and standard streams. `words` holds the tool's name and
+    /// arguments. `host` supplies the files and the bootstrap servers; the servers in `client` are ignored.
     ///
-    /// The driver writes each chunk of [`Self::take_output`] and reports the result with [`Self::stdout_written`]. It
-    /// reads standard input only while [`Self::wants_input`] is true. [`Input::Shutdown`] makes the tool exit cleanly.
+    /// The caller does the I/O. It writes each chunk from [`Self::take_output`] and reports the result with
+    /// [`Self::stdout_written`]. It reads standard input only while [`Self::wants_input`] is true. [`Input::Shutdown`]
+    /// makes the tool exit cleanly.
     ///
     /// # Panics
     /// Panics if the first word is not a tool's name. See [`is_tool_name`].
@@ -239,14 +243,16 @@ impl Tool {
         self.out.failed.into()
     }
 
-    /// Takes the next chunk of a program's output, together with the stream to write it to.
+    /// Removes and returns the next chunk of output, with its destination: standard output or standard error. Returns
+    /// `None` if there is none. An admin tool's output is available only once the tool has finished.
     pub fn take_output(&mut self) -> Option<(Stream, Vec<u8>)> {
         // Each rerun of an admin tool regenerates its whole output, so hold the output back until the tool finishes.
         if matches!(self.work, Work::Asks(_)) { None } else { self.out.take() }
     }
 
-    /// Reports whether the caller's write of a chunk from [`Self::take_output`] to standard output succeeded. A failure
-    /// closes standard output, and may also be reported between chunks.
+    /// Tells the tool whether the caller managed to write a chunk from [`Self::take_output`] to standard output. After
+    /// a failure, the tool treats standard output as closed. The caller may also report a failure when it has no chunk
+    /// to write.
     pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
         if !succeeded {
             self.out.close_stdout();
@@ -287,7 +293,8 @@ impl Tool {
         matches!(self.spec.run, Run::Produces)
     }
 
-    /// Terminates the tool without waiting for the cluster, and reports what may be lost.
+    /// Stops the tool immediately, without waiting for pending requests. The console producer and consumer print a
+    /// message about the records or offset commits that may be lost.
     pub fn abandon(&mut self) {
         match std::mem::replace(&mut self.work, Work::Done) {
             Work::Done | Work::Asks(_) => {}
@@ -373,8 +380,8 @@ impl Tool {
         Ok(())
     }
 
-    /// Runs an admin tool's function again from the start, answering its requests from the responses cached so far. The
-    /// function either finishes, or stops at a request that has no response yet and is run again later.
+    /// Advances an admin tool by running its main function again from the start. Requests that earlier runs made get
+    /// their cached responses. The run ends when the tool finishes, or at the first request that has no response yet.
     fn rerun(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
         self.out = answers.warnings.clone();

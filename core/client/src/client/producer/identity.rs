@@ -63,9 +63,10 @@ impl Producer {
         self.identity_not_before_ms = ctx.ms() + backoff_ms(base, max, self.identity_failures, &mut self.rng);
     }
 
-    /// Recovers from gaps in sequence numbers, which failed or expired batches leave. Once the affected partition has
-    /// no batch in flight, bumps the producer epoch and restarts its sequence at 0. Other partitions adopt the new
-    /// epoch when none of their batches has a sequence number.
+    /// Recovers after a failed or expired batch left a gap in a partition's sequence numbers. Once that partition has
+    /// no batch in flight, bumps the producer epoch and restarts its sequence at 0. Each other partition moves to the
+    /// new epoch once its batches from the old epoch have completed. A transactional producer aborts its transaction
+    /// instead.
     pub(super) fn resolve_sequences(&mut self) {
         let Some(mut identity) = self.identity else { return };
         if self.config.transactional_id.is_some() {

@@ -15,8 +15,8 @@ pub(super) struct Transactions {
     phase: Phase,
     /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
-    /// The application's latest call, if it begins and ends the transaction explicitly. `None` if a timer ends the
-    /// transaction.
+    /// Whether the application has called `begin` or `end` for the current transaction, and which it called last.
+    /// `None` if it has called neither, in which case a timer ends the transaction.
     by_hand: Option<ManualTransaction>,
     ended: u64,
     /// Whether the last transaction committed. Cleared when the application takes the result.
@@ -31,7 +31,7 @@ enum ManualTransaction {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
-    /// Nothing has been sent since the last transaction ended.
+    /// No transaction is open. The next one opens when a batch is sent or the application calls `begin`.
     #[default]
     Begun,
     Open {
@@ -90,8 +90,8 @@ impl Producer {
         self.transactions.outcome.take()
     }
 
-    /// Returns ((producer ID, epoch), committed) for the last transaction that ended with an EndTxn response, or `None`
-    /// if there was none. `committed` is the outcome as this producer understood it.
+    /// Returns the result of the last transaction that ended with an EndTxn response, as ((producer ID, epoch), whether
+    /// this producer considers it committed). Returns `None` if no transaction has ended that way.
     pub fn last_verdict(&self) -> Option<((i64, i16), bool)> {
         self.last_verdict
     }
@@ -273,9 +273,9 @@ impl Producer {
         self.find_coordinator(ctx, CoordinatorType::Transaction, &transactional_id)
     }
 
-    /// Checks a transactional producer's sequence numbers against `identity`, its current (producer ID, epoch).
-    /// Restarts the sequence of partitions still on an older epoch. A sequence gap aborts the transaction, because the
-    /// epoch changes only when a transaction ends.
+    /// Aborts the transaction if a partition has a gap in its sequence numbers. Only a new epoch can close the gap, and
+    /// a transactional producer gets one only when its transaction ends. Also restarts the sequence at 0 in partitions
+    /// that do not use `identity`, the current (producer ID, epoch), yet.
     pub(super) fn resolve_in_transaction(&mut self, identity: (i64, i16)) {
         let mut has_gap = false;
         for queue in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {

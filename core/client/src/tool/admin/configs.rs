@@ -16,7 +16,7 @@ pub const BROKER: i8 = 4;
 /// The config source ID of a setting that has its default value (KIP-226).
 pub const DEFAULT_CONFIG: i8 = 5;
 
-/// Operations of IncrementalAlterConfigs (KIP-339).
+/// The IncrementalAlterConfigs operation code that sets a key to a value (KIP-339).
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 

@@ -68,9 +68,9 @@ impl GroupDescription {
         matches!(self.state.as_str(), "Empty" | "Dead")
     }
 
-    /// Returns the group's owner and committed offset for each partition that is assigned or appears in `committed`.
-    /// The caller fills in each `end` offset. Assigned partitions come first, starting with the member that has the
-    /// most.
+    /// Returns one entry for each partition that is assigned to a member or appears in `committed`, with its member and
+    /// committed offset. `end` is left as `None` for the caller to fill in. Members with more partitions come first,
+    /// and unassigned partitions last.
     pub fn offsets<'a>(&'a self, committed: &'a CommittedOffsets) -> Vec<PartitionOffsets<'a>> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_key(|member| Reverse(member.partitions.len()));

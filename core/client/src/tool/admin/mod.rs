@@ -60,8 +60,9 @@ pub trait Transport {
     /// Registers the address of a broker that the last metadata may not have listed.
     fn add_broker(&mut self, id: i32, host: &str, port: i32);
 
-    /// Handles a response that lacks a result for the requested resource. `subject` is the kind of resource, such as
-    /// `topic` or `group`. If this returns `Ok`, the operation continues with an empty result.
+    /// Decides what happens when a response has no entry for the requested resource. Return an error to fail the
+    /// operation, or `Ok` to continue with an empty result. `subject` is the kind of resource, such as `topic` or
+    /// `group`.
     fn missing_result(subject: Option<&str>) -> Result<(), Self::Error>;
 }
 
@@ -115,7 +116,8 @@ fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> R
     }
 }
 
-/// Maps the first element with `of`, or returns the default if there is none.
+/// Applies `of` to the first element of `all` and returns the result. Returns the default value of `U` if `all` is
+/// empty.
 pub(super) fn first<T, U: Default>(all: &[T], of: impl FnOnce(&T) -> U) -> U {
     all.first().map(of).unwrap_or_default()
 }
