@@ -65,8 +65,8 @@ impl Command {
     }
 }
 
-/// Formats the partitions of a topic for which `wanted` returns true. Its arguments are the ISR size, the replica count
-/// and `min.insync.replicas`.
+/// Formats the partitions of `topic` as `kafka-topics.sh --describe` does, one per line. A partition is included only
+/// if `wanted(isr_size, replica_count, min_insync_replicas)` returns true.
 fn partitions(view: &ClusterView, topic: &str, wanted: fn(usize, usize, usize) -> bool) -> String {
     let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
     let mut printed = String::new();
@@ -120,7 +120,8 @@ fn end_offset(view: &ClusterView, partition: &TopicPartition) -> Option<i64> {
     Some(leader.replica(partition)?.high_watermark)
 }
 
-/// Returns a group's members, without the instance IDs that would add a column to their table.
+/// Converts a consumer group's members to rows for the `kafka-consumer-groups.sh` table. Static membership IDs
+/// (`group.instance.id`) are left out, so that the table has no column for them.
 fn members(group: &GroupView) -> Vec<Member> {
     let member = |member: &MemberView| Member {
         id: member.id.clone(),

@@ -48,8 +48,11 @@ impl Progress {
         Self { evidence, facts, step: 0, hints: 0, passed: false }
     }
 
-    /// Records the cluster's latest state and new events, and marks the lesson as passed if all goals are now met.
-    /// `events` must start at the index returned by [`Evidence::seen`].
+    /// Records the cluster's latest state (`view`) and its new `events`. Marks the lesson as passed if all its goals
+    /// are now met.
+    ///
+    /// `events` must continue from the last event recorded, so its first index is the count that [`Evidence::seen`]
+    /// returns.
     pub fn observe<'a>(&mut self, lesson: &Lesson, view: &ClusterView, events: impl IntoIterator<Item = &'a Event>) {
         self.evidence.observe(view, events);
         self.passed |= self.goals(lesson).iter().all(|goal| goal.met);
@@ -98,8 +101,10 @@ impl Progress {
             .collect()
     }
 
-    /// Returns the script commands that meet the first unmet goal on the learner's behalf, or their parse error.
-    /// Returns `None` before the third hint has been requested, or if the goal has no usable commands.
+    /// Returns the script commands that achieve the first unmet goal, for a learner who has used all three hints.
+    ///
+    /// Returns `None` before then, if the goal defines no such commands, or if one of their placeholders has no value
+    /// yet. Returns `Some(Err(..))` if the commands cannot be parsed.
     pub fn help(&self, lesson: &Lesson) -> Option<Result<Vec<line::Line>, String>> {
         let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
         let text = lesson.goals.iter().find(|goal| goal.name == failing)?.offer.as_ref()?;
@@ -172,8 +177,8 @@ impl Progress {
         self.evidence.learner.answers.insert(quiz.into(), (text.into(), right));
     }
 
-    /// Whether all of the lesson's facts (variables evaluated once, at its start) have a value. On a real cluster, they
-    /// become known gradually during startup.
+    /// Whether every variable in the lesson's `[facts]` table has a value. A real cluster that is still starting may
+    /// not provide all of these values yet.
     pub fn knows(&self, lesson: &Lesson) -> bool {
         lesson.facts.iter().all(|(name, _)| self.fact(name).is_some_and(|fact| !fact.is_none()))
     }

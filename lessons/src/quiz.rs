@@ -41,7 +41,8 @@ pub struct AnswerOption {
     pub right: bool,
     /// The explanation of why the option is right or wrong.
     pub why: String,
-    /// The misconception behind this option: a catalogue ID or a short description.
+    /// The misconception that would lead a learner to choose this option, as a short description or an ID from the
+    /// catalogue of misconceptions. May be empty.
     pub because: String,
     /// The number that this option stands for, depending on the answer format: the number to type, the ID of a node to
     /// select, or the time of an event to put in order.
@@ -55,8 +56,8 @@ pub enum QuestionError {
     /// question can be asked.
     #[error("{0}")]
     NotNow(String),
-    /// Running the question on a copy of the simulation gave no unambiguous answer. `lesson check` reports this if it
-    /// happens during one of the lesson's scripts.
+    /// The question could not be built with one unambiguous answer, for example because its script failed or no option
+    /// is correct. The string gives the reason. `lesson check` reports this as a problem in the lesson.
     #[error("{0}")]
     Unclear(String),
 }
@@ -72,8 +73,10 @@ pub(crate) fn when_key(quiz: &str) -> String {
     format!("quiz.{quiz}.when")
 }
 
-/// Returns a message that says when the question can be asked, or `None` if it can be asked now. The precondition is
-/// evaluated with the lesson's variables (`facts`) on the cluster as observed so far (`before`).
+/// Checks the precondition of the quiz question `template`. Returns `None` if the question can be asked now, and
+/// otherwise a message that tells the learner when it can be.
+///
+/// `facts` holds the lesson's variables, and `before` holds the observations of the cluster so far.
 pub fn not_now(lesson: &Lesson, template: &Template, facts: &Variables, before: &Evidence) -> Option<String> {
     let missing = template.when.as_ref().is_some_and(|when| !facts.holds(when, before));
     missing.then(|| facts.fill(lesson.words.heading(&when_key(&template.name))))
@@ -143,8 +146,11 @@ pub(crate) fn ask_with_variables(
     Ok((question, variables))
 }
 
-/// Returns the lesson's variables (`facts`) extended with the question's own. Each `draw` variable is picked at random
-/// from its list, and then the `let` definitions are evaluated on the observed cluster (`before`).
+/// Returns all variables that the quiz question `template` can use: the lesson's (`facts`) and its own.
+///
+/// Each variable in the question's `draw` table gets a random element of its list. The expressions in its `let` table
+/// are then evaluated on `before`, the observations of the cluster so far. Fails if an expression fails or a list is
+/// empty.
 pub(crate) fn generate_variables(
     template: &Template,
     facts: &Variables,

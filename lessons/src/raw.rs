@@ -52,10 +52,12 @@ pub(crate) struct RawLesson {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawStart {
-    /// The scenario, on one line or several: `sandbox`, `one-broker,quiet`.
+    /// The description of the simulated cluster, in the scenario language. It may span several lines. Examples are
+    /// `sandbox` and `one-broker,quiet`.
     pub scenario: Text,
     pub seed: u64,
-    /// The simulated time at which the lesson opens. Defaults to the scenario's opening time.
+    /// The simulated time at which the learner first sees the cluster, such as `15s`. Defaults to the time that the
+    /// scenario specifies.
     pub at: Option<Text>,
 }
 
@@ -83,7 +85,8 @@ pub(crate) struct RawStep {
     pub offer: Vec<Text>,
     /// The partition that the step's text refers to, such as `orders-0`, which the page shows enlarged.
     pub about: Option<Text>,
-    /// The page regions that this step reveals.
+    /// The names of the web page's panels that become visible from this step on. Accepted for older lessons; the page
+    /// ignores it.
     #[serde(default)]
     pub show: Vec<Text>,
     pub scene: Option<Text>,
@@ -139,7 +142,8 @@ pub(crate) struct RawGoal {
     pub is: Text,
     /// The condition under which the goal can no longer be met in this run.
     pub broken: Option<Text>,
-    /// Lines that meet the goal on the learner's behalf, offered as a button next to the third hint.
+    /// Script commands that achieve this goal, for a learner who has used all three hints. Accepted for older lessons;
+    /// the web page ignores it.
     pub offer: Option<Text>,
 }
 
@@ -165,7 +169,7 @@ pub(crate) struct RawQuizzes {
 pub(crate) struct RawQuiz {
     pub name: Text,
     pub concept: String,
-    /// The interview level: B, I or A.
+    /// The question's difficulty: `B` (beginner), `I` (intermediate) or `A` (advanced).
     pub level: Text,
     /// The point in the lesson at which the question is asked: `start` (the default) or `end`.
     #[serde(default)]
@@ -221,17 +225,18 @@ pub(crate) struct RawQuiz {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawOption {
     pub name: Text,
-    /// An expression for the wrong answer that a misconception would give, evaluated before the question's script runs.
+    /// An expression that computes this wrong option's value: the answer that a learner with a certain misconception
+    /// would give. It is evaluated before the question's script runs.
     pub value: Option<Text>,
     /// A condition that makes this option correct, evaluated after the question's script has run.
     pub holds: Option<Text>,
     /// For a question that asks to put events in order: an expression for the time at which this option's event
     /// happens.
     pub at: Option<Text>,
-    /// A claim that the option's text makes about the cluster, such as "the emptiest". The option is shown only if it
-    /// is true.
+    /// A condition that must be true of the cluster for this option to be shown. It verifies what the option's text
+    /// asserts, for example that a partition is "the emptiest".
     pub claims: Option<Text>,
-    /// The misconception behind this option.
+    /// The misconception that would lead a learner to choose this answer option. May be empty.
     #[serde(default)]
     pub because: String,
 }
@@ -244,7 +249,7 @@ pub(crate) struct RawPinned {
     /// The condition that a simulated cluster must meet to match the case that was run on Apache Kafka.
     #[serde(rename = "where")]
     pub is_where: Text,
-    /// The names of the options that Kafka showed to be right.
+    /// The names of the answer options that were correct when this case was run on Apache Kafka.
     pub right: Vec<Text>,
     /// The text of the right option, if it is computed.
     pub text: Option<String>,

@@ -15,7 +15,7 @@ pub enum Scene {
     Quorum,
     /// One whole log with its segments.
     Log,
-    /// Topics, applications and external systems.
+    /// Shows how records flow between topics, applications and external systems.
     Pipeline,
 }
 
@@ -149,8 +149,8 @@ pub struct Snippet {
 }
 
 impl SceneStep {
-    /// The settings used for a step that names no scene: the replication diagram at normal speed, with no highlights or
-    /// commands.
+    /// The default visualization settings, for a lesson step that does not choose a diagram. They show the replication
+    /// diagram at normal speed, with no highlights or commands.
     pub const PLAIN: &Self = &Self {
         scene: Scene::Replication,
         highlight: Vec::new(),

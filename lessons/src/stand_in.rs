@@ -21,7 +21,8 @@ const SEEDS: u64 = 12;
 /// copied.
 #[derive(Clone, Debug)]
 pub struct StandIn {
-    /// The scenario, seed and actions, from which a link or a world can be built.
+    /// The scenario, seed and actions of the simulated cluster. They are enough to rebuild the simulation or to create
+    /// a shareable link to it.
     pub session: Session,
     pub progress: Progress,
     pub differs: Vec<Difference>,
@@ -36,8 +37,11 @@ pub struct Difference {
     pub real: String,
 }
 
-/// Finds a simulated cluster on which to ask the question `template` in place of the real cluster. It tries several
-/// seeds, and picks the one whose lesson variables best match `facts`, their values on the real cluster.
+/// Builds a simulated cluster that resembles the learner's real one, so that the quiz question `template` can be
+/// computed on it.
+///
+/// `facts` holds the values of the lesson's variables on the real cluster. Several seeds are tried, and the one with
+/// the fewest differing values is used.
 pub fn stand_in(lesson: &Lesson, template: &Template, facts: &Variables) -> Result<StandIn, String> {
     let mut best: Option<(u64, Vec<Difference>)> = None;
     for seed in [lesson.seed].into_iter().chain(1..SEEDS) {
@@ -117,7 +121,8 @@ mod tests {
         world
     }
 
-    /// Uses another simulated cluster as the real one, and checks that the stand-in matches its facts.
+    /// Tests that `stand_in` finds a simulation whose lesson variables equal those of the real cluster, and that every
+    /// question can be asked on it. A second simulation plays the real cluster.
     #[test]
     fn a_cluster_like_the_real_one_is_found_and_asked() {
         for name in ["first-record", "kill-the-leader", "groups-share-partitions"] {

@@ -21,7 +21,8 @@ pub struct WhatIf {
 #[derive(Clone, Debug)]
 pub struct Run {
     pub name: String,
-    /// Scenario text that is appended to the lesson's scenario.
+    /// The scenario setting that distinguishes this run, such as `min.insync.replicas=1`. It is appended to the
+    /// lesson's scenario; `None` leaves the scenario unchanged.
     pub(crate) setting: Option<String>,
     pub(crate) lines: Vec<String>,
 }

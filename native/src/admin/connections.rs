@@ -33,8 +33,8 @@ impl Connections {
         Ok(self.any.insert(client))
     }
 
-    /// Returns the connection to broker `id`, opening it if necessary. Fails unless an earlier response gave the
-    /// broker's address.
+    /// Returns the connection to broker `id`, opening it if necessary. The broker's address must be known from an
+    /// earlier response, such as Metadata; otherwise this fails.
     pub(crate) fn broker(&mut self, id: i32) -> Outcome<&mut Client> {
         let address = self.addresses.get(&id).ok_or_else(|| Failure::new(format!("broker {id} is not available")))?;
         Ok(match self.brokers.entry(address.clone()) {
