@@ -26,8 +26,8 @@ use super::{
     quorum_state_file::{ElectionState, ReplicaKey},
 };
 
-/// The multiple of `controller.quorum.fetch.timeout.ms`, times ten (15 means 1.5), after which a leader resigns if no
-/// majority of voters has fetched from it.
+/// The check-quorum timeout, in tenths of `controller.quorum.fetch.timeout.ms` (15 means 1.5 times). A leader resigns
+/// if no majority of voters has fetched from it for that long.
 const CHECK_QUORUM_FACTOR_X10: u64 = 15;
 
 /// The time without a fetch after which the leader stops tracking an observer (a non-voting replica).
@@ -47,8 +47,8 @@ pub(super) struct Leader {
     pub(super) voters: BTreeMap<NodeId, Progress>,
     pub(super) observers: BTreeMap<ReplicaKey, Progress>,
     check_quorum_deadline: Time,
-    /// The voters that have fetched since `check_quorum_deadline` was last reset. The deadline is reset again once they
-    /// form a majority with the leader.
+    /// The voters that have fetched during the current check-quorum period. Once they and the leader form a majority,
+    /// the set is cleared and a new period starts.
     fetched: BTreeSet<NodeId>,
 }
 
@@ -56,7 +56,8 @@ pub(super) struct Leader {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Progress {
     pub(super) directory_id: Uuid,
-    /// The replica's fetch offset, up to which it has the log on disk.
+    /// The replica's log end offset, taken from its last valid fetch, or `None` before that. A voter fetches only after
+    /// syncing, so all its records below this offset are durable.
     pub(super) end_offset: Option<i64>,
     pub(super) last_fetch: Option<Time>,
     pub(super) last_fetch_wall_ms: i64,
@@ -79,8 +80,9 @@ impl Leader {
         }
     }
 
-    /// Returns the time at which the leader's next timer is due. Overdue BeginQuorumEpoch requests are skipped, because
-    /// they are waiting for a connection or a response, which has its own deadline.
+    /// Returns when the leader must next wake up, either to check that a majority is still fetching or to send
+    /// BeginQuorumEpoch. A BeginQuorumEpoch that is already overdue is ignored here, because it is waiting for a
+    /// connection or response with its own deadline.
     pub(super) fn deadline(&self, now: Time) -> Time {
         let begin = self.voters.values().map(|voter| voter.begin_at).filter(|at| *at > now).min();
         if self.voters.is_empty() { Time::MAX } else { self.check_quorum_deadline.min(begin.unwrap_or(Time::MAX)) }
@@ -169,8 +171,10 @@ impl Raft {
         Ok(last_offset)
     }
 
-    /// Records that `replica` has fetched from this leader. A voter's fetch counts as proof that the leader still
-    /// reaches it. `fetch_offset` becomes the replica's log end offset, and is `None` if it has diverged or needs a
+    /// Updates the leader's record of `replica` after a fetch. A voter's fetch also postpones the leader's resignation,
+    /// once a majority has fetched.
+    ///
+    /// `fetch_offset` is stored as the replica's log end offset. It is `None` if the replica has diverged or needs a
     /// snapshot.
     pub(super) fn note_fetch(&mut self, ctx: &Ctx<'_>, replica: ReplicaKey, fetch_offset: Option<i64>) {
         let log_end_offset = self.log.end_offset();

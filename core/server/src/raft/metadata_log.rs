@@ -31,8 +31,8 @@ const BACKLOG_MAX: usize = 200_000;
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// A snapshot whose file has been written: its id and, if it was downloaded from the leader, its records, which are to
-/// replace the log. The records are `None` for a snapshot that this node took itself.
+/// The key of a snapshot file that has been written, paired with the records to install from it. The records are `Some`
+/// for a snapshot downloaded from the leader, which replaces the log, and `None` for one taken locally.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
@@ -265,8 +265,10 @@ impl MetadataLog {
         self.writing.values().chain(&self.written).any(|(_, install)| install.is_some())
     }
 
-    /// Writes `file` as the snapshot `key` and starts syncing it; [`Self::take_written`] returns it once it is durable.
-    /// `install` holds its records if it came from the leader and is to replace the log.
+    /// Writes the bytes `file` to disk as the snapshot `key`, and starts syncing them. [`Self::take_written`] returns
+    /// the snapshot once it is durable.
+    ///
+    /// `install` is the decoded records of a snapshot downloaded from the leader, and `None` for one taken locally.
     pub(super) fn write_snapshot(
         &mut self,
         disk: &mut dyn Disk,

@@ -22,7 +22,8 @@ pub struct ReplicaKey {
     pub directory_id: Uuid,
 }
 
-/// The state of an epoch that must be persisted (Kafka's `ElectionState`).
+/// The current epoch, its leader and this node's vote in it, which must all survive a restart (Kafka's
+/// `ElectionState`).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct ElectionState {
     pub(super) epoch: i32,
@@ -30,8 +31,8 @@ pub(super) struct ElectionState {
     pub(super) voted: Option<ReplicaKey>,
 }
 
-/// The JSON form of Kafka's `QuorumStateData`. A quorum with static voters (`kraft.version` 0) writes version 0, which
-/// lists the voters and has no directory id. Version 1 can also be read.
+/// The JSON contents of the `quorum-state` file (Kafka's `QuorumStateData`). Versions 0 and 1 can be read. Version 0 is
+/// always written, as Kafka does for static voters (`kraft.version` 0).
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct QuorumStateData {
@@ -42,7 +43,7 @@ struct QuorumStateData {
     voted_id: i32,
     #[serde(default, skip_serializing)]
     voted_directory_id: Uuid,
-    /// Unused in Kafka too.
+    /// Always written as 0. Kafka's file format includes this field, but Kafka does not use it.
     #[serde(default)]
     applied_offset: i64,
     #[serde(default)]
@@ -93,9 +94,10 @@ impl ElectionState {
 pub(super) struct Store {
     path: String,
     voters: Vec<NodeId>,
-    /// The sequence number of the newest write.
+    /// The sequence number of the latest write of the `quorum-state` file, whether or not it has been synced.
     written: u64,
-    /// The sequence number of the newest durable write. Invariant: `durable <= written`.
+    /// The sequence number of the latest write that has been synced to disk. It equals `written` when the current state
+    /// is durable.
     durable: u64,
     in_flight: BTreeMap<Token, u64>,
     /// The time at which to retry a failed write. The node sends nothing until the write succeeds.
@@ -105,9 +107,10 @@ pub(super) struct Store {
 }
 
 impl Store {
-    /// Reads the file in `dir`, and returns the store and the election state, which is empty if the file is missing. A
-    /// crash between write and sync can leave content that is not durable, so the caller must rewrite the state before
-    /// acting on it.
+    /// Reads the `quorum-state` file in `dir`. Returns its writer and the stored election state, or the default state
+    /// if the file is missing.
+    ///
+    /// The caller must write the state again before acting on it, because a crash may have left the file unsynced.
     pub(super) fn open(disk: &dyn Disk, dir: &str, voters: Vec<NodeId>) -> Result<(Self, ElectionState), String> {
         let path = format!("{dir}/quorum-state");
         let state = match disk.read(&path) {

@@ -21,7 +21,7 @@ use lab_runtime::{
 
 use super::Raft;
 
-/// The cap on exponential backoff, so that a dead voter is not retried fifty times a second.
+/// The maximum delay before reconnecting to an unreachable voter. The backoff grows exponentially up to this value.
 const BACKOFF_MAX_MS: u64 = 500;
 
 /// The backoff cap for a voter that is reachable but responds with errors.

@@ -88,8 +88,8 @@ impl Raft {
         ctx.out.because(cause);
     }
 
-    /// Tells the I/O driver that node `id` is at the other end of the inbound connection `conn`. Does nothing if `id`
-    /// is negative (unknown).
+    /// Reports to the I/O layer that the inbound connection `conn` comes from node `id`, as stated in a request on it.
+    /// Does nothing if `id` is negative, which means unknown.
     pub(super) fn identify(&self, ctx: &mut Ctx<'_>, conn: ConnId, id: i32) {
         if id >= 0 {
             ctx.out.push(Output::Identified { conn, peer: NodeId(id) });

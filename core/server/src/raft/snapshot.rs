@@ -35,7 +35,8 @@ pub struct SnapshotKey {
 }
 
 impl SnapshotKey {
-    /// The checkpoint that formatting a node writes; never served to others.
+    /// The key of the bootstrap checkpoint, which is written when a node's storage is formatted. It is never sent to
+    /// other replicas.
     pub const BOOTSTRAP: Self = Self { end_offset: 0, epoch: 0 };
 
     pub fn file_name(self) -> String {
@@ -53,7 +54,7 @@ impl SnapshotKey {
 pub struct Snapshot {
     pub end_offset: i64,
     pub epoch: i32,
-    /// Values of the records.
+    /// The snapshot's contents, each an encoded `MetadataRecord`.
     pub records: Vec<Bytes>,
 }
 

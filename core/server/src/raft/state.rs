@@ -25,8 +25,8 @@ use crate::node::StartError;
 /// [`ElectionState`].
 #[derive(Clone, Debug)]
 pub(super) enum Role {
-    /// The replica knows the epoch, and possibly the leader's id, but follows no leader. Observers have no election
-    /// timer.
+    /// The replica is not following a leader in the current epoch. A voter starts a pre-vote at `deadline`; an observer
+    /// never does.
     Unattached {
         deadline: Time,
     },
@@ -44,8 +44,8 @@ pub(super) enum Role {
         deadline: Time,
         /// Whether the follower has fetched from the leader in this epoch. If so, it rejects pre-votes.
         has_fetched: bool,
-        /// Whether this observer's leader is unresponsive. The observer then queries any voter until it has fetched
-        /// from a leader again.
+        /// Whether this replica is an observer whose fetches from the leader have timed out. It then sends Fetch to any
+        /// voter to find the current leader.
         is_searching: bool,
     },
     Leader(Box<Leader>),
@@ -325,7 +325,8 @@ impl Raft {
         }
     }
 
-    /// Stops the replica after a fatal error: the log's disk failed, or the cluster contradicts committed records.
+    /// Marks the replica as failed for the reason `why`, so that it stops taking part in the quorum. A leader resigns
+    /// first. Used for fatal errors, such as a failed sync of the log.
     pub(super) fn fail(&mut self, ctx: &mut Ctx<'_>, why: String) {
         if self.is_leader() {
             self.resign(ctx);

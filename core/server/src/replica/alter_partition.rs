@@ -34,7 +34,7 @@ pub struct AlterPartitionManager {
     waiting: BTreeSet<PartitionKey>,
     /// The proposals in the request in flight, if any.
     asked: Option<BTreeMap<PartitionKey, IsrProposal>>,
-    /// The end of the backoff after an error.
+    /// The earliest time at which the next AlterPartition request may be sent, if backing off after an error.
     not_before: Option<Time>,
 }
 
@@ -170,9 +170,11 @@ impl ReplicaManager {
         })
     }
 
-    /// Handles the controller's result `answer` for the ISR change `asked` of one partition. Adopts the new ISR on
-    /// success; depending on the error, drops the proposal, waits for newer metadata or retries
-    /// (`Partition.handleAlterPartitionUpdate` and `handleAlterPartitionError`).
+    /// Handles one partition's entry `answer` in an AlterPartition response. `asked` is the ISR change that was
+    /// proposed (`Partition.handleAlterPartitionUpdate`, `handleAlterPartitionError`).
+    ///
+    /// On success, adopts the new ISR. Otherwise the error decides whether to drop the proposal, wait for newer
+    /// metadata or retry.
     fn handle_alter_partition_result(
         &mut self,
         ctx: &mut Ctx,

@@ -19,8 +19,9 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// The partitions whose metadata change has not yet been applied to this broker's replicas, each with the trace event
-/// that caused it. Deletions sort first, because a new replica may need the same directory.
+/// The queue of partitions whose metadata changes have yet to be applied to this broker's replicas. Each value is the
+/// trace event that caused the change. Deleted partitions sort first, because a new replica may need the same directory
+/// name.
 pub(super) type PendingChanges = BTreeMap<(ChangeKind, PartitionKey), Option<EventId>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,9 +40,10 @@ impl ReplicaManager {
         self.told.extend(keys.into_iter().map(|key| ((fate(&key), key), ctx.out.cause())));
     }
 
-    /// Applies a limited number of the queued partition metadata changes to this broker's replicas. The limit keeps
-    /// heartbeats and responses flowing while thousands are pending. As in Kafka, clients may therefore learn of a
-    /// partition before its leader does.
+    /// Applies the next few queued partition metadata changes to this broker's replicas.
+    ///
+    /// The number per call is limited, so that thousands of changes do not delay heartbeats and responses. As in Kafka,
+    /// a client may therefore learn of a partition before its leader has created it.
     pub fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         for _ in 0..STEP {
             let Some(((_, key), cause)) = self.told.pop_first() else { break };

@@ -44,7 +44,7 @@ pub struct PartitionKey {
     pub partition: i32,
 }
 
-/// The name of a broker's listener unless `listeners` says otherwise.
+/// The name of the broker's default listener, used unless the `listeners` config names another.
 pub const LISTENER: &str = lab_protocol::config::DEFAULT_LISTENER;
 
 /// Returns the id, host, port and rack of each distinct broker in `leaders`, on the default listener.
