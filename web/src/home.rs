@@ -22,8 +22,8 @@ use crate::{
     site::SiteHeader,
 };
 
-/// The scenario of the home page's cluster: the Sandbox's cluster with slower traffic. The first producer's four keys
-/// hash to the partition on screen.
+/// The scenario text of the cluster on the home page. It is the Sandbox's cluster with slower traffic. The first
+/// producer's four keys all hash to the partition that the page shows.
 pub(crate) const SCENARIO: &str = "sandbox,quiet,opens=8000,\
     traffic orders every=900 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\
     traffic orders every=1800 by=P2 keys=\"ana,eve\" from=4400";

@@ -8,7 +8,8 @@ use wasm_bindgen::{JsCast, closure::Closure};
 use web_sys::{Element, ResizeObserver};
 use yew::prelude::*;
 
-/// Caps a frame's elapsed time. Otherwise a tab that was hidden would jump far ahead in its first frame.
+/// The maximum elapsed time that is reported for one animation frame. Without it, playback would jump far ahead when a
+/// hidden browser tab becomes visible again.
 const LONGEST_FRAME_MS: f64 = 250.0;
 /// Below this width the page uses the phone layout.
 const PHONE_PX: f64 = 900.0;

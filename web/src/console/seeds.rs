@@ -13,8 +13,8 @@ use crate::{
 pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
-/// The space in pixels to the right of the dot plot's largest value. It fits the stacks of dots even if every seed has
-/// that value.
+/// The space in pixels to the right of the dot plot's largest value. Dots of equal value overflow into further stacks
+/// on the right, and this leaves room for them even if all seeds have that value.
 const RIGHT_MARGIN: f64 = 9.0 * DOT;
 /// The maximum height of a stack of dots. Further dots of the same value start a new stack beside it.
 const MAX_STACK_HEIGHT: usize = 6;
@@ -105,8 +105,8 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     }
 }
 
-/// Returns the index in `MEASURES` of the metric that differs, with and without the setting, for the most seeds.
-/// `ended` holds the results of the completed seeds.
+/// Picks the metric to plot by default: the one that the changed setting affects for the most seeds. `ended` holds each
+/// completed seed's outcomes without and with the setting. Returns an index into `MEASURES`.
 fn most_changed(ended: &[SeedResult]) -> usize {
     let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
     // Reversed so that the first wins a tie, because `max_by_key` returns the last.

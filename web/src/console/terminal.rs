@@ -51,8 +51,8 @@ fn execute(lab: &Lab, command: &str) -> Line {
     }
 }
 
-/// Returns the confirmation to print for an accepted command. If the command sends a request, the cluster handles it
-/// later and may still reject it.
+/// Returns the text that the console prints after it accepts `action`. If the action sends a request, the text says
+/// "Requested" instead of "done", because the cluster may still reject it.
 fn confirmation(lab: &Lab, action: &Action) -> String {
     let Some(request) = model::needs_time(action) else { return "done".into() };
     let when = if lab.is_live() { "" } else { " It is sent when the simulation runs." };
@@ -239,8 +239,9 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
     })
 }
 
-/// Returns the console's key handler: Tab completes, the arrow keys recall history, and Ctrl+C and Ctrl+D go to the
-/// running tool. `ago` is the position in the history, and `running` sends input to the tool if one is running.
+/// Returns the console's key handler: Tab completes, the arrow keys recall earlier commands, and Ctrl+C and Ctrl+D go
+/// to the running Kafka tool. `ago` counts how many commands back the user has gone. `running` sends input to the tool,
+/// and is `None` if no tool is running.
 fn keys(
     lab: &Lab,
     screen: &UseReducerHandle<Screen>,

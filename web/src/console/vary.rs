@@ -6,7 +6,7 @@ use yew::prelude::*;
 use super::seeds::{SEEDS, Seeds};
 use crate::{backend::settings, context::use_lab};
 
-/// Suggested settings whose effect shows within a minute.
+/// The settings that the rerun form offers as buttons. Each has a visible effect on the cluster within a minute.
 const SUGGESTIONS: [&str; 7] = [
     "min.insync.replicas=1",
     "acks=0",

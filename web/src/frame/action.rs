@@ -26,7 +26,7 @@ pub(super) struct ActionProps {
 /// The action that the lesson's primary button performs when pressed.
 #[derive(Clone, PartialEq)]
 enum Primary {
-    /// Performs the current lesson step's action and starts playback. Holds the button's label.
+    /// Runs the current lesson step and starts playback. The string is the button's label.
     Run(String),
     Pause,
     LockIn,
@@ -35,8 +35,8 @@ enum Primary {
     /// Navigates within the site. Holds the button's label and the URL fragment to open.
     Go(String, String),
     Restart,
-    /// The button is disabled until the learner has acted or answered, or until a live cluster has reached the expected
-    /// state. Holds the button's label.
+    /// Does nothing: the button is disabled while the lesson waits for the learner's action or answer, or for a live
+    /// cluster to reach the expected state. The string is the button's label.
     Wait(&'static str),
 }
 
@@ -76,8 +76,8 @@ impl Primary {
         }
     }
 
-    /// Returns the primary button's action on a lesson's final summary. It opens the next lesson (or interview practice
-    /// after the last one), or restarts a lesson that was not passed.
+    /// Returns the primary button's action on the summary at the end of a lesson. If the learner did not pass, it
+    /// restarts the lesson. Otherwise it opens the next lesson, or interview practice after the last one.
     fn after(course: &CourseView) -> Self {
         match LIST.iter().find(|entry| entry.number > course.number) {
             _ if !course.passed => Self::Restart,
@@ -168,8 +168,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
-/// Moves the focus to `button` if no element has it, as happens when a pressed button disappears. Checks whenever
-/// `place`, the lesson's (step index, phase), changes.
+/// A hook that gives `button` the keyboard focus if no element has it, as happens when the focused button disappears.
+/// It checks whenever `place` changes, which is the lesson's (step index, phase).
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

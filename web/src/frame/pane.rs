@@ -19,8 +19,8 @@ use crate::{
 pub(super) struct PaneProps {
     pub course: Rc<CourseView>,
     pub playing: bool,
-    /// The index of the what-if run (a rerun of the lesson for comparison) that is shown instead of the learner's own
-    /// run, if any.
+    /// The index (0 or 1) of the comparison run that is on screen, or `None` if the learner's own run is. A lesson's
+    /// summary offers two such "what-if" runs to watch.
     pub watching: Option<usize>,
     pub pointed: Option<Part>,
 }
@@ -98,8 +98,8 @@ fn offers(lab: &Lab, course: &CourseView) -> Html {
     html! { if !offers.is_empty() { <div class="ls-offers" role="group" aria-label="Actions">{ for offers.iter().map(button) }</div> } }
 }
 
-/// Renders the checklist of the lesson's goals, visually hidden unless `is_shown`. Guided steps already lead through
-/// the goals, so the caller shows the list only in an incident or after a goal was missed.
+/// Renders the checklist of the lesson's goals and whether each is met. If `is_shown` is false, the list is present
+/// only for screen readers.
 fn goals(lesson: &Lesson, course: &CourseView, is_shown: bool) -> Html {
     let goal = |goal: &lab_lessons::GoalState| {
         let key = format!("goal.{}", goal.name);

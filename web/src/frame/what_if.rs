@@ -100,8 +100,8 @@ fn rows(what_if: &WhatIf, runs: &[Rc<Measured>; 2], label: impl Fn(&str) -> Stri
     rows.collect()
 }
 
-/// Renders the table row that shows, for each of the two runs, when each partition's consumption was paused: one line
-/// per partition, with a bar for each pause. Both runs share a time axis that begins at `start`.
+/// Renders the table row that shows when consumption was paused in each of the two compared `runs`. Each partition gets
+/// a line, with a bar for each pause. The shared time axis begins at `start`.
 fn pause_bars(runs: &[Rc<Measured>; 2], start: Time) -> Html {
     let length = runs.iter().map(|run| run.session.cursor.ms_since(start)).max().unwrap_or_default().max(1);
     let percent = |at: Time| 100 * at.ms_since(start) / length;

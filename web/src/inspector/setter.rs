@@ -7,8 +7,8 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
-/// The latest change to a config `key` that an event depended on. `told` holds the `ConfigChanged` event, followed by
-/// the user action that caused it, if known.
+/// A config change that explains a later event, for display in the Why tab. `key` is the config key. `told` holds the
+/// `ConfigChanged` event, followed by the user action that caused it, if known.
 pub(super) struct SettingChange {
     key: &'static str,
     told: Vec<Event>,
@@ -27,8 +27,8 @@ impl SettingChange {
     }
 }
 
-/// For each config key that an event in `chain` depended on, returns the key's latest change before that event. Keys
-/// that were never changed are omitted.
+/// Returns the config changes that explain the events in the causal `chain`. For each config key that affects one of
+/// those events, it finds the latest change up to that event. Keys that were never changed are omitted.
 pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
     let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {
