@@ -28,10 +28,12 @@ use crate::client::{AdminConfig, Links};
 /// `default.api.timeout.ms` of Kafka's admin client.
 const API_TIMEOUT_MS: u64 = 60_000;
 
-/// The reason why a tool's function returns early: a failure, a usage error, or a response that has not arrived yet.
+/// The reason why a command-line tool stops before the end of its work: a failure, a usage error, or a response that
+/// has not arrived yet.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Stop {
-    /// A response is pending. The tool's function is run again from the start when it arrives.
+    /// The tool needs a response that has not arrived yet. This is not a failure: the tool is run again from the start
+    /// once the response is cached.
     Waits,
     /// The command line is invalid.
     Misused(String),
@@ -116,18 +118,18 @@ pub(super) struct ResponseCache {
     began_ms: u64,
     answers: Vec<CachedResponse>,
     under_way: bool,
-    /// The number of cached responses, counted from the first, that are kept when the tool starts over after a
-    /// retriable error. See [`Cluster::checkpoint`].
+    /// The number of cached responses that precede the last [`Cluster::checkpoint`]. A retriable error discards only
+    /// the later ones, whose requests are then sent again.
     kept: usize,
-    /// The time at which the tool first started over after a retriable error, since the last checkpoint. Retries stop
-    /// `api_timeout_ms` later.
+    /// The time of the first retriable error since the last call to `Cluster::checkpoint`, if any. Retries stop
+    /// `api_timeout_ms` after it.
     restarted_ms: Option<u64>,
     /// Whether a broker has responded with NOT_CONTROLLER, so that the controller must be looked up.
     seeks_controller: bool,
     api_timeout_ms: u64,
     retry_backoff_ms: u64,
-    /// The warnings that were printed while the tool's settings were read. They are copied to the start of the output
-    /// each time the tool's function runs again.
+    /// The warnings from reading the tool's settings. An admin tool regenerates its output after every response, so
+    /// they are kept here and put at the start each time.
     pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
@@ -152,8 +154,8 @@ impl ResponseCache {
         }
     }
 
-    /// Handles a network or timer input, and caches any response. Returns `true` if no request is in flight, so that
-    /// the tool's function should run again.
+    /// Handles a network or timer input, and caches the response if one arrived. Returns `true` if no request is in
+    /// flight, in which case the caller should run the admin tool again.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
         self.links.handle(ctx, input);
         self.links.expire(ctx);
@@ -207,8 +209,9 @@ pub(super) struct Cluster<'a, 'b> {
 impl Transport for Cluster<'_, '_> {
     type Error = Stop;
 
-    /// Sends the request, or returns its cached response. If the broker lacks the API or the version cannot carry the
-    /// request, the error is UNSUPPORTED_VERSION.
+    /// Returns the response to this request if an earlier run of the tool cached it. Otherwise sends the request once
+    /// the broker is ready, and returns `Stop::Waits`. Fails with UNSUPPORTED_VERSION if the broker lacks the API, or
+    /// the request cannot be encoded in the negotiated version.
     fn request_with<R: Request>(
         &mut self,
         limit: i16,
@@ -276,8 +279,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Self { ctx, memory, next: 0 }
     }
 
-    /// Keeps the responses consumed so far, even if a later retriable error makes the tool start over. Call this after
-    /// a change that must not be sent twice, such as `--shift-by`.
+    /// Prevents the requests made so far from being sent again. Without a checkpoint, a retriable error discards all
+    /// cached responses and the tool starts over. Call this after a change that must not be applied twice, such as
+    /// `--shift-by`.
     pub fn checkpoint(&mut self) {
         if self.next > self.memory.kept {
             (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
@@ -295,8 +299,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(())
     }
 
-    /// Returns the ID of a broker that matches `to` and can take the next request now, or `None` if the tool must wait.
-    /// After a timeout, or for an unknown broker, caches an error that names the operation `call`.
+    /// Picks the broker for the next request to the destination `to`. Returns its ID, or `None` if the request cannot
+    /// be sent now. If the API timeout has expired or the broker is unknown, also caches an error as the request's
+    /// result. `call` names the operation in that error.
     fn ready(&mut self, call: &str, to: Destination) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
@@ -321,9 +326,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Consumes the next cached response, whose error code is `code`. If it has just arrived with a transient error,
-    /// such as a moved leader or coordinator, discards the responses since the last checkpoint and returns
-    /// `Stop::Waits` to retry. Retries end after the API timeout.
+    /// Moves past the current cached response, and starts a retry if its error `code` is transient, such as
+    /// NOT_COORDINATOR. A retry discards the responses since the last checkpoint and returns `Stop::Waits`. Only the
+    /// newest response can start a retry, and only until the API timeout expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,

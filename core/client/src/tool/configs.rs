@@ -52,7 +52,8 @@ const SOURCES: [&str; 10] = [
 
 struct Entity {
     kind: EntityType,
-    /// `None` selects all entities; an empty name selects the cluster-wide broker defaults.
+    /// The name of the topic, broker or group. `None` selects every entity of the type, and an empty name selects the
+    /// cluster-wide broker defaults.
     name: Option<String>,
 }
 

@@ -49,10 +49,11 @@ pub(super) struct ConsoleConsumer {
     timeout_ms: Option<u64>,
     last_ms: u64,
     read: u64,
-    /// Whether the driver confirms each write to standard output. `false` in the page's console, which takes output
-    /// immediately.
+    /// Whether the tool runs as a program, whose caller confirms each write to standard output. `false` in the web
+    /// page's console, where a write completes immediately.
     is_piped: bool,
-    /// The number of records whose write to standard output is not confirmed yet.
+    /// The number of printed records that the caller has not yet confirmed as written to standard output. `None` if no
+    /// write is pending.
     unwritten: Option<u64>,
     /// Whether to close the consumer as soon as all records are written.
     stopping: bool,

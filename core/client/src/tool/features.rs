@@ -26,7 +26,7 @@ pub(super) const FEATURES: Spec = Spec {
     refused: |refusal, _| refusal.text.clone(),
 };
 
-/// The upgrade types of an UpdateFeatures request (`FeatureUpdate.UpgradeType`).
+/// The `upgrade_type` code of an UpdateFeatures request that raises a feature's level (`FeatureUpdate.UpgradeType`).
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;

@@ -9,7 +9,7 @@ use super::{
     json,
 };
 
-/// Flags of every tool.
+/// The flags that every tool accepts, separated by spaces. A trailing `=` marks a flag that takes a value.
 const COMMON: &str = "bootstrap-server= command-config= help version";
 
 /// Flags whose value names a properties file.
@@ -29,15 +29,16 @@ const JSON_FILES: [&str; 3] = ["offset-json-file", "reassignment-json-file", "pa
 /// The kind of a flag. In a tool's flag list, a suffix after the flag's name selects the kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// No suffix: takes no value.
+    /// A flag that takes no value. It has no suffix in a tool's flag list.
     Switch,
-    /// `=`: takes a value, once.
+    /// A flag that takes exactly one value. Its suffix in a tool's flag list is `=`.
     Value,
-    /// `*`: takes a value, and may be repeated.
+    /// A flag that takes a value and may be repeated. Its suffix in a tool's flag list is `*`.
     Values,
-    /// `?`: may take a value.
+    /// A flag whose value may be omitted. Its suffix in a tool's flag list is `?`.
     Optional,
-    /// `!`: only Apache Kafka's tool has it.
+    /// A flag of Apache Kafka's tool that this implementation rejects as unsupported. Its suffix in a tool's flag list
+    /// is `!`.
     Unsupported,
 }
 
@@ -61,7 +62,8 @@ pub(super) struct Flags {
     pub words: Vec<String>,
     /// The entries of the properties files named on the command line, each as (flag that named the file, key, value).
     entries: Vec<(&'static str, String, String)>,
-    /// The content of the JSON flag, if any. No tool takes more than one JSON document.
+    /// The JSON document given with a flag such as `--reassignment-json-file`, or an empty one if there is none. No
+    /// tool takes more than one.
     pub json: json::Document,
 }
 
@@ -132,9 +134,9 @@ impl Flags {
         }
     }
 
-    /// Returns the one flag out of `actions`, such as `list` or `describe`, that was given. Fails with a usage error
-    /// unless there is exactly one. In that error's list of actions, `last` separates the final two, to match Kafka's
-    /// wording.
+    /// Returns the flag among `actions`, such as `list` or `describe`, that is on the command line. Fails with a usage
+    /// error unless there is exactly one. That error lists all actions, and `last` is the separator to print before the
+    /// final one, to match Kafka's wording.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {

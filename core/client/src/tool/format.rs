@@ -120,7 +120,8 @@ impl Table {
         self.without(&VERBOSE)
     }
 
-    /// Pads the last column too, as Apache Kafka does in the table of members.
+    /// Makes the table pad its last column with spaces too, like the other columns. Apache Kafka prints the table of
+    /// group members this way.
     #[must_use]
     pub fn padded(mut self) -> Self {
         self.columns.push(("", 0));
