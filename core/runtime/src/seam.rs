@@ -26,7 +26,8 @@ use crate::{
 pub enum Input {
     /// The time returned by `Machine::deadline` has been reached. A wake-up that arrives early has no effect.
     Wake,
-    /// A connection is usable: accepted (`listener` is set) or opened by [`Output::Open`] (`listener` is `None`).
+    /// A connection was established. For an inbound connection, `listener` is the kind of listener that accepted it.
+    /// For an outbound one, requested with [`Output::Open`], it is `None`.
     Opened { conn: ConnId, listener: Option<Listener>, peer: String, principal: String },
     /// One whole Kafka frame arrived, without its length prefix. In the simulator, `cause` is the trace event that sent
     /// it.
@@ -43,8 +44,8 @@ pub enum Input {
     Shutdown,
     /// Clients only: a command from the user or a script.
     Command(Command),
-    /// Brokers only: a connection was accepted on the listener with this name (KIP-103). A connection reported with
-    /// `Opened` instead belongs to the `PLAINTEXT` listener.
+    /// Brokers only: an inbound connection was accepted on the listener named `listener` (KIP-103). Unlike this
+    /// variant, `Opened` carries no listener name and implies `PLAINTEXT`.
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
 }
 
@@ -53,7 +54,8 @@ pub enum Input {
 pub enum Output {
     /// Start accepting connections. Until then, connection attempts are refused.
     Listen,
-    /// Open a connection, with an id from [`Outbox::new_conn`]. Completed by `Opened` or `Closed`.
+    /// Open a connection to `to`. `conn` is a new id from [`Outbox::new_conn`]. The driver responds with
+    /// `Input::Opened`, or with `Input::Closed` on failure.
     Open {
         conn: ConnId,
         to: Endpoint,
@@ -104,8 +106,8 @@ pub enum Output {
     },
 }
 
-/// A node's state machine. It is deterministic and total: malformed bytes lead to `Close` or an error code, never to a
-/// panic.
+/// A node's logic, as a deterministic state machine that turns inputs into outputs. It must handle any input without
+/// panicking: malformed bytes close the connection or produce an error code.
 pub trait Machine {
     fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input);
 
@@ -127,8 +129,8 @@ impl Ctx<'_> {
     }
 }
 
-/// The counters from which an [`Outbox`] allocates event ids, connection ids and tokens. `Outbox::resume` continues
-/// from a saved copy.
+/// A snapshot of the counters from which an [`Outbox`] allocates event ids, connection ids and tokens. Pass it to
+/// `Outbox::resume` to continue the same sequences in a new outbox.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Numbering {
     event: u64,
@@ -150,8 +152,9 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Creates an empty outbox for `node` that emits trace events if `tracing` is set. `salt` keeps the event and
-    /// connection ids of a node's two state machines distinct: 0 for the broker, 1 for the controller.
+    /// Creates an empty outbox for `node`. It emits trace events if `tracing` is set. `salt` selects the range of its
+    /// event and connection ids, so that a broker and a controller in the same node never share one. Pass 0 for the
+    /// broker and 1 for the controller.
     pub fn new(node: NodeId, salt: u8, tracing: bool) -> Self {
         let base = u64::from(salt) << 36;
         Self {
@@ -235,9 +238,9 @@ impl Outbox {
         token
     }
 
-    /// Records a trace event and returns its id. Its cause is the last event traced for this input, or else the input's
-    /// cause. `kind` is called only if tracing is on, but the id advances either way, so that ids do not depend on
-    /// tracing.
+    /// Records a trace event and returns its id. The event's cause is the previous event recorded while handling the
+    /// current input, or else the event that caused the input. `kind` builds the event, and is called only if tracing
+    /// is on. An id is allocated either way, so ids are the same with tracing on or off.
     pub fn trace(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         let cause = self.cause;
         self.trace_because(cause, kind)
@@ -273,7 +276,8 @@ impl Outbox {
         self.cause
     }
 
-    /// Continues an earlier causal chain: subsequent events and frames are caused by `cause`.
+    /// Sets the trace event that is recorded as the cause of the next event or frame. Use it when resuming work that an
+    /// earlier event started.
     pub fn because(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }

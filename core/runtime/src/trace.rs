@@ -74,7 +74,7 @@ pub enum EventKind {
     ConfigChanged {
         resource: String,
         key: String,
-        /// `None` if the key was reset to its default.
+        /// The config's new value, or `None` if it was reset to its default.
         value: Option<String>,
         /// The reason why the configured value has no effect in Kafka Lab, or `None` if it takes effect.
         without_effect: Option<String>,
@@ -169,7 +169,8 @@ pub enum EventKind {
     PartitionChanged {
         partition: TopicPartition,
         leader: i32,
-        /// The details of the election, if there is a new leader. Only the controller that ran it knows them.
+        /// The reason for the election and for the choice of leader. `None` if no new leader was elected, or if the
+        /// event does not come from the controller that ran the election.
         elected: Option<Elected>,
         leader_epoch: i32,
         partition_epoch: i32,
@@ -209,7 +210,8 @@ pub enum EventKind {
         error: i16,
         why: String,
     },
-    /// An acks=all request waits until the high watermark reaches `required_offset`.
+    /// The leader delayed its response to an acks=all Produce request until the high watermark reaches
+    /// `required_offset`.
     ProduceParked {
         partition: TopicPartition,
         required_offset: i64,
@@ -255,7 +257,7 @@ pub enum EventKind {
         partition: TopicPartition,
         from: i64,
         to: i64,
-        /// The number of records that the cleaner examined. `removed` counts those that it discarded.
+        /// The number of records that the log cleaner examined, including those that it removed.
         records: u64,
         removed: u64,
     },
@@ -422,7 +424,7 @@ pub enum EventKind {
     OutOfSpace {
         full: bool,
     },
-    /// A follower cannot replicate beyond `offset`.
+    /// A follower failed to replicate the partition from `leader` at `offset`, for the reason in `why`.
     FetchFailed {
         partition: TopicPartition,
         leader: NodeId,

@@ -23,8 +23,9 @@ use super::{
 };
 use crate::seam::{Ctx, Input, Part, Time};
 
-/// The software version that clients report in ApiVersions. It is part of simulated frames, so it changes only when the
-/// clients' requests change. This keeps the hashes of links and recordings valid across releases.
+/// The client software version sent in ApiVersions requests. It changes only when the clients' requests change, not
+/// with every release. The reason is that it is part of the simulated traffic, whose hash is stored in shared links and
+/// recordings.
 pub const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
 
 /// Network client settings, named after Kafka's config keys.

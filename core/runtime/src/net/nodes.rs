@@ -61,7 +61,7 @@ impl<T> NetworkClient<T> {
         self.connections().filter(|(_, connection)| connection.in_flight.is_empty()).map(|(node, _)| node)
     }
 
-    /// Whether this client opened that connection.
+    /// Whether `conn` is one of this client's current connections.
     pub fn owns(&self, conn: ConnId) -> bool {
         self.node_of(conn).is_some()
     }

@@ -11,7 +11,8 @@ pub struct Session {
     pub listener: Option<Arc<str>>,
     /// The client's identity, such as `User:alice`.
     pub principal: String,
-    /// The end of the client's throttling (KIP-219). Quotas are not enforced, so it is always in the past.
+    /// The time until which the client is throttled (KIP-219). It is always in the past, because quotas are not
+    /// enforced.
     pub throttled_until: Time,
 }
 

@@ -7,15 +7,16 @@ use lab_common::{
 
 use super::{Event, EventKind};
 
-/// A change of a partition's leader, as (time, new leader). The new leader is (broker id, leader epoch if known), or
-/// `None` if the partition became unavailable.
+/// A change of a partition's leader, as (time, new leader). The new leader is `Some((broker id, leader epoch))`, where
+/// the epoch may be unknown. It is `None` if the partition became unavailable.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
-/// Returns the leadership changes of a partition in order. The partition counts as unavailable from the leader's
-/// failure until a successor is elected, regardless of the controller's view.
+/// Returns the history of a partition's leaders, oldest first, as reconstructed from `events`. The partition counts as
+/// unavailable from the moment its leader fails until a successor is elected, even before the controller detects the
+/// failure.
 ///
-/// `now` holds the current leader (-1 if none) and leader epoch. It is used as the initial state if the events show no
-/// earlier one.
+/// `now` is the partition's current (leader id or -1, leader epoch). It is taken as the initial state if the events
+/// show no earlier one.
 pub fn leaders<'a>(
     events: impl Iterator<Item = &'a Event> + Clone,
     partition: &TopicPartition,

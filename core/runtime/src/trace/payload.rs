@@ -5,11 +5,11 @@ use lab_common::id::TopicPartition;
 use lab_protocol::wire::batch::Batch;
 use serde::{Deserialize, Serialize};
 
-/// The start of a record's key and value, enough to recognize it on screen.
+/// The first bytes of a record's key and value, as text for display.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordPreview {
     pub key: Option<String>,
-    /// `None` for a tombstone.
+    /// The first bytes of the record's value as text, or `None` for a tombstone.
     pub value: Option<String>,
 }
 
