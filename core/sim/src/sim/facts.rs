@@ -30,8 +30,8 @@ pub struct ConnFacts {
     /// Whether the last Fetch response had nothing new. If so, the next Fetch request is displayed as background
     /// traffic.
     idle: bool,
-    /// For each (topic id, partition), what the Fetch responses on this connection have carried so far: the last high
-    /// watermark, and the end offset of the last records worth displaying.
+    /// The progress of this connection's Fetch responses for each (topic id, partition). Used to display a new high
+    /// watermark only when it commits records that were displayed.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 
@@ -197,8 +197,8 @@ fn count(records: &Records) -> Counted {
     counted
 }
 
-/// Counts the metadata log records in a Fetch response, and adds the topics that they create to `names`. The result is
-/// marked as worth displaying unless it has only the quorum's idle `NoOp` records (KIP-835).
+/// Counts the metadata log records in a Fetch response, and adds the topics that they create to `names`. The result's
+/// `worth_showing` is false if all of them are `NoOp` records, which an idle quorum writes (KIP-835).
 fn count_metadata(names: &mut TopicNames, records: &Records) -> Counted {
     let mut counted = Counted { worth_showing: false, ..count(records) };
     for batch in batches(records) {

@@ -28,9 +28,9 @@ use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 /// The time at which fault injection starts, once the cluster is up. Injection ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
 const FAULTS_TO: Time = Time::from_ms(90_000);
-/// The longest simulated time for which the same problem may persist after the fuzzer has undone its faults. This is
-/// long enough for producers to expire their records for deleted partitions (`delivery.timeout.ms`); sessions,
-/// elections and backoffs end much earlier.
+/// The simulated time for which one problem, such as a leaderless partition, may persist unchanged after all faults are
+/// undone. After that, the run fails. It is long enough for producers to expire their records for deleted partitions
+/// (`delivery.timeout.ms`); sessions, elections and backoffs end much earlier.
 const CONVERGENCE_MS: u64 = 130_000;
 /// The longest simulated time that the fuzzer waits for the cluster to recover after undoing its faults, even if the
 /// cluster is still making progress.
@@ -59,8 +59,8 @@ pub struct Outcome {
     pub acknowledged: usize,
     /// Committed records that unclean elections lost, as Kafka would.
     pub records_lost: u64,
-    /// The names of the known cases in which a check was skipped during this run, because Kafka makes no guarantee
-    /// there.
+    /// The names of the exemptions used in this run, such as "hanging transaction". An exemption skips a check in a
+    /// case where Kafka makes no guarantee.
     pub exemptions: Vec<&'static str>,
     pub hash: u64,
     /// Invariant violations; empty if the run passed.
@@ -72,8 +72,8 @@ pub struct Outcome {
 /// The scenario name that makes the fuzzer generate a random cluster and workload for each seed.
 pub const ANY: &str = "any";
 
-/// The scenario name that makes the fuzzer configure each cluster with random choices in the web page's cluster
-/// builder. A configuration that the builder rejects is counted as one injected fault.
+/// The scenario name that fuzzes the web page's cluster builder, by making random choices in its form. If the builder
+/// rejects the configuration, the run reports one fault and no simulated time.
 pub const BUILT: &str = "built";
 
 /// The scenario name that makes the fuzzer choose by seed between a randomly generated scenario, the `sandbox` scenario
@@ -170,7 +170,7 @@ pub fn world_at(seed: u64, scenario: &str, until: Time) -> Result<World, String>
 }
 
 struct Fuzz {
-    /// The time at which the run stops.
+    /// The simulated time at which the run is stopped early, or `Time::MAX` to let it finish.
     until: Time,
     rng: fastrand::Rng,
     world: World,

@@ -116,8 +116,9 @@ impl Generator {
         }
     }
 
-    /// Randomly adds scenario settings that stress log storage. They make the log cleaner's key map fill up, make
-    /// indexes dense for recovery and truncation to rebuild, or let retention overtake a follower while it is down.
+    /// Randomly adds scenario settings that stress log storage. A small key map forces the log cleaner to make several
+    /// passes. Dense indexes give recovery and truncation more to rebuild. Short retention deletes records before a
+    /// stopped follower has fetched them.
     fn storage_pressure(&mut self) {
         let is_compacted = self.text.contains("cleanup.policy");
         if is_compacted && self.rng.u8(..100) < 40 {

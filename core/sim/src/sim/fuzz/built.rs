@@ -6,8 +6,8 @@ use lab_common::random::index;
 use super::Outcome;
 use crate::sim::{Draft, World, starts, trial};
 
-/// The simulated time for which each generated cluster runs under the invariant checks, once it has been shown to work.
-/// Its scheduled faults occur during this time.
+/// The simulated time for which a cluster from the cluster builder runs with the invariant checks on, after it has
+/// passed its trial run. Its scheduled faults occur during this time.
 const WATCHED_MS: u64 = 20_000;
 
 /// Generates a random cluster definition as a user of the web page's cluster builder might: picks a template, then
@@ -91,7 +91,9 @@ pub(super) fn run(seed: u64) -> Outcome {
 mod tests {
     use super::*;
 
-    /// `BUILDS` sets the number of clusters. Use the release binary for a thousand: `kafka-lab fuzz --scenario built`.
+    /// Checks that each randomly built cluster either works or is rejected with a message that says what to change. The
+    /// environment variable `BUILDS` sets the number of clusters. For a thousand, use the release binary: `kafka-lab
+    /// fuzz --scenario built`.
     #[test]
     fn what_is_built_serves_or_says_what_to_change() {
         let builds = std::env::var("BUILDS").ok().and_then(|text| text.parse().ok()).unwrap_or(8);

@@ -18,16 +18,16 @@ use crate::{
     },
 };
 
-/// Decides which failures to recover the fuzzer's liveness check must tolerate, because Apache Kafka would not recover
-/// from them either. It is built for one moment of a run, and collects the exemptions that applied.
+/// Identifies the problems that the fuzzer's liveness check must ignore, because Apache Kafka would not recover from
+/// them either. A new instance is created for each check, and records which exemptions it granted.
 pub(super) struct Exemptions<'a> {
     world: &'a World,
     checks: &'a Checks,
     pub(super) applied: BTreeSet<Exemption>,
     /// The partitions in which a transaction is allowed to hang.
     blocked: BTreeSet<TopicPartition>,
-    /// The transactional ids whose transaction is allowed to stay prepared forever, so that their producers may keep
-    /// waiting.
+    /// The transactional ids that may stay in PrepareCommit or PrepareAbort forever. The liveness check does not
+    /// require their producers to make progress.
     stuck: BTreeSet<String>,
 }
 
@@ -54,9 +54,9 @@ impl<'a> Exemptions<'a> {
         self.has_admin_command(|command| matches!(command, AdminCommand::DeleteTopic { topic } if topic == name))
     }
 
-    /// Whether a transaction may hang on this replica until it is aborted manually (KIP-664). That is allowed if an
-    /// unclean election may have lost the transaction's marker or its coordinator's state. A marker can be lost only if
-    /// the transaction began before the lost records.
+    /// Whether the liveness check must tolerate a hanging transaction on `replica`, which only a manual abort can end
+    /// (KIP-664). Returns `true` if an unclean election may have lost the coordinator's state, or the marker of a
+    /// transaction that began before the lost records.
     pub(super) fn may_hang(&mut self, replica: &ReplicaView) -> bool {
         let (name, losses) = (&replica.name, &self.checks.losses);
         let began_before = |from: i64| replica.last_stable_offset <= from.max(replica.log_start_offset);
@@ -80,9 +80,10 @@ impl<'a> Exemptions<'a> {
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, _)| id)
     }
 
-    /// Whether the liveness check must tolerate this transaction staying in PrepareCommit or PrepareAbort forever. That
-    /// is so if its coordinator may have lost the end of its log: it then resends an old marker, which is rejected
-    /// (`sim/marker-of-a-lost-past.txt`).
+    /// Whether the liveness check must tolerate this transaction staying in PrepareCommit or PrepareAbort forever.
+    /// Returns `true` if an unclean election may have lost the end of its `__transaction_state` partition. The
+    /// coordinator then keeps resending an old marker that is rejected (see the scripted test
+    /// `sim/marker-of-a-lost-past.txt`).
     pub(super) fn may_stay_prepared(&mut self, transactional_id: &str) -> bool {
         let applies = self.checks.losses.affects_transactional_id(transactional_id);
         if applies {
@@ -95,9 +96,9 @@ impl<'a> Exemptions<'a> {
         transactional_id.is_some_and(|id| self.stuck.contains(id))
     }
 
-    /// Whether the liveness check must tolerate `consumer` never reaching the end of the partition in `at`, its
-    /// position. That is so if it is blocked by a tolerated hanging or stuck transaction, or may have started from an
-    /// offset of a deleted topic.
+    /// Whether the liveness check must tolerate `consumer` never catching up in a partition. `at` is its position in
+    /// that partition. Returns `true` if a transaction that is allowed to hang blocks the consumer, or if the consumer
+    /// may have resumed from an offset of a deleted topic.
     pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
         // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
         let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
@@ -113,9 +114,10 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// Whether the liveness check must tolerate partition `name` having no reader in `group`. A static member's restart
-    /// causes no rebalance (KIP-814), so partitions that were added while it led the group, or that it was revoking,
-    /// stay unassigned until the next one (`sim/group-static-cooperative.txt`).
+    /// Whether the liveness check must tolerate partition `name` being assigned to no member of `group`. This can
+    /// happen after a static member restarts, which causes no rebalance (KIP-814). Partitions that were added while the
+    /// member led the group, or that it was revoking, stay unassigned until the next rebalance (see the scripted test
+    /// `sim/group-static-cooperative.txt`).
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =
             |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);

@@ -43,8 +43,8 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// The duration of the burst of producer load before a fault in a randomly generated scenario. Low-traffic runs
-/// continue the burst for as long again after the fault.
+/// The simulated time for which producers are put under load before each fault in a randomly generated scenario. In
+/// otherwise low-traffic runs, the load also lasts this long after the fault.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {
