@@ -10,10 +10,12 @@ use lab_core::{
 /// The number of events that the page retains. Older ones are evicted, except for user actions and cluster decisions
 /// such as fencing a broker. The backend still has all of them.
 const MAX_EVENTS: usize = 20_000;
-/// Excess allowed over `MAX_EVENTS`, so that pruning does not run for every new event.
+/// The number of events by which the history may exceed `MAX_EVENTS` before old ones are evicted. It lets eviction run
+/// in batches instead of for every new event.
 const SLACK: usize = 2_000;
 
-/// A process exit within this time after a kill is attributed to the kill.
+/// The longest delay, in milliseconds, between a node's kill or power loss and its process exit for which the former is
+/// reported as the cause of the outage.
 const KILL_ENDS_MS: u64 = 1000;
 
 /// The user-visible events of the current timeline branch, oldest first. It includes events after the playback
@@ -81,8 +83,9 @@ impl EventHistory {
         &self.events[..self.events.partition_point(|event| event.at <= now)]
     }
 
-    /// Returns the event that took this node down, if it is still down. A kill is preferred to the process exit that it
-    /// caused.
+    /// Returns the event that explains why `node` is down or paused at `now`: a kill, power loss, pause or process
+    /// exit. Returns `None` if the node has started or resumed since. If the process exited just after a kill, returns
+    /// the kill.
     pub fn outage_cause(&self, node: NodeId, now: Time) -> Option<&Event> {
         let mut ended = None::<&Event>;
         for event in self.until(now).iter().rev().filter(|event| event.node == node) {

@@ -12,7 +12,7 @@ use crate::{model::RecordId, settings::Settings};
 pub enum Layout {
     /// A matrix with a row per broker and a column per partition, for large clusters.
     Fleet,
-    /// Nodes and the replicas that they host.
+    /// A card for each broker with the replicas that it hosts, drawn together with the controllers and clients.
     Brokers,
     /// The replicas of one partition, stacked and aligned by offset.
     Partitions,
@@ -59,8 +59,8 @@ pub enum Dialog {
     Words,
     Settings,
     Fidelity,
-    /// The comparison of two timeline branches. It is a dialog only on phones, which lack the panel that normally shows
-    /// it.
+    /// The dialog that compares two timeline branches. It is used only on phones, because larger screens show the
+    /// comparison in a panel.
     Compare,
     Reset,
     /// The dialog that lists the commands for the current lesson's exercise.
@@ -100,7 +100,8 @@ pub struct Ui {
     pub dock: Option<Dock>,
     pub dialog: Option<Dialog>,
     pub settings: Settings,
-    /// The bottom sheet that is open on a phone. `sheet_up` is true while it is pulled up.
+    /// The panel shown at the bottom of a phone's screen: the lesson, the inspector or the console. `sheet_up` is true
+    /// while that panel is expanded.
     pub sheet: Sheet,
     pub sheet_up: bool,
     /// Whether the inspector, timeline and console are open on top of a lesson's animated scene. Applies only to
@@ -123,7 +124,7 @@ pub enum UiAction {
     /// selection also moves to this one.
     Large(TopicPartition),
     Tab(Tab),
-    /// Shows all partitions on the broker cards, or the default number.
+    /// Expands the broker cards to show all their partitions (`true`), or collapses them to the default number.
     Unfold(bool),
     /// Opens the inspector's Wire tab on the bytes of the protocol message with this event id.
     Frame(EventId),

@@ -9,7 +9,8 @@ pub struct Size {
     /// The number of newest records that are drawn as wide, labelled cells. Each takes `wide_pitch` pixels.
     pub wide: i64,
     pub wide_pitch: f64,
-    /// Number of older, unlabelled records. Each is `pitch` pixels wide.
+    /// The number of older records that are drawn as narrow, unlabelled cells to the left of the wide ones. Each takes
+    /// `pitch` pixels.
     pub narrow: i64,
     pub pitch: f64,
     /// The number of records drawn for a replica that lags too far to be aligned with the other replicas' offsets.
@@ -21,8 +22,8 @@ pub struct Size {
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// The log end offset is labelled "LEO" only while it is below this value, because larger numbers leave no space
-    /// for the label.
+    /// The limit for the "LEO" prefix. A log end offset below this value is labelled as in "LEO 42". From this value
+    /// on, only the number is drawn, for lack of space.
     pub word_below: i64,
 }
 

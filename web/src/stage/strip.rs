@@ -159,8 +159,9 @@ fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     }
 }
 
-/// Draws the symbol for a record that a consumer group processed twice (`is_done_again`: two stacked records) or
-/// skipped (otherwise: a record with a missing corner).
+/// Draws the symbol for a record that a consumer group processed twice or skipped, in the given rectangle. If
+/// `is_done_again` is set, the symbol is two stacked records (processed twice). Otherwise it is a record with a missing
+/// corner (skipped).
 pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let sign = match is_done_again {
         true => format!("M{} {}h{}v1.2h-{2}z", px(x), px(y + height - 3.0), px(width)),
@@ -250,8 +251,9 @@ fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Ht
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
 
-/// Returns the short label drawn on a record. If an offset axis is shown (`has_axis`), it abbreviates the key, normally
-/// to three letters. Otherwise it is the key's first letter and the offset, shortened from 1000 on, as in `a’04`.
+/// Returns the short label drawn on a record in a log. If the offsets are shown on a separate axis (`has_axis`), the
+/// label is the key, normally cut to three letters. Otherwise it is the key's first letter and the offset, as in `a7`.
+/// Offsets from 1000 on keep only their last two digits, as in `a’04`.
 fn name(record: &Record, has_axis: bool) -> String {
     // Keys of Kafka's internal topics are binary.
     let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
@@ -319,8 +321,8 @@ fn truncated_records(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// The x position below which the high watermark's marker is too close to the left edge for its label, which then goes
-/// on the marker's right.
+/// The space in pixels that the high watermark's label needs to the left of its marker. If the marker is closer to the
+/// left edge, the label is drawn on its right.
 const NO_ROOM_LEFT: f64 = 24.0;
 
 fn flag_x(strip: &Strip, size: Size) -> f64 {

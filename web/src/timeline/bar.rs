@@ -67,9 +67,9 @@ pub fn Bar(props: &BarProps) -> Html {
 #[derive(Properties, PartialEq)]
 pub struct TransportProps {
     pub playing: bool,
-    /// Whether the cluster is real, in which case playback cannot be controlled.
+    /// Whether the page shows a real cluster instead of a simulated one. If so, the playback buttons are disabled.
     pub live: bool,
-    /// Whether to use the wide Play button, which shows its shortcut.
+    /// Whether the Play button is drawn wide, with a hint that the Space key operates it.
     #[prop_or_default]
     pub words: bool,
 }

@@ -18,7 +18,8 @@ use crate::{context::use_lab, lab::Baseline, model};
 
 #[derive(Properties, PartialEq)]
 pub struct MarksProps {
-    /// Version of the event history, which triggers a new render when events change.
+    /// The `version` counter of the `EventHistory`. It is a property only so that the timeline is rendered again when
+    /// the events change.
     pub story: u64,
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
@@ -29,7 +30,8 @@ pub struct MarksProps {
     pub leader: (i32, i32),
     /// The consumer group that gets a row on the timeline, as (group id, generation at the current playback position).
     pub group: Option<(String, i32)>,
-    /// The previous run, if any, whose leader and ISR are drawn under this run's for comparison.
+    /// The baseline: an earlier simulation run to compare with, if any. Its leader and ISR history are drawn as thin
+    /// lines under those of the current run.
     pub ghost: Option<Rc<Baseline>>,
     /// The display name of each client, by id. Brokers and controllers are labelled with their ids instead.
     pub clients: Vec<(NodeId, String)>,
@@ -37,7 +39,8 @@ pub struct MarksProps {
     pub width: f64,
 }
 
-/// The ISR members, the minimum ISR size and the replica count.
+/// The data for a partition's ISR row on the timeline: the ISR's members, `min.insync.replicas` and the number of
+/// replicas.
 #[derive(Default, PartialEq)]
 pub struct Isr {
     members: Vec<NodeId>,
@@ -121,7 +124,8 @@ struct ActionMark {
 }
 
 impl ActionMark {
-    /// Whether the action is a recovery or a command rather than a fault.
+    /// Whether this user action is a recovery (such as a restart) or a console or admin command, as opposed to an
+    /// injected fault.
     fn is_benign(&self) -> bool {
         ["started", "resumed", "healed", "disk free", ""].contains(&self.verb)
     }
@@ -213,8 +217,9 @@ fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Renders one timeline row at height `y` as labelled bars. Each of `changes` is (start time, label, style) and lasts
-/// until the next one. If `of` is given, labels are prefixed with that partition's name where it fits.
+/// Renders one timeline row, at vertical position `y`, as a sequence of labelled bars. Each entry of `changes` is
+/// (start time, label, style), and its bar ends where the next one starts. If `of` names a partition, that name is put
+/// before each label that has space for it.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {

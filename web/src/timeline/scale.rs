@@ -2,8 +2,8 @@
 
 use lab_core::{seam::Time, trace::Event};
 
-/// The minimum duration of a slice, in microseconds. The time axis is divided into slices of equal duration, each with
-/// its own width in pixels.
+/// The minimum duration of one slice of the timeline's axis, in microseconds. The axis is non-linear: it consists of
+/// slices of equal duration whose widths depend on the events in them.
 const SLICE_US: u64 = 50_000;
 /// The time without events, in microseconds, above which that period is compressed on the time axis.
 const SILENCE_US: u64 = 1_500_000;
@@ -41,9 +41,9 @@ impl Scale {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Returns the time at which the timeline's axis ends: `head`, the latest time reached, rounded up to half a second
-    /// so that the axis does not shift on every frame. If the playback position `now` is more than `LONGEST_US` before
-    /// that, returns the end of the window that contains `now`.
+    /// Returns the time at which the timeline's axis ends. This is normally `head`, the latest time reached, rounded up
+    /// to the next half second so that the axis does not shift on every frame. If the playback position `now` would
+    /// then be off the axis, which spans at most `LONGEST_US`, returns an earlier end that keeps it visible.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {
@@ -151,8 +151,8 @@ fn between(events: &[Event], from_us: u64, to_us: u64) -> &[Event] {
     &events[..events.partition_point(|event| event.at.0 <= to_us)]
 }
 
-/// Whether the event is of a kind that recurs for seconds on end (a producer's batch retry). The time axis is not
-/// stretched around such events.
+/// Whether `event` is a producer's batch retry. Retries can recur for many seconds, so the timeline does not widen its
+/// axis around them as it does around other notable events.
 pub fn is_repeated(event: &Event) -> bool {
     matches!(event.kind, lab_core::trace::EventKind::BatchRetried { .. })
 }
