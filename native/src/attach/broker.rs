@@ -23,16 +23,19 @@ const DEBUGGING_REPLICA: i32 = -2;
 const LATEST: i64 = -1;
 /// The last Fetch version that identifies topics by name.
 const FETCH_BY_NAME: i16 = 12;
-/// The session epoch of a full fetch that creates no fetch session (KIP-227).
+/// The `session_epoch` value that makes a Fetch request a full fetch without creating a fetch session (KIP-227).
 const NO_SESSION: i32 = -1;
 /// The number of records shown per replica.
 const TAIL: i64 = 64;
 const TAIL_BYTES: i32 = 64 << 10;
-/// The maximum number of replicas per broker whose records are fetched. A viewer could not follow more.
+/// The maximum number of replicas per broker whose newest records are fetched for display on the web page. For the
+/// remaining replicas, only the offsets are shown.
 const TAILS: usize = 60;
 
-/// Queries `broker` for the offsets and newest records of its replicas of the partitions in `hosted`. Records already
-/// in `before`, the previous poll's result, are not fetched again.
+/// Returns the offsets and newest records of each replica on `broker`, queried over the connection `client`.
+///
+/// `hosted` lists the partitions that have a replica on this broker. `before` is the previous poll's result, whose
+/// records are reused instead of being fetched again.
 pub(super) fn replicas(
     client: &mut Client,
     broker: NodeId,
@@ -137,8 +140,8 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     Ok(())
 }
 
-/// Appends the fetched records to the replica's cached newest records (`view.tail`), dropping the oldest beyond the
-/// limit. Then recomputes the leader epochs that those records span.
+/// Appends the records in `data` to `view.tail`, the replica's newest records, and keeps only the last `TAIL` of them.
+/// Then rebuilds `view.epochs`, the leader epochs and their start offsets, from the records that remain.
 fn append_records(view: &mut ReplicaView, data: &PartitionData) {
     let next = view.tail.last().map_or(0, |record| record.offset + 1);
     for batch in batch::batches(&data.records.bytes()).flatten() {

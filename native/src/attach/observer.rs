@@ -290,8 +290,10 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds the KRaft voters in `quorum` to `nodes`, and stores the cluster metadata (`active`) on the quorum leader. If
-/// `quorum` is `None`, the metadata is stored on node 0, which acts as a placeholder controller.
+/// Adds the KRaft controllers, the voters in `quorum`, to `nodes`. The quorum leader also gets `active`, the broker and
+/// partition metadata that the active controller holds.
+///
+/// If `quorum` is `None`, the controllers are unknown, and node 0 gets `active` as a placeholder controller.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,

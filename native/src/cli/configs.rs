@@ -115,7 +115,8 @@ fn describe(bootstrap: &str, resource: &Resource, all: bool, as_json: bool) -> O
     Ok(())
 }
 
-/// Connects to the cluster, and fails if `resource` names a broker that is not available.
+/// Prepares the connections for reading or changing the configuration of `resource`. If the resource is a single
+/// broker, fails unless the cluster's metadata lists that broker.
 fn connect_for(bootstrap: &str, resource: &Resource) -> Outcome<Connections> {
     let mut cluster = Connections::new(bootstrap);
     if let Some(id) = resource.broker {

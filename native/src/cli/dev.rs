@@ -85,8 +85,10 @@ pub(super) fn run(args: &DevArgs) -> Outcome {
     })
 }
 
-/// Waits for the user's command (`child`) to exit, and forwards termination signals to it. Kills it after a grace
-/// period or a further signal. The cluster keeps running meanwhile, so that the command can clean up.
+/// Waits for `child`, the command given to `kafka-lab dev`, and returns its exit status.
+///
+/// A termination signal is forwarded to the child, which is killed if it is still running after the grace period or a
+/// further signal. The cluster keeps running meanwhile, so that the child can clean up.
 async fn wait(mut child: Child, signals: &mut Signals) -> std::io::Result<ExitStatus> {
     let mut was_interrupted = false;
     let signal = loop {

@@ -14,14 +14,15 @@ use crate::{
     },
 };
 
-/// Sends the running cluster a fault command, such as kill or pause, for the node that `one` selects. `action` builds
-/// the command from the node's ID.
+/// Injects a fault, such as kill or pause, into one node of a running cluster. `one` holds the command-line arguments
+/// that select the cluster and the node. `action` builds the fault from the node's ID.
 pub(super) fn node(one: &OneNode, action: impl FnOnce(NodeId) -> Action) -> Outcome {
     let node = NodeId(one.id);
     act(&one.on, action(node), |status| json!(status.nodes.iter().find(|known| known.id == node)))
 }
 
-/// Sends `action`, which cuts, slows or heals network links, to the running cluster that `on` selects.
+/// Cuts, slows or restores network links in a running cluster, as `action` specifies. `on` holds the command-line
+/// arguments that select the cluster.
 pub(super) fn links(on: &Running, action: Action) -> Outcome {
     act(on, action, |status| json!(status.links))
 }

@@ -181,8 +181,9 @@ fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
     println!("  open it one second before the failure: {link}");
 }
 
-/// Runs the seeds, and prints how often each event, error and invariant branch occurred. Fails if an expected one never
-/// occurred although enough seeds were run.
+/// Implements `fuzz --reach`: simulates the selected seeds and prints a coverage table. The table counts how often each
+/// event, error and branch of an invariant check occurred. With at least `ENOUGH_SEEDS` seeds, fails if an expected
+/// item never occurred.
 fn reach(args: &FuzzArgs) -> Outcome {
     let (runs, _) =
         each_seed(args, |seed, _| fuzz::reach(seed, &args.scenario).expect("the scenario name was validated"));

@@ -130,8 +130,11 @@ fn list(json: bool) -> Outcome {
     Ok(())
 }
 
-/// Reads and validates a lesson's `exercise.toml`, the commands to try on a real cluster. Returns `None` if there is
-/// none, or a list of problems. `name` is the command-line argument: a built-in lesson's name or a directory.
+/// Reads and validates a lesson's `exercise.toml`, which lists commands to try on a real cluster.
+///
+/// `name` is the command-line argument. If it names a directory, the file is read from there; otherwise the built-in
+/// exercise is used. Returns `Ok(None)` if the lesson has no exercise and needs none, and `Err` with one message per
+/// problem.
 fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>, Vec<String>> {
     let text = match name.filter(|name| FOLDERS.iter().all(|folder| folder.name != *name)) {
         None => exercise::text(&lesson.name).map(String::from),
@@ -214,8 +217,10 @@ fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
     }
 }
 
-/// Returns the files of the lessons to check: all built-in lessons if `name` is `None`, or else the built-in lesson or
-/// directory that it names. For a directory, also loads its parent's `course.toml`, if there is one.
+/// Returns the files of the lessons that `lesson check` should validate. `name` is a built-in lesson's name or a lesson
+/// directory, and `None` selects all built-in lessons.
+///
+/// For a directory, this also loads the course defined by `course.toml` in its parent directory, if that file exists.
 fn chosen(name: Option<&str>) -> Result<Vec<LessonFiles>, Failure> {
     let Some(name) = name else { return Ok(FOLDERS.to_vec()) };
     if let Some(folder) = FOLDERS.iter().find(|folder| folder.name == name) {
