@@ -19,8 +19,9 @@ pub trait Host {
 /// The `Host` for tools that run in the web page's console. It has no files and reaches only the brokers in `cluster`.
 pub(super) struct Console<'a> {
     pub cluster: &'a [Endpoint],
-    /// Whether the cluster is real rather than simulated. If so, an unfamiliar `localhost` port is not redirected to
-    /// it, because that port may belong to another cluster.
+    /// Whether the console is connected to a real cluster instead of a simulated one. If so, a `localhost` address
+    /// selects this cluster only if its port is a broker's port or in `USUAL_PORTS`. Any other port may belong to
+    /// another cluster.
     pub is_live: bool,
 }
 

@@ -3,8 +3,9 @@
 
 use super::END_OF_INPUT;
 
-/// Splits `command <<< text` or `echo text | command` into the command and the lines of its standard input. A literal
-/// `\` followed by `n` separates lines, and `END_OF_INPUT` is appended. Without such input, the list is empty.
+/// Splits a console line into the command and the lines of its standard input. The input may be given as `command <<<
+/// text` or `echo text | command`. A backslash followed by `n` in the text starts a new line, and the last entry is
+/// `END_OF_INPUT`. The list is empty if the line gives no input.
 pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     let (command, text) = match (line.split_once(" <<< "), line.split_once(" | ")) {
         (Some((command, text)), _) => (command, text),

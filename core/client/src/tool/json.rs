@@ -22,7 +22,7 @@ pub(super) struct Document {
 
 /// An element of the `partitions` array in a tool's JSON input, such as one reassignment or one record deletion.
 pub(super) trait Entry: DeserializeOwned {
-    /// Kafka's message for a partition that is listed twice.
+    /// The error message that Kafka's tool prints if the JSON document lists the same partition twice.
     const DUPLICATE: &'static str;
 
     fn partition(&self) -> TopicPartition;

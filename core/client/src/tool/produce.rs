@@ -52,8 +52,8 @@ const PROPERTY_FLAGS: [(&str, &str); 9] = [
     ("retry-backoff-ms", "retry.backoff.ms"),
 ];
 
-/// The number of unacknowledged records at which input pauses, so that no record uses up its `delivery.timeout.ms` in
-/// the queue.
+/// The console producer stops reading input while this many records are unacknowledged. Otherwise records could queue
+/// for so long that their `delivery.timeout.ms` expires.
 const MAX_UNACKNOWLEDGED: u64 = 50_000;
 
 #[derive(Clone)]
@@ -69,7 +69,8 @@ pub(super) struct ConsoleProducer {
     expects_aborts: bool,
     /// Whether input comes from a process's standard input rather than the page's console.
     is_piped: bool,
-    /// The next record, for which the producer has no capacity yet.
+    /// A parsed record that the producer could not accept yet, because too many records are unacknowledged. No more
+    /// input is read until it is accepted.
     held: Option<Record>,
     /// The key and value sizes of each unacknowledged record, for error messages. Indexed by the handle that
     /// `Producer::send` returned.
@@ -83,9 +84,11 @@ type Sizes = [Option<usize>; 2];
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Phase {
     Reading,
-    /// Input has ended, and the lines already read are being sent.
+    /// Standard input has ended or the tool was interrupted. The lines already read are still being passed to the
+    /// producer.
     Draining,
-    /// The producer is flushing.
+    /// The producer is shutting down and accepts no more lines. The tool exits once its remaining records are
+    /// acknowledged or have failed.
     Closing,
 }
 

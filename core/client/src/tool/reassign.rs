@@ -156,8 +156,9 @@ fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> 
     holds.or(dirs.first().filter(|_| dirs.len() == 1)).map(|dir| dir.log_dir.as_str())
 }
 
-/// Returns the current replica assignment of each partition in `moves`, as JSON objects for a rollback file. Fails if a
-/// move names an unknown partition or broker, or would change a replica's log directory.
+/// Returns the current replicas and log directories of each partition in `moves`, as one JSON object per partition. The
+/// tool prints these so that the user can roll the reassignment back. Fails if a move names an unknown partition or
+/// broker, or would change a replica's log directory.
 fn current_assignment(
     moves: &[Move],
     metadata: &MetadataResponse,
@@ -234,7 +235,8 @@ fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resul
     Ok(())
 }
 
-/// Returns the plural suffix (`s` or empty) and the comma-separated partition names, for a message.
+/// Formats `partitions` for a message such as "started partition reassignments for orders-0,orders-1". Returns the
+/// plural suffix, which is `s` if there are several and empty otherwise, and the comma-separated names.
 fn names(partitions: impl Iterator<Item = TopicPartition>) -> (&'static str, String) {
     let names: Vec<String> = partitions.map(|partition| partition.to_string()).collect();
     (if names.len() > 1 { "s" } else { "" }, printable(&names.join(",")).into())

@@ -138,9 +138,9 @@ fn quote(text: &[u8]) -> String {
     format!("{}{ellipsis}", String::from_utf8_lossy(&text[..text.len().min(QUOTED_BYTES)]))
 }
 
-/// Unescapes a regular expression that matches only one fixed text, so that `\|` becomes `|`. Any other expression is
-/// rejected, with an error that names the property `key`. Needed because Kafka reads `headers.separator` as a regular
-/// expression.
+/// Converts `regex` to the fixed text that it matches, so that `\|` becomes `|`. Kafka treats `headers.separator` as a
+/// regular expression, but this tool supports only fixed text. Any other expression fails with an error that names the
+/// property `key`.
 fn literal(key: &str, regex: &str) -> Result<String, Stop> {
     let reject = || invalid(key, regex, "a fixed text, with a backslash before each regular expression operator");
     let (mut text, mut chars) = (String::new(), regex.chars());
