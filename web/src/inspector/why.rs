@@ -77,8 +77,8 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// The name of the lifecycle stage, if the event is shown in a record's lifecycle. Clicking such an event keeps the
-    /// record selected.
+    /// The label of the step in a record's lifecycle that this event represents, such as `appended`. `None` outside the
+    /// lifecycle list. If it is set, clicking the event keeps the record selected instead of selecting the event.
     #[prop_or_default]
     pub what: Option<&'static str>,
     /// Whether the event is later than the current playback position.
@@ -161,7 +161,8 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
 }
 
 /// Returns the causal chain of `start`, newest first: the event itself, its cause, that event's cause, and so on. If
-/// `partition` is given, a metadata commit is traced to the latest change of that partition.
+/// `partition` is given, the cause of a metadata log commit is taken to be the controller's latest change to that
+/// partition.
 pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
     let mut chain = vec![start];
     while let Some(event) = chain.last()
@@ -176,8 +177,9 @@ pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>
     chain
 }
 
-/// Infers an event's cause where no single protocol message triggered it: the decision behind a metadata commit, the
-/// fault behind a broker's fencing, or the election behind a loss or truncation. Returns `None` for other events.
+/// Infers the cause of an event that no single protocol message triggered. For a metadata log commit, that is the
+/// controller's decision. For a broker's fencing, it is the injected fault. For lost or truncated records, it is the
+/// leader election. Returns `None` for other events, or if no cause is found.
 fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
     let before = |wanted: &dyn Fn(&Event) -> bool| {
         lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && wanted(e)).cloned())

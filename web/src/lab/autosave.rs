@@ -21,8 +21,8 @@ impl Autosave {
         Self { address: address.into(), session, checked_at: Time::ZERO }
     }
 
-    /// Saves the Sandbox session if it has changed. Does nothing during a lesson, an interview or the "Find the fault"
-    /// exercise (`is_sandbox` is false).
+    /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. Saves nothing unless
+    /// `is_sandbox` is set; it is false during a lesson, an interview or the "Find the fault" exercise.
     pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
         let now = backend.now();
         if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {

@@ -12,7 +12,8 @@ use crate::backend::Backend;
 /// The maximum wall-clock time for which a rerun with another setting may block the page. A longer rerun continues
 /// during playback.
 pub(super) const MAX_BLOCKING_MS: f64 = 300.0;
-/// The simulated time, in microseconds, by which the baseline (comparison) run is advanced at once.
+/// The step, in microseconds of simulated time, in which the baseline (comparison) run is advanced. Its state is cached
+/// until playback passes the end of the step.
 const STRETCH_US: u64 = 1_000_000;
 
 /// The original run that the current run repeats with a changed setting. The charts and the timeline draw it for
@@ -22,8 +23,8 @@ pub struct Baseline {
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
-    /// The baseline's events. Successive `Baseline` values of the same run share the list, so only new events are
-    /// appended.
+    /// The events of the baseline (comparison) run so far. All `Baseline` values of one run share this list, so that
+    /// advancing the run only appends to it.
     events: Rc<RefCell<Vec<Event>>>,
 }
 
@@ -47,8 +48,9 @@ impl Baseline {
 pub(super) struct BaselineCache(Option<Rc<Baseline>>);
 
 impl BaselineCache {
-    /// Returns the baseline run, simulated to slightly beyond the current time, or `None` if the current run is not a
-    /// rerun. While `is_fast_forwarding`, returns the cached value without advancing it.
+    /// Returns the baseline: the original run that the current run repeats with a changed setting. Returns `None` if
+    /// there is none. The baseline is first simulated to slightly beyond the current time, unless `is_fast_forwarding`
+    /// is set, in which case only a cached value is returned.
     pub fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
         let now = backend.now();
         let run = backend.original()?;

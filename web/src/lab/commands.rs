@@ -37,8 +37,8 @@ impl Lab {
         }
     }
 
-    /// Sets the lesson diagram (`scene`) that controls the playback pace: time slows down while a message that it draws
-    /// is in flight. `None` restores the Sandbox's pacing.
+    /// Tells playback which lesson diagram is on screen, so that it slows down while that diagram shows a message in
+    /// flight. Pass `None` to restore the Sandbox's pacing.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
         self.0.state.borrow_mut().playback.set_scene(scene);
     }
@@ -173,8 +173,9 @@ impl Lab {
         Ok(())
     }
 
-    /// Checks that the current run can be rerun with `setting` (`KEY=VALUE`). Returns its session encoded as in a share
-    /// link, or the reason why it cannot be rerun.
+    /// Checks that the simulation can be rerun with one changed `setting`, given as `KEY=VALUE`. On success, returns
+    /// the unchanged scenario, seed and actions, encoded as in a share link. The error says why a rerun is not
+    /// possible.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         check_setting(setting)?;
         self.0.state.borrow().backend.can_vary(setting)
@@ -203,8 +204,8 @@ impl Lab {
         });
     }
 
-    /// Starts the current lesson step and plays until its goal is met. The step's script runs only in an `Observe`
-    /// step; otherwise the learner has to act.
+    /// Starts the current lesson step and plays until its goal is met. In a step that the learner only watches
+    /// (`StepKind::Observe`), this also performs the step's scripted actions.
     pub(crate) fn run_step(&self) {
         self.start_step(|kind| *kind == StepKind::Observe);
     }
@@ -257,8 +258,8 @@ impl Lab {
         });
     }
 
-    /// Plays one run of the lesson's what-if comparison in place of the learner's cluster, from the lesson's start.
-    /// `run` is its index, and `session` is its recording.
+    /// Plays one of the lesson's two comparison runs from the lesson's start, in place of the learner's cluster. `run`
+    /// is its index (0 or 1), and `session` holds its scenario, seed and actions.
     pub(crate) fn watch(&self, run: usize, session: &Session) {
         self.back_to_my_run();
         let Some(lesson) = self.lesson() else { return };
@@ -326,8 +327,8 @@ impl Lab {
         });
     }
 
-    /// Shows the answer to the current quiz question by playing the actions that it asks about on a separate timeline
-    /// branch.
+    /// Demonstrates the answer to the current quiz question. Forks the simulation, performs the actions that the
+    /// question asks about on the new branch, and starts playback.
     pub fn show_me(&self) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course

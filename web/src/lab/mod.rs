@@ -70,20 +70,23 @@ pub struct Snapshot {
     /// The time at the left end of the timeline: when the cluster finished starting up, or earlier if the user has
     /// stepped back further.
     pub from: Time,
-    /// The page hides actions before this time, because they set up the incident that the learner has to diagnose. Zero
-    /// outside an incident lesson.
+    /// The time before which the page hides actions. In an incident (a troubleshooting lesson), those actions inject
+    /// the fault that the learner has to diagnose. Zero otherwise.
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// The playback speed of a lesson's diagram, relative to real time, while none of its messages is in flight.
+    /// The ratio of simulated time to real time while the lesson's diagram shows no message in flight. Playback slows
+    /// down when it shows one.
     pub waiting_speed: f64,
     /// The index of the what-if run (a rerun of the lesson for comparison) that is shown instead of the learner's
     /// cluster, if any.
     pub watching: Option<usize>,
     pub background: bool,
-    /// The version of the event history, for change detection. Read the events through [`Lab::story`].
+    /// A version number that changes whenever the event history does, so that components know when to recompute.
+    /// [`Lab::story`] gives access to the events themselves.
     pub story: u64,
-    /// The number of visible events up to the current time, and the total number of visible events.
+    /// The playback position counted in events: (events up to the displayed time, all events). Only events that the
+    /// page shows are counted.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
     /// The baseline run, drawn for comparison: the same seed before a setting was changed. `None` unless the current
@@ -98,7 +101,8 @@ pub struct Snapshot {
     /// A counter that increases whenever the playback position jumps, as on a step or a seek. Listeners use it to
     /// distinguish jumps from normal playback.
     pub jumps: u64,
-    /// Descriptions of the requests made while paused, which take effect once time advances.
+    /// Descriptions of the requests, such as a produce, that the user has made while playback is paused. They take
+    /// effect once simulated time advances.
     pub waits: Vec<String>,
     /// The console's latest Kafka tool command and its output.
     pub typed: Option<Rc<TerminalCommand>>,
@@ -125,7 +129,8 @@ struct State {
     course: Option<Course>,
     pending_lesson: PendingLesson,
     what_if: Option<WhatIf>,
-    /// The current practice interview, if any. The state of a question about a cluster is held in `course`.
+    /// The current practice interview, if any. If its current question is computed from a simulation, the `course`
+    /// field holds that question's state.
     interview: Option<Interview>,
     mystery: Option<Mystery>,
     autosave: Option<Autosave>,
@@ -148,8 +153,8 @@ impl State {
         }
     }
 
-    /// Updates playback, the timeline, the lesson and the autosave from the cluster's current state. Returns the
-    /// cluster view, masked so that it does not reveal a fault that the user still has to identify.
+    /// Brings playback, the timeline, the lesson's progress and the autosave up to date with the cluster. Returns the
+    /// cluster state to render. In the "Find the fault" exercise, that state omits the hidden fault.
     fn update(&mut self) -> ClusterView {
         self.playback.stop_if_halted(&self.backend);
         self.timeline.update(&self.backend, |event| self.mystery.as_ref().is_some_and(|mystery| mystery.hides(event)));
@@ -246,14 +251,15 @@ impl State {
         result
     }
 
-    /// Returns the playback speed multiplier that the current lesson step sets, or 1 outside a lesson or while a
-    /// what-if run is shown.
+    /// Returns the playback speed multiplier of the current lesson step. Returns 1 outside a lesson, or while a
+    /// comparison run is shown in place of the learner's own.
     fn step_speed(&self) -> f64 {
         let step = self.course.as_ref().filter(|_| self.what_if.is_none()).map(Course::scene_step);
         f64::from(step.map_or(1, |step| step.speed))
     }
 
-    /// Performs the queued script actions of the current lesson step, up to the next wait that has not ended.
+    /// Performs the scripted actions of the current lesson step that are due now. Stops at a wait in the script that
+    /// has not ended, or at the first error.
     fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
         while let Some(action) =
@@ -382,7 +388,8 @@ impl Lab {
         result
     }
 
-    /// Like [`Self::change`], but shows an error as a notification.
+    /// Applies `change` to the state and publishes a new snapshot. If `change` fails, shows its error as a
+    /// notification.
     fn try_change(&self, change: impl FnOnce(&mut State) -> Result<(), String>) {
         self.change(change).unwrap_or_else(|why| self.notify_error(why));
     }
@@ -441,7 +448,7 @@ impl Lab {
         }
     }
 
-    /// Like [`Self::act`], but shows an error as a notification.
+    /// Performs a user action on the cluster. If the action is rejected, shows the reason as a notification.
     pub fn act_or_notify(&self, action: &Action) {
         if let Err(error) = self.act(action) {
             self.notify_error(error);

@@ -72,7 +72,8 @@ pub fn BytesOf(props: &BytesProps) -> Html {
     }
 }
 
-/// Returns the prefix of the DOM ids of a message's fields.
+/// Returns the prefix for the DOM ids of a protocol message's decoded fields. Requests and responses have different
+/// prefixes, so that both can be shown at once.
 fn id_of(facts: &FrameFacts) -> AttrValue {
     if facts.response { "answer".into() } else { "question".into() }
 }
