@@ -32,7 +32,8 @@ pub(super) struct LogCleaner {
     /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
-    /// The log to clean once its flush completes.
+    /// The partition whose log must be synced to disk before it can be compacted. The cleaner scans again once that
+    /// sync completes.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
     /// The last value read for `log.cleaner.backoff.ms`.
@@ -65,7 +66,7 @@ impl LogCleaner {
         }
     }
 
-    /// Records whether a replica's topic is compacted.
+    /// Adds the partition `key` to the logs that the cleaner scans if `is_compacted` is set, and removes it otherwise.
     pub(super) fn configured(&mut self, key: PartitionKey, is_compacted: bool) {
         if is_compacted {
             self.compacted.insert(key);
@@ -281,8 +282,8 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), false)
     }
 
-    /// Updates the cleaner checkpoint after a truncation, which may have reached into the cleaned part of the log
-    /// (`maybeTruncateCheckpoint`).
+    /// Handles a truncation of the log of partition `key`: marks the partition as changed, and rewrites
+    /// `cleaner-offset-checkpoint`, because compacted records may have been removed (`maybeTruncateCheckpoint`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {

@@ -17,9 +17,11 @@ const STRAY_SUFFIX: &str = "-stray";
 /// The longest file name on common file systems.
 const NAME_MAX: usize = 255;
 
-/// Partition directories that were not opened at startup, because no checkpoint file lists them or another directory
-/// has the same topic id and partition. Each is either a replica created just before a crash or an operator's copy. It
-/// is opened only if the controller assigns exactly that partition to this broker.
+/// The partition directories that were left unopened at startup because they may not be this broker's replicas. Each is
+/// opened later only if the controller assigns exactly that partition to this broker.
+///
+/// A directory is left unopened if no checkpoint file lists it, or if another one has the same topic id and partition.
+/// It may be a replica created just before a crash, or a copy made by an operator.
 #[derive(Clone, Debug)]
 pub(super) struct Deferred {
     pub dirs: BTreeMap<String, PartitionKey>,

@@ -30,7 +30,8 @@ pub(super) struct FullDisk {
     /// the largest failed write.
     needed_bytes: usize,
     pub next_probe: Time,
-    /// Whether the in-sync followers have all records, or the wait for them has timed out.
+    /// Whether this broker is ready to hand over its leaderships: the in-sync followers have fetched all its records,
+    /// or the wait for them has timed out.
     drained: bool,
 }
 
@@ -50,9 +51,11 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// While the disk is full, checks whether followers have caught up so that leaderships can move, and periodically
-    /// tests for free space. `metadata_is_full` means that the metadata log, which is on the same disk, cannot be
-    /// written.
+    /// Runs the checks that are needed while the disk is full, and otherwise does nothing. It notes when the followers
+    /// have caught up, so that leaderships can move, and periodically tests for free space.
+    ///
+    /// `metadata_is_full` is set if the metadata log, which shares the disk, has run out of space. The disk is then
+    /// marked as full.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);
@@ -73,8 +76,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether this broker's disk is full and it is ready to give up its leaderships. The controller should then remove
-    /// it from every ISR that has another member.
+    /// Whether the controller should move this broker's leaderships elsewhere because its disk is full. Becomes true
+    /// once the in-sync followers have caught up, or the wait for them has timed out.
     pub(crate) fn wants_handover(&self) -> bool {
         self.full_disk.as_ref().is_some_and(|full| full.drained)
     }

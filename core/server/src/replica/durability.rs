@@ -28,9 +28,11 @@ struct PendingFlush {
 }
 
 impl ReplicaManager {
-    /// Writes the partitions' high watermarks to `replication-offset-checkpoint`, if any has changed. With `durable`,
-    /// as on a clean shutdown, the file is always written and is made durable. Periodic writes skip the sync so that a
-    /// slow disk blocks nothing, which is safe because a stale high watermark catches up with the first fetches.
+    /// Writes the partitions' high watermarks to `replication-offset-checkpoint`, if any has changed. If `durable` is
+    /// set, as on a clean shutdown, the file is always written and is made durable.
+    ///
+    /// Periodic writes are not synced, so that a slow disk does not block the broker. A stale checkpoint is safe,
+    /// because the high watermark catches up after a restart.
     pub(super) fn checkpoint_high_watermarks(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         // As in Kafka, the file lists all partitions, so rewrite it only if one of them changed.
         if !self.high_watermarks_changed && !durable {
@@ -60,9 +62,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes the offset checkpoint file `path`, with the offset that `live` returns for each hosted partition. `kept`
-    /// holds the offsets read at startup for logs that the metadata has not yet assigned to this broker; they are
-    /// written unchanged.
+    /// Writes the checkpoint file `path`, with one offset per partition. `live` returns the offset of each hosted
+    /// partition. `kept` holds offsets that were read at startup for logs not yet assigned to this broker, which are
+    /// written back unchanged.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
@@ -77,7 +79,8 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, path, kept.chain(live), durable)
     }
 
-    /// Syncs logs that have complete segments beyond their recovery point (`UnifiedLog.roll` flushes them).
+    /// Starts syncing each log that has rolled a new segment since its recovery point, as Kafka does in
+    /// `UnifiedLog.roll`.
     pub(super) fn flush_complete_segments(&mut self, ctx: &mut Ctx) {
         let due = |p: &&Partition| {
             p.offline.is_none() && p.log.segment_base_offsets().last().is_some_and(|base| base > p.log.recovery_point())

@@ -38,8 +38,9 @@ use crate::metadata::image::MetadataImage;
 /// The first Fetch version that carries the consumer's rack (KIP-392).
 const RACK_SINCE: i16 = 11;
 
-/// The longest time that a fetch is delayed if its offset is beyond its read limit, such as the high watermark. Kafka
-/// responds immediately, but the consumer's immediate retries would stop simulated time on a link without latency.
+/// The maximum wait for a fetch whose offset is beyond what it may read, such as a consumer ahead of the high
+/// watermark. Kafka does not wait at all. Here, the consumer's immediate retries would then keep the simulated clock
+/// from advancing on a network without latency.
 const AHEAD_WAIT_MS: u64 = 10;
 
 /// A Fetch request that is ready to execute: its topics have been looked up, and its partitions merged with those of
@@ -58,7 +59,8 @@ pub struct FetchPlan {
     pub version: i16,
     pub partitions: Vec<PlannedPartition>,
     pub session: SessionContext,
-    /// The sorted indexes into `partitions` of those that already had records to read when the fetch was delayed.
+    /// The partitions that already had records to return when the fetch was delayed, as sorted indexes into
+    /// `partitions`.
     pub behind: Vec<usize>,
 }
 
@@ -112,10 +114,11 @@ struct PartitionRead {
     bytes: usize,
     /// Whether to respond immediately, because of an error or a diverging epoch.
     urgent: bool,
-    /// Whether the fetcher has read all that it may, so that its fetch session can skip this partition until the
-    /// partition changes.
+    /// Whether the consumer or follower has caught up on this partition, so that its fetch session can skip the
+    /// partition until it changes.
     is_level: bool,
-    /// The fetch offset compared with the end of what the fetcher may read. `Equal` if `urgent` is set.
+    /// Whether the fetch offset is below (`Less`), at (`Equal`) or beyond (`Greater`) the read limit, which for a
+    /// consumer is normally the high watermark. Always `Equal` if `urgent` is set.
     position: Ordering,
 }
 
@@ -139,8 +142,8 @@ impl ReplicaManager {
         self.apply_caught_up_times();
     }
 
-    /// Makes every fetch session that was skipping partition `key` as idle read it again, including in a fetch that is
-    /// currently delayed. Called when the partition's log, high watermark or metadata may have changed.
+    /// Tells the fetch sessions that the log, high watermark or metadata of partition `key` may have changed. Sessions
+    /// that were skipping it as idle read it again, and add it to their delayed fetch if they have one.
     pub(super) fn wake(&mut self, key: PartitionKey) {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
@@ -326,9 +329,10 @@ impl ReplicaManager {
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Whether the fetch session may skip this fully read partition until it changes. Always true for a consumer
-    /// (`replica` is `None`). False for a follower while its fetch could still expand the ISR or complete a
-    /// DeleteRecords request.
+    /// Whether a fetch session that has read all of `partition` may skip it until it changes.
+    ///
+    /// Always true for a consumer (`replica` is `None`). A follower must be in the ISR and at the log end, and no
+    /// DeleteRecords request may be pending. Otherwise the leader still needs to see its fetches.
     fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();
@@ -454,9 +458,11 @@ fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
     }
 }
 
-/// Checks whether the fetcher's log has diverged from this replica's (KIP-595, KAFKA-9837). If so, returns the last
-/// leader epoch that they can share and its end offset here, or `OFFSET_OUT_OF_RANGE` if there is none. Returns `None`
-/// if the logs agree or the request has no last fetched epoch.
+/// Checks whether the log of the fetching follower or consumer has diverged from this replica's (KIP-595, KAFKA-9837).
+///
+/// Returns `None` if the logs agree or the request has no last fetched epoch. Otherwise returns the largest local
+/// leader epoch not above the last fetched one, with its end offset. The result is `OFFSET_OUT_OF_RANGE` if that end
+/// offset is unknown.
 fn diverging(partition: &Partition, planned: &PlannedPartition) -> Option<Result<(i32, i64), ErrorCode>> {
     if bug!(DivergenceUnnoticed) {
         return None;

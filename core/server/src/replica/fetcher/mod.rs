@@ -35,7 +35,8 @@ pub struct Fetcher {
     delayed: BTreeSet<(Time, PartitionKey)>,
     /// Partitions whose fetch offset is out of range and must be reset.
     lost: BTreeSet<PartitionKey>,
-    /// Partitions whose fetch parameters may have changed since the last request. The session retains all others.
+    /// The partitions that may need to be added, updated or removed in the next incremental Fetch request. The leader's
+    /// fetch session remembers the others.
     changed: BTreeSet<PartitionKey>,
 }
 

@@ -88,9 +88,11 @@ impl ReplicaManager {
         }
     }
 
-    /// Applies the `leader`'s fetch response `data` for one partition: appends records, truncates, or handles the
-    /// error. `asked` is the fetch position that was sent, and the response is ignored if the partition has changed
-    /// since (`AbstractFetcherThread.processFetchRequest`).
+    /// Applies one partition's entry `data` from the `leader`'s Fetch response: appends records, truncates the log, or
+    /// handles the error (`AbstractFetcherThread.processFetchRequest`).
+    ///
+    /// `asked` holds the offset and leader epoch that were requested. The entry is ignored if they no longer match the
+    /// partition.
     fn process_partition_data(
         &mut self,
         ctx: &mut Ctx,

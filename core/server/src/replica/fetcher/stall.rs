@@ -43,8 +43,8 @@ impl ReplicaManager {
         self.delay(ctx, leader, key);
     }
 
-    /// Logs that a whole response from `leader` failed for the reason `why`. The event needs a partition, so it names
-    /// the first one that is fetched from that leader.
+    /// Logs that a response from `leader` failed as a whole, for the reason `why`. The failure is reported against the
+    /// first partition fetched from that leader.
     pub(super) fn response_failed(&self, ctx: &mut Ctx, leader: NodeId, why: String) {
         if let Some(&key) = self.fetchers.get(&leader).and_then(|fetcher| fetcher.followed.keys().next()) {
             self.note_stall(ctx, leader, key, why);
