@@ -10,12 +10,13 @@ use xshell::{Cmd, Shell, cmd};
 /// for mutation testing, but enables none of them.
 pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask", "--features=kafka-lab/zoo"];
 
-/// The environment variable that tells `native/build.rs` that xtask builds the page. Changing its value would recompile
-/// the native package.
+/// The name and value of the environment variable that tells `native/build.rs` that xtask builds the web page. All
+/// commands must pass the same value, because a change makes Cargo recompile the native package.
 pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
 
-/// Returns the `cargo build` command for the workspace's `checked` profile. It also builds an example, which enables
-/// the features of the dev-dependencies, so that a later `cargo test` need not compile the core crates again.
+/// Returns the `cargo build` command for the workspace's `checked` profile. The command also builds an example, so that
+/// Cargo enables the same dependency features as it does for tests. A later `cargo test` can then reuse the compiled
+/// core crates.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo build --profile checked {HOST...} --example schemas").envs([PAGE]).quiet()
 }
@@ -31,7 +32,8 @@ pub fn doc(sh: &Shell) -> Cmd<'_> {
     low_priority(sh).args(["doc", "--quiet", "--keep-going", "--no-deps", "--lib"]).args(HOST)
 }
 
-/// Returns `cargo` at the lowest CPU priority, so that it does not delay the real clusters that are tested beside it.
+/// Returns a `cargo` command that runs at the lowest CPU priority, so that compiling does not slow down concurrent
+/// tests against real clusters.
 pub fn low_priority(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "nice -n 19 cargo").quiet()
 }

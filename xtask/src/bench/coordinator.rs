@@ -23,7 +23,7 @@ const IDS: usize = 10_000;
 /// `__transaction_state`.
 const FEW: usize = 500;
 const TIMEOUT: Duration = Duration::from_secs(120);
-/// Settings for a single-node cluster.
+/// Broker settings that allow `__transaction_state` to be created and written on a single-node cluster.
 const CONFIG: [(&str, &str); 2] =
     [("transaction.state.log.replication.factor", "1"), ("transaction.state.log.min.isr", "1")];
 

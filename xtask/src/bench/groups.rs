@@ -54,8 +54,9 @@ pub fn groups(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The results of the consumer group benchmark, in seconds: the failover time after a member's crash (`silence`), and a
-/// rebalance's duration (`seconds`) and broker CPU time (`cpu`). `None` means that the measurement was skipped.
+/// The results of the consumer group benchmark, all in seconds. `silence` is how long a crashed member's partitions go
+/// unread. `seconds` is the duration of a rebalance, and `cpu` is the broker CPU time that it costs. `None` means that
+/// the measurement was skipped.
 #[derive(Default)]
 struct Metrics {
     silence: Option<f64>,
@@ -179,9 +180,9 @@ fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64
     Ok(Some(silences[GROUPS / 2]))
 }
 
-/// Measures a rebalance in which one consumer joins a group of 100. Returns (mean duration, broker CPU time beyond that
-/// of the stable group), in seconds. `members` is the client program to run, `pids` are the brokers' processes, and
-/// `who` names the cluster in the output.
+/// Measures the rebalance caused by one more consumer joining a group of 100. Returns its mean duration and the mean
+/// extra CPU time that it costs the brokers, both in seconds. `members` is the program that runs the consumers, `pids`
+/// are the brokers' process ids, and `who` names the cluster in the output.
 fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &[u32]) -> Result<(f64, f64)> {
     let partitions = MEMBERS + 2 * REBALANCES;
     create_topic(binary, bootstrap, "many", partitions, 3)?;

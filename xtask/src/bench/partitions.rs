@@ -23,7 +23,7 @@ use crate::{
 /// Partition count measured on Kafka Lab only: Apache Kafka exceeds the open file and memory map limits of this kind of
 /// machine.
 const LAB_ONLY_PARTITIONS: usize = 50_000;
-/// Maximum number of partitions per topic.
+/// The most partitions that the benchmark puts in one topic. Larger totals are spread over several topics.
 const PER_TOPIC: usize = 1000;
 const IDLE: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(900);

@@ -6,7 +6,8 @@ use anyhow::{Context, Result};
 use serde_json::Value;
 use xshell::{Shell, cmd};
 
-/// Measures simulated seconds per second, with Kafka's client defaults and with a linger of 100 ms.
+/// Prints how many times faster than real time the native simulator runs, once with Kafka's default `linger.ms` of 5
+/// and once with 100.
 pub fn simulator(binary: &Path) -> Result<()> {
     let sh = Shell::new()?;
     for linger in ["5", "100"] {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 /// The reason a command failed.
 pub enum Failed {
-    /// The library does not support the feature, for the given reason.
+    /// The Kafka client library under test does not support the command. The string says why.
     Lacks(&'static str),
     Error(String),
 }

@@ -102,7 +102,8 @@ const A_MINUTE: &str = "
     lab.act('wait 60s');
     while (lab.view().at < end) await new Promise(r => setTimeout(r, 200));";
 
-/// Script that returns the WASM memory size. Calling the page's initializer again returns the running instance.
+/// JavaScript that returns the size of the page's WASM memory in MiB. It reaches the running WASM instance by calling
+/// the page's initializer again.
 const WASM_MIB: &str = r#"
     const script = await import(document.querySelector('script[type=module]').text.match(/from "(.*)"/)[1]);
     return Math.round((await script.default()).memory.buffer.byteLength / 2 ** 20);"#;
@@ -135,9 +136,10 @@ const MANY_SEEDS: &str = "
     between.sort((x, y) => x - y);
     return {seconds, between: [.5, .95].map(q => +between[Math.floor(between.length * q)].toFixed(1))};";
 
-/// JavaScript that plays the simulation for five seconds and returns the median and p95, in milliseconds, of `between`
-/// (the time between frames) and `work` (a frame's script, style, layout and paint). `work` is timed with a message
-/// posted at the start of the frame, which is delivered once the page is idle.
+/// JavaScript that plays the simulation for five seconds and measures its animation frames. It returns [median, p95] in
+/// milliseconds for `between`, the time from one frame to the next, and for `work`, the time that a frame spends on
+/// script, style, layout and paint. `work` ends when a message posted at the frame's start is delivered, which happens
+/// once the page is idle.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
     for (let i = 0; i < 200 && !window.lab; i++) await new Promise(r => setTimeout(r, 50));
