@@ -61,7 +61,8 @@ pub(super) fn run(args: NodeArgs) -> Outcome {
     node::run_configured(config, file.as_deref().unwrap_or(Path::new("server.properties")), &options)
 }
 
-/// Formats an empty data directory. Writes nothing unless the node can start afterwards.
+/// Formats the node's data directory, which must be empty. First checks that the node's ports are free and that the
+/// cluster ID is valid, so that a failed check leaves the directory unchanged.
 fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Outcome {
     let dir = config.data_dir.display();
     let names = fs::read_dir(&config.data_dir).into_iter().flatten().flatten().map(|entry| entry.file_name());

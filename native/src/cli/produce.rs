@@ -25,7 +25,8 @@ use crate::{
     failure::{Failure, Outcome, While},
 };
 
-/// Reading pauses while this many records are unacknowledged. `buffer.memory` limits their bytes.
+/// The number of unacknowledged records at which `produce` pauses reading standard input. Their total size is limited
+/// separately, by `buffer.memory`.
 const MAX_UNACKNOWLEDGED: u64 = 20_000;
 /// The time for which `produce` keeps reading standard input after a termination signal, to send lines that were
 /// already in the pipe.
@@ -111,12 +112,13 @@ struct Session<'a> {
     lines: u64,
     /// Numbers of the skipped lines, in ascending order.
     skipped: Vec<u64>,
-    /// The line number at which the current run of blank lines without a key separator began. Such lines are an error
-    /// unless they end the input.
+    /// The line number of the first blank input line that was held back because it has no `--key-separator`. Blank
+    /// lines at the end of the input are ignored, but this one is reported as an error if a non-blank line follows.
     blank_line: Option<u64>,
     stored: u64,
     failed: u64,
-    /// The sequential number (from 0) of the earliest record that failed, and its error message.
+    /// The earliest record that could not be delivered, as its 0-based position among the records sent, and its error
+    /// message.
     first_failure: Option<(u64, String)>,
     output_error: Option<std::io::Error>,
 }
@@ -211,8 +213,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Builds the failure that reports `error` on input line `number`. If blank lines without a key separator came
-    /// directly before it, the first of those is reported instead.
+    /// Builds the error for invalid input: `error` on line `number`. If an earlier blank line lacked the key separator,
+    /// that line is the first invalid one and is reported instead.
     fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
         let cause = match self.blank_line {
             Some(blank) => format!("line {blank}: {BLANK_LINE}"),
@@ -271,9 +273,10 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Prints the number of stored records, and returns the command's final result. `read` and `flushed` are the
-    /// results of reading the input and of flushing the producer. A delivery failure takes precedence over an input
-    /// error.
+    /// Prints how many records were stored, and returns the result of the whole `produce` command.
+    ///
+    /// `read` is the result of reading the input, and `flushed` that of waiting for the acknowledgements. If both
+    /// reading and delivery failed, the delivery error is returned and the input error is only printed.
     fn conclude(&mut self, read: Outcome, flushed: Outcome) -> Outcome {
         let sent = self.delivery_outcome(flushed);
         if !self.args.json || read.is_err() || sent.is_err() {
@@ -301,8 +304,8 @@ impl<'a> Session<'a> {
         Err(self.producer.explain(Failure::new(format!("{missing} record(s) were not stored{cause}"))))
     }
 
-    /// Returns the input line number (from 1) of the record with the sequential number `handle` (from 0), allowing for
-    /// skipped lines.
+    /// Returns the 1-based input line that a record came from. `handle` is the record's 0-based position among the
+    /// records sent, which does not count skipped lines.
     fn line_of(&self, handle: u64) -> u64 {
         self.skipped.iter().fold(handle + 1, |line, skipped| line + u64::from(*skipped <= line))
     }

@@ -72,8 +72,10 @@ fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
     Ok(hash)
 }
 
-/// Builds the failure that explains why replaying `recording` stopped with `error`. If the replay diverged, the rest of
-/// the recording is read, to report its length or any damage.
+/// Converts `error`, from replaying a node's `recording`, into a CLI failure.
+///
+/// If the replay diverged from the recording, the message also says how many inputs the whole recording has, or that a
+/// later part is damaged. In that case `as_json` also prints the details as JSON.
 fn stopped(recording: &Recording, error: &ReplayError, as_json: bool) -> Failure {
     let ReplayError::Differs { input, inputs, made_by, .. } = error else { return Failure::new(error.to_string()) };
     let recorded = recording.count_inputs();

@@ -29,9 +29,11 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
-    /// Returns the addresses that the tool should bootstrap from: `named`, those in its own arguments, or else those of
-    /// the cluster that `kafka-lab` selects. Fails if `--bootstrap` or `--dir` selects a cluster that lacks one of
-    /// `named`.
+    /// Returns the tool's bootstrap addresses. `named` holds the addresses given in the tool's own arguments; if it is
+    /// empty, those of the cluster that `kafka-lab` selects are used.
+    ///
+    /// Fails if an address in `named` is not among those selected by an explicit `--bootstrap` or `--dir`, because the
+    /// command then names two clusters.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());

@@ -34,7 +34,7 @@ use crate::{
 };
 
 const READ_BYTES: usize = 64 << 10;
-/// The pause before a non-blocking stream is tried again.
+/// The delay before retrying a read or write on a standard stream that was interrupted or would have blocked.
 const RETRY_AFTER: Duration = Duration::from_millis(1);
 /// How often time limits are checked.
 const TICK: Duration = Duration::from_millis(100);
@@ -54,12 +54,14 @@ struct Program {
     last_write: (Stream, Instant),
     /// Streams that cannot be written any more.
     closed: Vec<Stream>,
-    /// Messages for standard error that do not come from the tool.
+    /// This program's own warnings and errors, as opposed to the Kafka tool's output, that are waiting to be written to
+    /// standard error.
     notes: String,
     /// The exit status (128 plus the signal number) of the first termination signal received, and the time it arrived.
     signal: Option<(u8, Instant)>,
     failed: bool,
-    /// The time at which the tool started retrying, and whether that was reported.
+    /// Set while the tool is retrying after an error: the time at which the retries began, and whether a warning about
+    /// them has been issued.
     trouble: Option<(Instant, bool)>,
 }
 
@@ -155,8 +157,8 @@ impl Program {
         self.notes += &format!("kafka-lab: {message}\n");
     }
 
-    /// Handles a termination signal whose exit status is `status`. The first signal shuts the tool down cleanly, and a
-    /// second one stops it immediately.
+    /// Handles a termination signal such as SIGINT. The first signal shuts the tool down cleanly, and a second one
+    /// stops it immediately. `status` is the exit status to report for the signal: 128 plus its number.
     async fn interrupt(&mut self, status: u8) {
         if self.signal.is_some() {
             return self.tool.with(|tool, _| tool.abandon());
