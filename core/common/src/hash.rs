@@ -45,8 +45,8 @@ pub fn java_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }
 
-/// Returns the string's bucket in a Java `HashMap` of up to 12 entries. Buckets determine the map's iteration order,
-/// which Kafka uses to break ties.
+/// Returns the bucket, from 0 to 15, of the key `text` in a Java `HashMap` of default capacity (up to 12 entries). Java
+/// iterates over a map in bucket order, and Kafka breaks some ties by that order.
 pub fn hash_map_slot(text: &str) -> i32 {
     let hash = java_hash(text);
     (hash ^ ((hash as u32) >> 16) as i32) & 15

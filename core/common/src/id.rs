@@ -16,7 +16,8 @@ use strum::IntoStaticStr;
 pub struct NodeId(pub i32);
 
 impl NodeId {
-    /// The first id generated for external clients, well above typical configured node ids.
+    /// The lowest node ID that is generated for an external client. It is far above typical `node.id` values, to avoid
+    /// collisions with brokers and controllers.
     pub const FIRST_CLIENT: i32 = 1_000_000;
 }
 
@@ -81,7 +82,8 @@ impl ConnId {
 pub enum Listener {
     /// Serves clients and other brokers.
     Broker,
-    /// Serves the metadata quorum: voters, and brokers as observers.
+    /// The controller listener. It serves the other controllers in the metadata quorum, and brokers, which follow the
+    /// metadata log as observers.
     Controller,
 }
 
@@ -175,8 +177,8 @@ impl Uuid {
     }
 }
 
-/// The base64 codec for UUIDs. It tolerates the four spare bits of the 22 characters, as Java's decoder does, because a
-/// hand-written cluster ID may have them set.
+/// The base64 codec for UUIDs. The 22 characters encode 132 bits, and decoding ignores the last four, as Java's decoder
+/// does. This matters because they may not be zero in a hand-written cluster ID.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 impl fmt::Display for Uuid {

@@ -96,7 +96,7 @@ mod tests {
         }
     }
 
-    /// A backtracking matcher would not finish this test.
+    /// Checks that a pattern with many wildcards matches quickly. A backtracking matcher would take exponential time.
     #[test]
     fn repeated_wildcards_do_not_backtrack() {
         let id = "payments-service-instance-0000000001";

@@ -31,8 +31,8 @@ impl Time {
     }
 }
 
-/// The current time according to the driver. `mono` never decreases; `wall_ms` (Unix epoch) may jump in either
-/// direction.
+/// The current time on two clocks, as supplied by the simulator or the native runtime. `mono` is monotonic and never
+/// decreases. `wall_ms` is Unix time in milliseconds and may jump in either direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Now {
     pub mono: Time,

@@ -24,7 +24,7 @@ pub fn derive_message(input: proc_macro::TokenStream) -> proc_macro::TokenStream
     expand(&input).unwrap_or_else(|error| error.to_compile_error()).into()
 }
 
-/// A closed range of versions; `to` is `i16::MAX` for `"3+"`.
+/// An inclusive range of message versions. In an open-ended range such as `"3+"`, `to` is `i16::MAX`.
 #[derive(Clone, Copy)]
 struct Versions {
     from: i16,
@@ -116,7 +116,8 @@ fn expand(input: &DeriveInput) -> Result<TokenStream> {
         }
 
         impl #name {
-            /// The schema declared by the attributes.
+            /// A description of this struct's fields and their versions, generated from its `message` and `wire`
+            /// attributes.
             pub const SCHEMA: &'static crate::wire::schema::Schema = #schema;
         }
 
@@ -269,8 +270,9 @@ impl FieldAttributes {
         }
     }
 
-    /// Generates the expression for the `Format` (version and flexibility) with which this field is encoded. It is the
-    /// enclosing struct's `format`, unless the field has its own `flexible` attribute.
+    /// Generates the expression for this field's `Format`: the message version, and whether the flexible encoding is
+    /// used. A field inherits the format of its struct, unless its own `flexible` attribute restricts the flexible
+    /// encoding to certain versions.
     fn format(&self) -> TokenStream {
         match self.flexible {
             None => quote!(format),

@@ -63,8 +63,9 @@ impl Out {
         self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
     }
 
-    /// Writes text to a stream, escaping every control character except tab and line feed. Callers pass names through
-    /// [`printable`] first, so that a name cannot forge a row or a column.
+    /// Writes `text` to `stream`, escaping every control character except tab and line feed. Those two lay out tables,
+    /// so callers must escape untrusted names with [`printable`] first. Otherwise a name could add a false row or
+    /// column.
     fn text(&mut self, stream: Stream, text: &str) {
         for piece in text.split_inclusive(['\n', '\t']) {
             let (content, layout) = piece.split_at(piece.trim_end_matches(['\n', '\t']).len());

@@ -10,14 +10,15 @@ use super::{Assignment, Member};
 
 pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,
-    /// The IDs of the members that subscribe to each topic. `wanted` is the inverse: the topics of each member.
+    /// For each topic, the IDs of the members that subscribe to it.
     takers: BTreeMap<&'a str, Vec<&'a str>>,
     wanted: BTreeMap<&'a str, Vec<&'a str>>,
     /// The partitions assigned so far, by member ID. Members whose partitions cannot change are removed temporarily
     /// during balancing.
     current: BTreeMap<&'a str, Vec<TopicPartition>>,
     owner: BTreeMap<TopicPartition, &'a str>,
-    /// The owner of each partition before its current owner claimed it in a newer generation.
+    /// For each partition that a member reports from an outdated generation, the ID of that member. When balancing
+    /// moves the partition, this earlier owner is preferred.
     previous: BTreeMap<TopicPartition, &'a str>,
     moves: Moves<'a>,
 }
@@ -164,8 +165,9 @@ impl<'a> General<'a> {
         }
     }
 
-    /// Moves `partition` to the member `to`. If another partition of the same topic was moved the opposite way earlier,
-    /// moves that one back instead, to keep the assignment sticky.
+    /// Moves one partition of the topic of `partition` to the member `to`, normally `partition` itself. If an earlier
+    /// move took another partition of that topic in the opposite direction, that move is undone instead. The balance is
+    /// the same, and fewer partitions change owner.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
         let partition = self.moves.actual_partition_to_move(partition, from, to);
@@ -187,8 +189,9 @@ fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     pairs.sum()
 }
 
-/// Returns the ID of each partition's previous owner: the member with the newest claim among those whose generation is
-/// older than the group's newest (`prepopulateCurrentAssignments`).
+/// Returns the member ID of each partition's earlier owner (`prepopulateCurrentAssignments`). Only members whose
+/// generation is older than the newest in the group count as earlier owners. If several of them report the same
+/// partition, the one with the highest generation wins.
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
@@ -207,8 +210,8 @@ fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     previous.into_iter().map(|(p, (id, _))| (p, id)).collect()
 }
 
-/// Tracks the source and destination of each move, so that two partitions of a topic are not swapped needlessly
-/// (`PartitionMovements`).
+/// The original and the new owner of each partition moved during balancing (`PartitionMovements`). It is used to keep
+/// two members from needlessly swapping partitions of the same topic.
 #[derive(Default)]
 struct Moves<'a> {
     of: BTreeMap<TopicPartition, (&'a str, &'a str)>,
@@ -237,8 +240,8 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// Returns the partition's bucket in a Java `HashSet`. This decides ties, because Java takes the set's first element,
-/// which is in the lowest bucket.
+/// Returns the hash bucket, from 0 to 15, that `partition` would have in a Java `HashSet`. Kafka picks the first
+/// element of such a set, so choosing the candidate with the lowest bucket gives the same assignment.
 fn bucket(partition: &TopicPartition) -> u32 {
     let hash = 31_i32.wrapping_mul(31_i32.wrapping_add(partition.partition)).wrapping_add(java_hash(&partition.topic));
     let hash = hash as u32;

@@ -100,8 +100,9 @@ fn partitions_to_search(
     Ok(all)
 }
 
-/// Returns, by producer ID, the partitions to which a coordinator will still write a transaction marker for the
-/// producers in `open`. An open transaction in any other partition is hanging.
+/// Asks the transaction coordinators which partitions belong to the current transaction of each producer in `open`, and
+/// returns them by producer ID. These partitions will still get a commit or abort marker. A transaction that is open in
+/// any other partition is hanging.
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,
