@@ -18,7 +18,8 @@ const MAX_RECORDS_PER_SECOND: u64 = 100_000;
 const MAX_BYTES_PER_SECOND: u64 = 50_000_000;
 
 /// Checks that the combined load of `streams`, each given as (records per second, bytes per record), is within the
-/// limits. The error has no subject ("produces ..."), so the caller must add one.
+/// simulator's limits. The error is the end of a sentence, starting with "produces", so the caller must prefix it with
+/// a subject.
 pub(super) fn check_load(streams: impl IntoIterator<Item = (u32, u32)>) -> Result<(), String> {
     let (mut records, mut bytes) = (0_u64, 0_u64);
     for (rate, size) in streams {

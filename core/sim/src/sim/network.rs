@@ -26,7 +26,8 @@ pub(super) struct Conn {
     /// End 0 opened the connection; end 1 accepted it.
     pub(super) ends: [End; 2],
     pub(super) listener: Listener,
-    /// `flows[i]` carries the data sent by end `i`.
+    /// The data in flight in each direction. Index 0 holds what the connecting node sent, and index 1 what the
+    /// accepting node sent.
     pub(super) flows: [Flow; 2],
     pub(super) syn_tries: usize,
     pub(super) facts: ConnFacts,

@@ -46,17 +46,18 @@ pub(super) struct Node {
     pub(super) process: Option<Process>,
     /// Whether the process accepts connections.
     pub(super) listening: bool,
-    /// Records the process's activity. `None` unless the simulation is being recorded.
+    /// Records the inputs that the process handles and the outputs that it produces. `None` unless the simulation is
+    /// being recorded.
     pub(super) recorder: Option<Box<Recorder>>,
     pub(super) disk: MemDisk,
     pub(super) out: Outbox,
     /// The number of times this node's process has started. Completions of disk syncs and background jobs from an
     /// earlier start are dropped.
     pub(super) incarnation: u32,
-    /// The time of this node's earliest wake-up in the world's event queue.
+    /// The time of the earliest timer that the simulator has scheduled for this node, or `None` if there is none.
     pub(super) wake_at: Option<Time>,
-    /// The number of times the node has been woken at the same simulated instant. It detects a state machine whose
-    /// deadline stays in the past.
+    /// The number of times the node's timer has fired at the same simulated instant. Used to detect a busy loop, in
+    /// which a state machine never moves its deadline forward.
     pub(super) idle_wakes: u32,
     /// The extra latency in microseconds that a slow-disk fault adds to each disk sync.
     pub(super) sync_extra_us: u64,
@@ -67,7 +68,7 @@ pub(super) struct Node {
     pub(super) conns: BTreeMap<ConnId, ConnKey>,
     /// The counter for the ids of events that the simulator itself records for this node, such as a kill or a pause.
     world_events: u64,
-    /// The event that stopped or paused the process.
+    /// The last event that started, stopped or paused the process. Later events use it as their cause.
     pub(super) ended_by: Option<EventId>,
     pub(super) last_view: LastView,
 }
@@ -111,8 +112,9 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Stores a received request `frame` so that a fault can deliver it again later. Only the APIs in `REPEATED` are
-    /// stored, because duplicating others could leave a client waiting forever for a response that was sent elsewhere.
+    /// Stores a received request `frame`, so that a fault can later deliver it again as a duplicate. Ignores APIs that
+    /// are not in `REPEATED`. For those, the response could go to the duplicate and leave the real client waiting
+    /// forever.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

@@ -73,8 +73,8 @@ impl Outcome {
     }
 }
 
-/// Counts the acknowledged records that are no longer in the log. It evaluates the goal expression `lost(acks=any)`, so
-/// that the count agrees with the lessons' goals.
+/// Counts the acknowledged records that are no longer in the log, whatever their `acks` setting. Evaluates
+/// `lost(acks=any)` in the expression language of lesson goals, so that lessons report the same number.
 fn lost(world: &World) -> u64 {
     let mut evidence = Evidence::default();
     let acked = |event: &&Event| matches!(event.kind, EventKind::BatchAcked { .. });

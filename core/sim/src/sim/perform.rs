@@ -93,8 +93,9 @@ impl World {
         }
     }
 
-    /// Sends `command` to a running broker as an admin request. The response is discarded, so an invalid topic config
-    /// is rejected here instead. Also fails if no broker can handle the command.
+    /// Sends `command` to a running broker as an admin request, and discards the response. Fails if no broker can
+    /// handle the command. Also fails for an invalid topic config, which is validated here because the broker's error
+    /// would not be seen.
     fn administer(&mut self, command: &AdminCommand) -> Result<(), String> {
         if let AdminCommand::Config { key, value, .. } = command {
             let known = table::key(Scope::Topic, key).ok_or_else(|| unknown_setting_error(key))?;
@@ -174,8 +175,8 @@ impl World {
         self.start(id)
     }
 
-    /// Adds a broker to `rack`, or by default to the smallest rack, and starts it. A new rack is rejected, because it
-    /// would change the racks to which the controllers are assigned.
+    /// Adds a broker to `rack` and starts it. If `rack` is `None`, uses the rack with the fewest brokers. Fails if the
+    /// rack does not exist yet: controllers are spread over the brokers' racks, so a new rack would move them.
     fn add_broker(&mut self, rack: Option<&str>) -> Result<(), String> {
         let brokers = &self.scenario.brokers;
         if brokers.len() >= MAX_BROKERS {

@@ -110,7 +110,8 @@ pub struct Scenario {
     pub name: String,
     pub controllers: Vec<NodeId>,
     pub brokers: Vec<NodeId>,
-    /// The configuration shared by all nodes. Identity, addresses, seeds and voters are filled in per node.
+    /// The base configuration of every broker and controller. Each node's ids, address and random seed are filled in
+    /// when it starts.
     pub node_config: NodeConfig,
     /// Settings that apply to a single broker and override `node_config`, as (broker id, Kafka config name, value).
     pub of_one_broker: Vec<(NodeId, String, String)>,

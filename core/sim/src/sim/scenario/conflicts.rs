@@ -13,8 +13,10 @@ impl Scenario {
     }
 
     /// Returns Kafka's error message for the first producer whose idempotence or timeout settings conflict, or `None`
-    /// (`ProducerConfig.postProcessAndValidateIdempotenceConfigs`, `KafkaProducer.configureDeliveryTimeout`). `text` is
-    /// the scenario's source, which shows whether `enable.idempotence=true` is explicit.
+    /// if there is none. `text` is the scenario's source, needed because only an explicit `enable.idempotence=true` can
+    /// conflict.
+    ///
+    /// Follows `ProducerConfig.postProcessAndValidateIdempotenceConfigs` and `KafkaProducer.configureDeliveryTimeout`.
     fn producers_settings(&self, text: &str) -> Option<String> {
         let default = ProducerConfig::default().delivery_timeout_ms;
         // By default idempotence is enabled only where possible, so only an explicit setting is rejected.

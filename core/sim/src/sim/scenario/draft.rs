@@ -6,11 +6,11 @@ use super::{Line, Scenario, write};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Draft {
     text: String,
-    /// The scenario's components (cluster, topics, clients and so on) that the builder's form shows. They come from the
-    /// last text that parsed, plus the form edits made since.
+    /// The components (cluster, topics, clients and so on) that the cluster builder's form shows. If the current text
+    /// does not parse, these are from the last valid text, with any later form edits applied.
     lines: Vec<Line>,
     wrong: Option<String>,
-    /// Whether the current text fails to parse, so that `lines` reflects an earlier one.
+    /// Whether a manual edit has made the scenario text unparsable, so that the form still shows an earlier version.
     behind: bool,
 }
 

@@ -19,8 +19,8 @@ use crate::sim::print_action;
 /// One component of a scenario, such as `topic orders partitions=3 rf=3`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
-    /// `topic`, `producer`, `consumer`, `application`, `broker`, `traffic`, `load` or `accident`. Empty for the
-    /// cluster-wide settings.
+    /// The keyword that starts this component's statement: `topic`, `producer`, `consumer`, `application`, `broker`,
+    /// `traffic`, `load` or `accident` (a scheduled fault). Empty for the cluster-wide settings.
     pub kind: &'static str,
     pub name: String,
     pub choices: Vec<Choice>,
@@ -68,14 +68,14 @@ impl Choice {
     }
 }
 
-/// Looks up the definition of the Kafka config named `key`. If both a topic config and a broker config have that name,
-/// returns the topic config, which takes the same values in finer units.
+/// Returns the definition of the Kafka config named `key`, or `None` if it is unknown. A topic config takes precedence
+/// over a broker config of the same name.
 fn kafka_config_key(key: &str) -> Option<&'static ConfigKey> {
     table::key(Scope::Topic, key).or_else(|| table::key(Scope::Broker, key))
 }
 
-/// Normalizes the letter case of `value` to match the allowed values of setting `key` in `words.txt`, such as `true`
-/// for `True`. A value that is not listed there is returned unchanged.
+/// Returns `value` in the letter case that the scenario setting `key` expects, such as `true` for `True`. Returns it
+/// unchanged unless `words.txt`, the table of scenario settings, lists it as an allowed value.
 pub(super) fn canonical<'a>(key: &str, value: &'a str) -> &'a str {
     let known =
         lab_setting(key).and_then(|(values, _)| values.split(',').find(|known| known.eq_ignore_ascii_case(value)));
