@@ -116,7 +116,7 @@ pub struct ControllerView {
 pub struct MetadataRecordView {
     pub offset: i64,
     pub epoch: i32,
-    /// A two-letter abbreviation of the record type: PC, BR, TO, ...
+    /// A two-letter abbreviation of the metadata record's type, such as `PC` for PartitionChange.
     pub mark: String,
     pub text: String,
 }
@@ -150,7 +150,7 @@ pub struct PartitionView {
     pub replicas: Vec<NodeId>,
     pub isr: Vec<NodeId>,
     pub elr: Vec<NodeId>,
-    /// The replicas that an ongoing reassignment is adding. `removing` holds those that it is removing.
+    /// The replicas that an ongoing reassignment is adding to the partition.
     pub adding: Vec<NodeId>,
     pub removing: Vec<NodeId>,
     /// The leader's broker ID, or -1 if there is none.
@@ -206,7 +206,7 @@ pub struct ConnectionView {
     /// The API name of the last request, such as "Fetch".
     pub last_request: String,
     pub last_at: Time,
-    /// For a consumer, the offsets of its last fetch.
+    /// For a consumer, the offset that it last requested in each partition.
     pub positions: Vec<PositionView>,
 }
 
@@ -242,7 +242,7 @@ pub struct GroupView {
     pub leader: Option<String>,
     pub coordinator: NodeId,
     pub members: Vec<MemberView>,
-    /// The group's committed offsets, regardless of the current assignment.
+    /// All of the group's committed offsets, including those of partitions that no member is assigned now.
     pub committed: Vec<(TopicPartition, i64)>,
     /// The total lag over all partitions that the group is assigned or has committed offsets for. Only
     /// [`ClusterView::groups`] computes it, because that needs all brokers; elsewhere it is 0.
@@ -306,8 +306,8 @@ pub struct ReplicaView {
     pub epochs: Vec<(i32, i64)>,
     /// The base offset of each segment, oldest first. The last segment is the active one.
     pub segments: Vec<i64>,
-    /// The offset up to which the log has been compacted, or `None` if it never was. Offsets missing below it belonged
-    /// to records that compaction removed.
+    /// The offset up to which the log has been compacted, or `None` if it never was. Below it, gaps in the offsets are
+    /// records that compaction removed.
     pub cleaned_to: Option<i64>,
     /// Whether `cleanup.policy` includes `compact`.
     #[serde(default)]
@@ -403,8 +403,8 @@ impl RecordView {
         })
     }
 
-    /// Marks each transactional record in `tail`, a run of records in offset order, as committed or aborted according
-    /// to its producer's next transaction marker. A record with no later marker is marked open.
+    /// Sets the transactional status of the records in `tail`, which must be in offset order. A transactional record
+    /// becomes committed or aborted according to the next marker from its producer, or open if there is no such marker.
     pub fn resolve_transactions(tail: &mut [Self]) {
         let mut ends: BTreeMap<i64, InTransaction> = BTreeMap::new();
         for record in tail.iter_mut().rev() {

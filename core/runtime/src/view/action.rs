@@ -68,8 +68,8 @@ pub enum Action {
         node: NodeId,
         ms: u64,
     },
-    /// Delivers a duplicate of an earlier request, as a client might after reconnecting. `back` selects the request by
-    /// counting backward through the node's recent requests with this API key.
+    /// Sends `node` a duplicate of a request that it received earlier, as a client might after reconnecting. `back`
+    /// selects the request: it counts backward from the newest one with this `api_key`.
     Repeat {
         node: NodeId,
         api_key: i16,
@@ -90,7 +90,8 @@ pub enum Action {
         size_bytes: u32,
         keys: u32,
     },
-    /// Starts another member of a group. Uses the first stopped consumer if `consumer` is `None`.
+    /// Starts the stopped consumer `consumer`, which then joins its group. If `consumer` is `None`, starts the first
+    /// stopped consumer.
     AddConsumer {
         consumer: Option<NodeId>,
     },

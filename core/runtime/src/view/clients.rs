@@ -106,7 +106,8 @@ pub struct ProducerView {
     pub acked: u64,
     /// The number of records that are buffered or in flight.
     pub waiting: u64,
-    /// The oldest of the batches that are buffered or in flight, at most `PendingBatch::LISTED`.
+    /// The batches that are buffered or in flight. If there are more than `PendingBatch::LISTED`, only the oldest are
+    /// included.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub batches: Vec<PendingBatch>,
     pub retries: u64,
@@ -214,7 +215,8 @@ pub struct ConsumerView {
     pub working_on: Option<(TopicPartition, i64)>,
     /// The number of polled records not yet processed, including the current one.
     pub unprocessed: u64,
-    /// The processing time per record. At 0, the application emits no event for a processed record.
+    /// The time that the simulated application takes to process each record. If it is 0, no `RecordProcessed` trace
+    /// events are recorded.
     pub processing_ms: u64,
     /// The worker pool, if the consumer processes several records concurrently.
     #[serde(default, skip_serializing_if = "Option::is_none")]

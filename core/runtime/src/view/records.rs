@@ -22,6 +22,6 @@ pub struct PendingBatch {
 }
 
 impl PendingBatch {
-    /// The maximum number of batches listed per producer. The oldest are listed.
+    /// The maximum number of pending batches shown for one producer. If it has more, the oldest are shown.
     pub const LISTED: usize = 12;
 }

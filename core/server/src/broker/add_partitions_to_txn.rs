@@ -70,9 +70,11 @@ impl Api for AddPartitionsToTxnRequest {
 }
 
 impl Broker {
-    /// Validates one transaction of an AddPartitionsToTxn request; `of_client` is true if a client sent it rather than
-    /// a broker. Returns the per-partition result so far and, unless validation failed or only verification was
-    /// requested, the partitions for the coordinator to add.
+    /// Validates one transaction, `asked`, of an AddPartitionsToTxn request. `of_client` is true if a client sent the
+    /// request, and false if a broker did.
+    ///
+    /// Returns (error code of each partition so far, partitions that the coordinator must add). The second is `None` if
+    /// validation failed or the request only asks for verification.
     fn check_partitions(
         &self,
         reply: &Reply,
@@ -138,8 +140,9 @@ impl Broker {
         (result, Some(add))
     }
 
-    /// Records the coordinator's `result` for one transaction of a pending AddPartitionsToTxn request, and responds
-    /// once all are complete. `gather` identifies the request, and `transaction` is the transaction's index in it.
+    /// Records the coordinator's `result` for one transaction of a pending AddPartitionsToTxn request. Sends the
+    /// response once every transaction has a result. `gather` is the pending request's ID, and `transaction` is the
+    /// transaction's index in that request.
     pub(super) fn partitions_added(
         &mut self,
         ctx: &mut Ctx,
@@ -189,8 +192,8 @@ fn result_of(
     AddPartitionsToTxnResult { transactional_id: asked.transactional_id.clone(), topic_results: topics.collect() }
 }
 
-/// Deduplicates the partitions and drops topics that have none, as Kafka does when it rejects or verifies individual
-/// partitions (`AddPartitionsToTxnResponse.resultForTransaction`).
+/// Removes duplicate partitions from AddPartitionsToTxn results, and drops topics without partitions. Kafka does the
+/// same when it rejects or verifies individual partitions (`AddPartitionsToTxnResponse.resultForTransaction`).
 fn deduplicate_results(results: Vec<AddPartitionsToTxnTopicResult>) -> Vec<AddPartitionsToTxnTopicResult> {
     let mut topics: BTreeMap<String, BTreeMap<i32, AddPartitionsToTxnPartitionResult>> = BTreeMap::new();
     for topic in results.into_iter().filter(|topic| !topic.results_by_partition.is_empty()) {

@@ -130,8 +130,9 @@ fn invalid_request<T>(why: &str) -> Result<T, Rejection> {
     Err((ErrorCode::InvalidRequest, Some(why.to_owned())))
 }
 
-/// Builds the response to a config change, with one result per entry of `changes`, in order. `answered` holds the
-/// results that the broker produced itself, and `rest` holds the controller's results for the other resources.
+/// Builds the response to an AlterConfigs or IncrementalAlterConfigs request by merging the broker's own results
+/// (`answered`) with the controller's (`rest`). The response has one result per resource in `changes`, in the same
+/// order.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],
     answered: LocalResults,

@@ -62,7 +62,8 @@ use crate::{metadata::alter_configs::AlterRequest, security};
 
 /// A request that the broker handles itself.
 pub(super) trait Api: Request {
-    /// Sends the response, or stores `reply` to respond later.
+    /// Handles the request. The implementation either responds through `reply` immediately, or stores `reply` to
+    /// respond later.
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply);
 }
 
@@ -219,7 +220,8 @@ impl Broker {
         self.is_authorized_for(reply, reply.api_key, resource)
     }
 
-    /// Whether the request's principal is authorized to call another API, `api`, on `resource`.
+    /// Whether the request's principal is authorized to call `api` on `resource`. `api` need not be the API of the
+    /// request itself.
     pub(super) fn is_authorized_for(&self, reply: &Reply, api: ApiKey, resource: Resource<'_>) -> bool {
         authorize::may(self.config.acls.as_deref(), &reply.principal, api, resource)
     }

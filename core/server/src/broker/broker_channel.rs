@@ -32,7 +32,7 @@ pub struct BrokerChannel<T> {
 /// arrived.
 #[derive(Clone, Debug)]
 pub struct BrokerResponse<T> {
-    /// The queued items that were batched into the request.
+    /// The items that the caller queued with `BrokerChannel::enqueue` and that this outcome applies to.
     pub items: Vec<T>,
     /// The response's version and frame. `None` if the request failed or the broker is unavailable.
     frame: Option<(i16, Bytes)>,
@@ -94,9 +94,11 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Sends each broker's queued items as one request of the given `version`, connecting first if needed; `write`
-    /// builds that request. Also expires timed-out requests, and fails the items for a broker that is fenced or unknown
-    /// in `image`.
+    /// Sends the queued items, as one request per destination broker, connecting first if needed. `write` builds a
+    /// request from the items, and `version` is its API version.
+    ///
+    /// Items fail if their request has timed out, or if `image` shows their broker as fenced or unknown.
+    /// `take_responses` returns them without a response.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

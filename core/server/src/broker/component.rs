@@ -8,8 +8,8 @@ use super::{Broker, COMPONENTS, observer::Delta};
 
 /// A subsystem of the broker with its own timers, connections or pending work, such as the group coordinator.
 ///
-/// Components call each other, so their state is in the fields of [`Broker`], and the implementing types are empty.
-/// Every method does nothing by default.
+/// Implement it on a unit struct, and keep the subsystem's state in a field of [`Broker`], where other subsystems can
+/// reach it. Every method does nothing by default.
 pub(super) trait Component {
     /// Whether this component opened the connection.
     fn owns(&self, _broker: &Broker, _conn: ConnId) -> bool {
@@ -22,7 +22,7 @@ pub(super) trait Component {
     /// Drops the pending requests of a connection that either side has closed.
     fn cancel_requests(&self, _broker: &mut Broker, _conn: ConnId) {}
 
-    /// Reacts to partitions that this broker may have started or stopped leading.
+    /// Called when this broker may have gained or lost the leadership of some partitions.
     fn leadership_changed(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
     /// Reacts to a metadata change, after it has been published to the replicas.

@@ -33,7 +33,7 @@ pub struct ControllerChannel<P> {
 pub struct ControllerRequest<P> {
     pub purpose: P,
     request: ClientRequest,
-    /// The time at which the request expires. `None` retries until a response arrives.
+    /// The time at which the request expires. If `None`, the request is retried until a response arrives.
     deadline: Option<Time>,
     cause: Option<EventId>,
 }
@@ -76,9 +76,9 @@ impl<P: Clone> ControllerChannel<P> {
         self.enqueue(ctx, request, purpose, deadline);
     }
 
-    /// Queues a request for the controller that the caller encodes itself: `write` receives the correlation ID and
-    /// returns the frame. `purpose` comes back with the response, and the request is retried until `deadline` (forever
-    /// if `None`).
+    /// Queues a request for the controller that the caller encodes itself. `write` receives the correlation ID and
+    /// returns the frame. `purpose` is the caller's context, which is returned with the response. The request is
+    /// retried until `deadline`, or forever if that is `None`.
     pub fn send_raw(
         &mut self,
         ctx: &Ctx,
@@ -135,15 +135,16 @@ impl<P: Clone> ControllerChannel<P> {
         self.take_events(ctx.now.mono);
     }
 
-    /// Puts the request `question` back at the front of the queue and disconnects, so that it is resent on a new
-    /// connection. Used after a NOT_CONTROLLER error or a malformed response.
+    /// Resends a request on a new connection, ahead of all queued requests. Call it when the response to `question` was
+    /// NOT_CONTROLLER or was malformed.
     pub fn retry(&mut self, ctx: &mut Ctx, question: ControllerRequest<P>) {
         self.waiting.push_front(question);
         self.disconnect(ctx);
     }
 
-    /// Connects to the controller, sends the next request, and expires overdue ones. Returns the `purpose` of each
-    /// expired request.
+    /// Sends the next queued request to the active `controller`, if one is known, connecting first if needed. Drops the
+    /// requests whose deadline has passed, and returns the context (`purpose`) that the caller attached to each of
+    /// them.
     pub fn drive(&mut self, ctx: &mut Ctx, controller: Option<&(NodeId, Endpoint)>) -> Vec<P> {
         let now = ctx.now.mono;
         let is_over = |q: &ControllerRequest<P>| q.deadline.is_some_and(|deadline| deadline <= now);

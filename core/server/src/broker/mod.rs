@@ -93,12 +93,13 @@ use crate::{
 /// The directory of the broker's replica of the metadata log. In a combined node, the controller has a separate one.
 pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 
-/// The broker's components. To add one, give [`Broker`] a field for its state and list it here.
+/// The broker's subsystems, in the order in which they are called. To add one, give [`Broker`] a field for its state
+/// and list it here.
 ///
-/// Components are called in this order, except that [`Component::poll`] is called in reverse. A coordinator therefore
-/// comes after the replicas and after any coordinator that it passes work to. A component that sends controller
-/// requests comes before the controller channels. Reordering the list changes the order of outputs, and so the hash of
-/// every session.
+/// The order matters. [`Component::poll`] alone is called in reverse, so a coordinator must be listed after the
+/// replicas and after any coordinator that it passes work to. A component that sends controller requests must be listed
+/// before the controller channels. Reordering the list also reorders the broker's outputs, which changes the hash of
+/// every simulated run.
 const COMPONENTS: &[&dyn Component] = &[
     &observer::ObserverComponent,
     &replicas::ReplicasComponent,
