@@ -21,8 +21,8 @@ pub struct Follower {
     pub last_caught_up: Option<Time>,
     last_fetch: Option<Time>,
     leader_end_at_last_fetch: i64,
-    /// Whether the follower left the ISR while its broker was active, as happens with a full disk, and has not fetched
-    /// since.
+    /// Whether the high watermark should ignore this follower until its next fetch. Set when it leaves the ISR although
+    /// its broker is active, for example because its disk is full.
     withdrawn: bool,
 }
 
@@ -33,8 +33,8 @@ impl Follower {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
 
-    /// Whether the follower is caught up and so may soon join the ISR. False if it left the ISR while its broker was
-    /// active, as with a full disk, and has not fetched since.
+    /// Whether the follower is caught up, and so may be about to join the ISR. Always false between its removal from
+    /// the ISR while its broker is active (as with a full disk) and its next fetch.
     pub(super) fn is_close(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
@@ -134,8 +134,9 @@ impl Leadership {
         }
     }
 
-    /// Marks follower `id`, which has just left the ISR, so that the high watermark does not wait for it until it
-    /// fetches again. Without the mark, it would count as about to rejoin for up to `replica.lag.time.max.ms`.
+    /// Stops the high watermark from waiting for follower `id`, which has just left the ISR, until it fetches again.
+    /// Otherwise the follower would still look caught up, and could hold back the high watermark for up to
+    /// `replica.lag.time.max.ms`.
     pub(super) fn withdraw(&mut self, id: NodeId) {
         if let Some(follower) = self.followers.get_mut(&id) {
             follower.withdrawn = true;
@@ -190,8 +191,9 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether follower `id` is in the ISR and its last fetch was at `leader_end`, the leader's log end offset. Unless
-    /// `broker_epoch` is -1, it must also match the epoch that the follower last sent.
+    /// Whether follower `id` is in the ISR and has fetched up to `leader_end`, the leader's log end offset.
+    /// `broker_epoch` is the epoch in its current request. Unless it is -1, it must equal the one already recorded for
+    /// the follower.
     pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -199,8 +201,8 @@ impl Leadership {
             })
     }
 
-    /// Records that follower `id` was caught up until the time `until`. This stands in for the fetches in which its
-    /// fetch session skipped this partition as idle.
+    /// Records that follower `id` was caught up at the time `until`. A fetch session skips unchanged partitions, so the
+    /// fetches up to that time did not update this partition's follower state.
     pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
@@ -208,9 +210,12 @@ impl Leadership {
         }
     }
 
-    /// Returns the offset to which the high watermark may advance: the lowest log end offset among the ISR and the
-    /// replicas about to join it. Returns `None` while the ISR is smaller than `min_isr`. `active` returns the epoch of
-    /// each broker that is eligible for the ISR (`Partition.maybeIncrementLeaderHW`, KIP-966).
+    /// Returns the offset to which the high watermark may advance, or `None` while the ISR is smaller than `min_isr`
+    /// (`Partition.maybeIncrementLeaderHW`, KIP-966).
+    ///
+    /// This is the lowest log end offset among the leader (`leader_end`), the ISR, and the followers about to join it.
+    /// A follower is about to join if it was caught up within `lag_max_ms` and `active` shows that its broker is
+    /// eligible.
     pub fn replicated_to(
         &self,
         leader_end: i64,
@@ -340,7 +345,8 @@ mod tests {
         assert_eq!(l.replicated_to(12, 3, Time::ZERO, LAG_MAX_MS, &all_active), None);
     }
 
-    /// The controller may reject the expansion, so only the committed ISR counts towards min ISR (KIP-497).
+    /// Checks that a replica whose addition to the ISR is still pending does not count towards `min.insync.replicas`.
+    /// The controller may yet reject the addition (KIP-497).
     #[test]
     fn who_was_only_asked_for_does_not_count_for_min_isr() {
         let mut l = leadership(&[ONE], 10);

@@ -59,7 +59,8 @@ pub struct ReplicaManager {
     /// The partition of each log in `unclaimed` (found at startup but not yet assigned to this broker), by directory
     /// name.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
-    /// Partition directories that may not be this broker's own, and that were therefore not opened at startup.
+    /// Partition directories that were not opened at startup, because they may be copies or leftovers rather than this
+    /// broker's replicas. Each is opened only if the controller assigns its partition to this broker.
     pub(super) deferred: Deferred,
     /// Replicas whose log could not be opened, with the reason. Requests for them get KAFKA_STORAGE_ERROR.
     pub(super) broken: BTreeMap<PartitionKey, String>,
@@ -307,8 +308,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Marks partition `key` as changed, so that its delayed requests are checked at the end of the current input. The
-    /// latest trace event is recorded as the cause of any resulting response.
+    /// Marks partition `key` as changed, so that the next `complete_delayed_requests` checks the requests that wait on
+    /// it. The trace attributes any resulting response to the current event.
     pub(super) fn touch(&mut self, ctx: &Ctx, key: PartitionKey) {
         self.dirty.insert(key, ctx.out.cause());
         self.changed(key);
@@ -375,8 +376,8 @@ impl ReplicaManager {
         self.tick_cleaner(ctx, image);
     }
 
-    /// Returns the next batch of at most `STEP` partitions for `walk`, a periodic scan of all local partitions that
-    /// runs a batch at a time.
+    /// Returns the next partitions, at most `STEP`, for the periodic scan `walk` to visit. They follow the last
+    /// partition that it visited.
     pub(super) fn next_of(&self, walk: &Walk) -> Vec<PartitionKey> {
         let from = walk.after.map_or(Bound::Unbounded, Bound::Excluded);
         self.partitions.range((from, Bound::Unbounded)).take(STEP).map(|(&key, _)| key).collect()
@@ -469,13 +470,14 @@ impl Checkpoints {
         })
     }
 
-    /// Whether this broker hosted the partition when it wrote the checkpoints.
+    /// Whether the high watermark or recovery point checkpoint lists the partition `name`, which shows that this broker
+    /// hosted it before the restart.
     fn lists(&self, name: &TopicPartition) -> bool {
         self.high_watermark.contains_key(name) || self.recovery_point.contains_key(name)
     }
 
-    /// Removes and discards the partition's checkpointed offsets, now that its open log tracks them. Returns its
-    /// checkpointed high watermark, if there was one.
+    /// Removes all checkpointed offsets of the partition `name`, and returns its high watermark if there was one.
+    /// Called when the partition becomes a live replica, which tracks these offsets itself.
     pub(super) fn take(&mut self, name: &TopicPartition) -> Option<i64> {
         self.recovery_point.remove(name);
         self.log_start.remove(name);

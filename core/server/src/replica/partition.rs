@@ -54,7 +54,7 @@ pub enum Role {
 /// The effect of applying a partition registration from the controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transition {
-    /// No change: the registration is already known or stale.
+    /// Nothing changed, because the replica already has this partition state or a newer one.
     None,
     /// The ISR or the assignment changed, with the same leader and leader epoch.
     IsrChanged,

@@ -86,7 +86,8 @@ mod counting {
         ACCESSES.get()
     }
 
-    /// Runs `check`, a debug-only assertion, without adding its partition accesses to the count that tests inspect.
+    /// Runs `check` without increasing `access_count`, so that debug assertions do not distort the tests that count
+    /// partition accesses.
     pub fn uncounted(check: impl FnOnce()) {
         let before = access_count();
         check();

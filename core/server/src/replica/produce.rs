@@ -69,8 +69,8 @@ pub struct PlannedBatch {
     pub bytes: Bytes,
     /// The result of validation by a background job. `None` if the batch is cheap enough to validate during the append.
     pub checked: Option<Result<ValidBatch, Rejection>>,
-    /// The token that the log issued when this broker asked the transaction coordinator to confirm that the partition
-    /// is in the producer's transaction. `None` if no confirmation was requested (`Log::verify_transaction`).
+    /// The verification guard: a token that lets a transactional batch be appended once the coordinator has confirmed
+    /// that the partition is in the transaction. `None` if no verification was started (`Log::verify_transaction`).
     pub guard: Option<u64>,
 }
 
@@ -157,8 +157,9 @@ impl ReplicaManager {
         ProduceOutcome::Parked
     }
 
-    /// Appends a coordinator's batch with acks=all semantics. Returns the offset that the high watermark must reach for
-    /// every in-sync replica to have the batch.
+    /// Appends a batch that the group or transaction coordinator wrote to partition `key`, with the checks of
+    /// `acks=all`. Does not wait for replication. Returns the offset that the high watermark must reach for the batch
+    /// to be committed.
     pub fn append_own(
         &mut self,
         ctx: &mut Ctx,
@@ -253,10 +254,12 @@ impl ReplicaManager {
         partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
-    /// Starts verifying that partition `key` is in the producer's transaction. Returns a token for the later append to
-    /// present, and the partition's name for the request to the coordinator; or `None` if the producer already has an
-    /// ongoing transaction here or this broker is not the leader. `epoch_bump` is set if the producer's epoch is bumped
-    /// for each transaction (transaction version 2).
+    /// Starts verifying that partition `key` is in the producer's transaction. `epoch_bump` is set if the producer uses
+    /// transaction version 2, which bumps its epoch for each transaction.
+    ///
+    /// Returns the verification guard to pass to the later append, and the partition's name for the request to the
+    /// coordinator. Returns `None` if the transaction is already ongoing in this partition, or if this broker is not
+    /// the leader.
     pub fn verify_transaction(
         &mut self,
         key: PartitionKey,
@@ -380,9 +383,11 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
     }
 }
 
-/// Checks that a transactional batch may be appended. Its producer epoch must not be stale, and either its transaction
-/// is ongoing here or `guard` is the still valid token from verifying it with the coordinator. Other batches always
-/// pass (KIP-890, `UnifiedLog.batchMissingRequiredVerification`).
+/// Checks that a transactional batch belongs to a verified transaction, and returns the batch if so (KIP-890,
+/// `UnifiedLog.batchMissingRequiredVerification`). Control batches and non-transactional batches always pass.
+///
+/// The producer epoch must not be stale. The transaction must also be ongoing in this partition, or `guard` must be the
+/// valid token from its verification with the coordinator.
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Rejection> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();
@@ -411,7 +416,8 @@ fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Rejection> {
     Err(Rejection::new(ErrorCode::NotEnoughReplicas, why).by_log())
 }
 
-/// Builds a partition's error response. It has an error message only for an unreadable request or invalid records
+/// Builds the Produce response entry for partition `index`, which was rejected with `refusal`. As in Kafka, the error
+/// message is included only for corrupt or invalid records and for `INVALID_TXN_STATE`
 /// (`ReplicaManager.LogAppendResult.hasCustomErrorMessage`).
 fn partition_error_response(index: i32, refusal: Rejection) -> PartitionProduceResponse {
     let unreadable = refusal.whole && refusal.error == ErrorCode::CorruptMessage.code();

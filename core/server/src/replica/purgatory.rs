@@ -138,8 +138,9 @@ impl Purgatory {
         self.last_id
     }
 
-    /// Returns the ids of the delayed produce requests whose records in partition `key` are now below `high_watermark`.
-    /// They stop being watched for that partition, so the caller must call `decide` for each.
+    /// Returns the ids of the delayed Produce requests whose records in partition `key` are committed at
+    /// `high_watermark`. They are removed from that partition's index and will not be returned again, so the caller
+    /// must call `decide` for each.
     pub fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
         let mut reached = Vec::new();
         while let Some(&(k, required, id)) = self.until_high_watermark.range((key, i64::MIN, 0)..).next() {
@@ -157,9 +158,11 @@ impl Purgatory {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
-    /// Marks partition `key` of the delayed produce `id` as complete, if the offset that it waits for is at most
-    /// `up_to`. `decide` is called with the request version to fill in that partition's response. Removes and returns
-    /// the produce if no partition is left waiting.
+    /// Completes partition `key` of the delayed Produce request `id`, if its required offset is at most `up_to`. If no
+    /// partition is left waiting, removes the request and returns it.
+    ///
+    /// The `decide` callback fills in the partition's result. It receives the partition, the request version and the
+    /// response.
     pub fn decide(
         &mut self,
         id: u64,
@@ -183,9 +186,10 @@ impl Purgatory {
         !self.deletions.is_empty()
     }
 
-    /// Removes and returns the delayed DeleteRecords requests that have no partition left to wait for. `decide` is
-    /// first called for each waiting partition: if that partition is complete, it must fill in the response and return
-    /// true.
+    /// Updates the delayed DeleteRecords requests, then removes and returns those that are complete.
+    ///
+    /// `decide` is called for each partition that a request waits for. If that partition is done, it must fill in the
+    /// response and return true.
     pub fn decide_deletions(
         &mut self,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
