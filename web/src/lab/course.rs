@@ -33,10 +33,11 @@ pub struct Course {
     /// The (branch index, time) of the learner's own run to return to. Set only while a quiz answer is being
     /// demonstrated on a separate branch.
     pub(super) back_to: Option<(usize, Time)>,
-    /// While a quiz answer is being demonstrated: the index of its timeline branch, and the facts observed there. They
-    /// do not count towards the lesson's goals.
+    /// The timeline branch on which a quiz answer is being demonstrated, as (branch index, facts observed on it). These
+    /// facts are kept separately, so that they do not count towards the lesson's goals. `None` outside a demonstration.
     aside: Option<(usize, Evidence)>,
-    /// The number of questions asked, which gives each its own seed.
+    /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question gets a
+    /// different one.
     pub(super) count: u64,
     /// The progress last saved to storage; `None` if the lesson only supplies an interview question.
     remembered: Option<LessonProgress>,
@@ -65,7 +66,8 @@ pub struct CourseView {
     pub questions: Vec<Offered>,
     /// The partition that the step is about.
     pub about: Option<TopicPartition>,
-    /// The records to mark as lost or duplicated. Empty in an incident, where the learner has to find them.
+    /// The records to highlight because a consumer group skipped them or processed them twice. Empty in an incident (a
+    /// troubleshooting lesson), where the learner has to find them.
     pub mishaps: Rc<[ProcessingAnomaly]>,
     pub variables: Variables,
     pub showing: bool,
@@ -79,8 +81,8 @@ impl Course {
         Self::resume(lesson, backend, backend.view(), start)
     }
 
-    /// Resumes a lesson at the saved position `left`. `backend` is the cluster at that position, and `begin` is its
-    /// view at the start of the lesson.
+    /// Resumes `lesson` where the learner left off. `left` is the saved position, `backend` is the cluster at that
+    /// position, and `begin` is the cluster's state at the start of the lesson.
     pub fn resume(lesson: Lesson, backend: &Backend, begin: ClusterView, left: SavedPosition) -> Self {
         let progress = Progress::begin(&lesson, &begin);
         let mut course = Self::about(Rc::new(lesson), progress, begin, backend);
@@ -143,8 +145,8 @@ impl Course {
         }
     }
 
-    /// Creates a `Course` that only asks the lesson's question named `quiz`, for an interview. It does not save
-    /// progress in the lesson.
+    /// Creates the minimal lesson state that an interview needs to ask one of the lesson's questions, the one named
+    /// `quiz`. The result never saves lesson progress to storage.
     pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
         course.ask_by_name(backend, quiz);
@@ -155,8 +157,8 @@ impl Course {
         &self.lesson
     }
 
-    /// Returns the lesson's variables and the facts observed so far, which are needed to evaluate a condition such as
-    /// `until EXPRESSION`.
+    /// Returns the data against which a console condition, such as `until EXPRESSION`, is evaluated: the lesson's
+    /// variables, and the cluster history observed during the lesson.
     pub fn goal_context(&self) -> (Variables, Evidence) {
         (self.progress.variables(&self.lesson), self.progress.evidence.clone())
     }
@@ -215,8 +217,8 @@ impl Course {
         self.revalidate_question(backend, playing);
     }
 
-    /// Processes the events of the branch on which a quiz answer is being demonstrated. They do not count towards
-    /// goals, but lost and duplicated records are marked as in the learner's run.
+    /// Tracks the cluster's events while a quiz answer is being demonstrated on a separate branch. They serve only to
+    /// highlight skipped and duplicated records, and do not count towards the lesson's goals.
     fn observe_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         self.aside.take_if(|(of, _)| *of != branch);
@@ -313,8 +315,9 @@ impl PendingLesson {
     }
 }
 
-/// Returns the number of events before the earliest fork in the current timeline branch's ancestry, or `u64::MAX` for
-/// the root branch. That fork can precede the lesson's start if the learner rewound and acted there.
+/// Returns how many initial events the current timeline branch shares with all its ancestors, or `u64::MAX` if it has
+/// none. This can be fewer than the events before the lesson's start, if the learner rewound past the start and acted
+/// there.
 fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));

@@ -8,7 +8,8 @@ pub struct Draft {
     pub chosen: Vec<usize>,
     /// The text that the learner has typed, for a numeric or free-text question.
     pub typed: String,
-    /// Whether the free text has been submitted and the key points are shown next to it.
+    /// Whether the learner has submitted a free-text answer. The page then shows the expected key points, so that the
+    /// learner can tick those that the answer covered.
     pub told: bool,
 }
 

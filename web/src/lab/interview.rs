@@ -40,14 +40,16 @@ pub struct InterviewView {
 #[derive(Clone, PartialEq)]
 pub enum Place {
     Choosing,
-    /// An open-ended question that the learner scores against a model answer. Holds its ID in `asked.md`.
+    /// An open-ended question, which the learner scores against a model answer. The string is the question's ID in the
+    /// question bank, `asked.md`.
     Open(String),
     /// A lesson's quiz question, whose answer is computed from a simulated cluster.
     Asking {
         /// The name of the lesson's module. It is shown instead of the question's concept, which would give the answer
         /// away.
         topic: String,
-        /// For a follow-up question: a description of the changed setting.
+        /// For a follow-up question, the text that says which setting differs from the first question. `None`
+        /// otherwise.
         says: Option<String>,
         asked: Box<ActiveQuestion>,
         sure: Option<bool>,
@@ -103,8 +105,9 @@ impl Interview {
         Ok(Self { sitting, ..Self::default() })
     }
 
-    /// Saves the interview and opens its current question. If the question is computed from a simulation, returns that
-    /// cluster and the `Course` that asks it. Returns `None` for an open-ended question or on failure.
+    /// Saves the interview and prepares its current question. For a question that is computed from a simulation,
+    /// returns that simulated cluster and the lesson state that holds the question. Returns `None` for an open-ended
+    /// question, after the last question, or on failure.
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
         (self.sure, self.trouble) = (None, None);
         self.save();
@@ -231,8 +234,9 @@ impl Interview {
         answers::get(open)
     }
 
-    /// Adds the result of the current open-ended question to the spaced-repetition history. Called when the learner
-    /// leaves the question, because its key points can be ticked until then.
+    /// Stores the result of the current open-ended question in the answer history, which determines when the question
+    /// is due for review. Call it when the learner leaves the question, because they can change their self-assessment
+    /// until then.
     fn schedule_review(&self) {
         let outcome = self.sitting.outcome().filter(|outcome| !outcome.is_follow_up);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
@@ -249,8 +253,8 @@ impl Interview {
     }
 }
 
-/// Returns the initial result of an open-ended question, or of its follow-up if `is_follow_up` is set. No key point of
-/// the model answer is marked as covered yet.
+/// Creates an unscored result for the open-ended question in `model`, or for its follow-up if `is_follow_up` is set. It
+/// holds the question, the model answer and its key points, none of which is marked as covered yet.
 fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     let (question, expected, points) = match is_follow_up {
         true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),
@@ -266,8 +270,8 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     }
 }
 
-/// Returns the initial result of the current simulation-based question: its text and correct options, with no point
-/// scored. Returns `None` if no such question is on screen.
+/// Creates an unscored result for the current simulation-based question. It holds the question's text and the correct
+/// options with their explanations. Returns `None` if no such question is on screen.
 fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
     let question = course.asked.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();

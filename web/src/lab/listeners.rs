@@ -57,8 +57,8 @@ impl Listeners {
         }
     }
 
-    /// Filters out repeated reports of a simulation halt. Returns `halt`, the reason for the halt, only if the
-    /// simulation was not already halted at the previous call.
+    /// Returns the message to show if the simulation has just halted, so that each halt is reported only once. `halt`
+    /// is the current halt message, if any. Returns `None` if the simulation was also halted at the previous call.
     pub fn new_halt(&self, halt: Option<String>) -> Option<String> {
         let was_halted = self.was_halted.replace(halt.is_some());
         halt.filter(|_| !was_halted)

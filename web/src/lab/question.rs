@@ -26,14 +26,14 @@ pub struct ActiveQuestion {
     /// The follow-up question after a correct answer, which asks which event decided the outcome. `None` until it has
     /// been computed, or if there is none.
     pub cause: Option<Question>,
-    /// A description of the simulated cluster on which the question was computed, if one stood in for the live cluster
-    /// on screen.
+    /// A note for the learner that the question was computed on a simulated cluster, because the cluster on screen is
+    /// live. `None` if the cluster on screen is simulated.
     pub instead: Option<StandInNote>,
     /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
     /// The point in the cluster's history at which the question was asked.
     pub of: HistoryPoint,
-    /// Whether the cluster on screen has been advanced to the state that the question describes.
+    /// Whether the actions that the question's text assumes (its premise) have been performed on the cluster on screen.
     pub has_premise: bool,
 }
 
@@ -41,15 +41,16 @@ pub struct ActiveQuestion {
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuestionDelay {
     pub why: String,
-    /// Whether the question can now be asked again.
+    /// Whether the delay is over, so that the learner can request the question again.
     pub over: bool,
-    /// While playback suspends the question: (question text, texts of the chosen options, unfinished answer). Used to
-    /// restore the learner's answer when playback pauses.
+    /// The learner's unfinished answer, saved while playback hides the question: (question text, texts of the chosen
+    /// options, draft answer). It is restored when playback pauses, if the question is still the same.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl QuestionDelay {
-    /// Whether the question's precondition is unmet, so that letting time pass may be enough to meet it.
+    /// Whether the question is only waiting for its precondition, which running the cluster may be enough to meet.
+    /// False if it can be asked again now, or if playback has merely hidden it.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }

@@ -3,7 +3,7 @@
 use lab_core::recording::{Recording, ReplayError};
 use serde::Serialize;
 
-/// The result of replaying a real node's recorded inputs in the browser.
+/// The result of replaying, in the browser, the inputs that a real node recorded with `kafka-lab up --record`.
 #[derive(Serialize)]
 pub struct Outcome {
     pub node: i32,
@@ -12,7 +12,7 @@ pub struct Outcome {
     /// recording, this is the hash at that point.
     pub hash: String,
     pub inputs: u64,
-    /// Whether every input had its recorded outcome.
+    /// Whether the replayed node handled every input exactly as the recorded node did.
     pub matches: bool,
     /// A description of how the replay diverged from the recording, or `None` if it matched.
     pub why: Option<String>,

@@ -12,7 +12,8 @@ use crate::{backend::Backend, model};
 #[derive(Default)]
 pub(super) struct Requests {
     has_produced: bool,
-    /// Descriptions of the latest requests that need simulated time to take effect. They were all made at `pending_at`.
+    /// Descriptions of the user's latest requests, such as a produce, that take effect only when simulated time
+    /// advances. They were all made at the time `pending_at`.
     pending: Vec<String>,
     pending_at: Time,
     /// The console's latest tool command, shared between snapshots until it changes.
@@ -40,8 +41,8 @@ impl Requests {
         self.has_produced
     }
 
-    /// Returns descriptions of the user's requests that were made at `now` and take effect only once simulated time
-    /// advances.
+    /// Returns descriptions of the user's requests that are still waiting for simulated time to advance. `now` is the
+    /// current time; the list is empty if time has moved since they were made.
     pub fn pending(&self, now: Time) -> Vec<String> {
         if self.pending_at == now { self.pending.clone() } else { Vec::new() }
     }

@@ -20,8 +20,8 @@ const MAX_WAIT_MS: u64 = 120_000;
 /// The wall-clock time that fast-forwarding may use per animation frame. It exceeds a normal frame, because smooth
 /// animation does not matter then.
 pub(super) const FRAME_MS: f64 = 30.0;
-/// The wall-clock budget per frame while a long shared session is replayed. It is larger because frequent rendering
-/// would take most of the time.
+/// The wall-clock time that replaying a long shared session may use per animation frame. It is much larger than
+/// `FRAME_MS`, because frequent rendering would otherwise take most of the time.
 pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
 /// The target of a fast-forward: a condition, a time, or whichever comes first.
@@ -34,7 +34,8 @@ pub(super) struct RunTarget {
 }
 
 pub(super) enum RunOutcome {
-    /// The wall-clock budget ran out, or the simulation halted.
+    /// The fast-forward has not reached its target, because this call's wall-clock budget ran out or the simulation
+    /// halted.
     Unfinished,
     /// The fast-forward has ended: `Ok` if the target was reached, or an error message if the condition timed out.
     Finished(Result<(), String>),

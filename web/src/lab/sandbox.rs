@@ -18,7 +18,8 @@ thread_local! {
     static CURRENT: RefCell<Option<Lab>> = const { RefCell::new(None) };
 }
 
-/// Page state that belongs to one cluster and outlives the components that show it.
+/// UI state that is kept with a cluster, such as the console's scrollback and the open panels. It survives when the
+/// components that show it are closed.
 #[derive(Default)]
 pub(crate) struct Workspace {
     /// The URL fragment with which this Sandbox run started, such as `scenario=groups`; the run is saved under it.

@@ -8,8 +8,8 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::course::Course;
 use crate::backend::Backend;
 
-/// The (minimum, maximum) simulated time that playback continues after a lesson step's goal is met. The maximum applies
-/// while messages are in flight.
+/// How long playback continues after a lesson step's goal is met, in simulated time: (if no message is in flight, if
+/// one is).
 const SETTLE_MS: (u64, u64) = (30, 200);
 
 /// The learner's progress through a lesson's steps, and the execution state of the current step's script.
@@ -30,8 +30,9 @@ pub(super) struct Stepper {
 }
 
 impl Stepper {
-    /// Creates the state for a lesson resumed at index `step`. If `is_fresh`, the step starts at `now`; otherwise its
-    /// action may already have been performed, so its start time is left unknown.
+    /// Creates the step state for a lesson that resumes at index `step`. `is_fresh` means that the learner has not
+    /// acted yet, so `now` is recorded as the step's start. Otherwise the start is unknown, and the step cannot be
+    /// replayed.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -62,13 +63,13 @@ pub(crate) struct StepView {
     pub highlights: Vec<Part>,
     /// The commands, such as `kill` and `start`, that get a button in the lesson's diagram.
     pub verbs: Vec<&'static str>,
-    /// The nodes on which the lesson step expects the learner to act. The diagram shows buttons only on nodes of the
-    /// same kinds.
+    /// The nodes that the lesson step's script acts on. The diagram offers its buttons only on nodes of the same kinds,
+    /// such as on every broker if one target is a broker.
     pub targets: Vec<NodeId>,
     /// (label, script) for each action button in the lesson's text pane.
     pub offers: Vec<(String, String)>,
-    /// Whether the learner may switch between diagrams and use all their buttons. True in an incident, and in a lesson
-    /// whose steps specify no diagram.
+    /// Whether the learner may switch between diagrams and use all their buttons. True in an incident (a
+    /// troubleshooting lesson), and in a lesson whose steps specify no diagram.
     pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
@@ -127,8 +128,8 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Completes the current lesson step if its goal is met, and returns whether this call completed it. During
-    /// playback it first waits briefly, and longer if a message is in flight (`is_flying`).
+    /// Marks the current lesson step as completed if its goal is met. Returns whether this call did so. While
+    /// `is_playing`, completion is delayed by `SETTLE_MS`, which is longer if a message is in flight (`is_flying`).
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -174,8 +175,8 @@ impl Course {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
 
-    /// Marks the current lesson step as started. If `performs` returns `true` for the step's kind, also queues the
-    /// step's script to run automatically.
+    /// Marks the current lesson step as started. `performs` receives the step's kind, and returns whether the page
+    /// should also perform the step's scripted actions for the learner.
     pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
             self.stepper.queue = self.scene_step().lines.clone().into();

@@ -13,8 +13,8 @@ use crate::{
     scene::Subject,
 };
 
-/// The maximum simulated time to skip while waiting for a CLI tool to finish. `TOOL_WAIT_PLAYING_MS` applies instead
-/// during playback.
+/// The maximum simulated time that the page skips so that a Kafka tool started in the console can finish, if playback
+/// is paused. During playback, the limit is `TOOL_WAIT_PLAYING_MS`.
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
 
@@ -24,8 +24,8 @@ pub(super) struct Playback {
     speed: f64,
     /// The time until which playback is slowed down after an action or a notable event.
     attention_until: Time,
-    /// The time of the last visible event or press of Play. `idle_at` is the time at which playback last paused itself
-    /// because the cluster was idle.
+    /// The last time that the cluster counted as active, for example through a non-background event or a press of Play.
+    /// Playback pauses itself once the cluster has been idle for long enough, and records that time in `idle_at`.
     busy_at: Time,
     idle_at: Option<Time>,
     /// Whether playback is running only to let a CLI tool finish. Set when a tool is started while playback is paused.
@@ -102,8 +102,8 @@ impl Playback {
         backend.seek(to);
     }
 
-    /// Skips simulated time until the console's CLI tool finishes, up to a limit. If the tool is still running then,
-    /// plays until it finishes.
+    /// Lets the Kafka tool that is running in the console finish. First skips ahead by a limited amount of simulated
+    /// time. If that is not enough and playback is paused, plays until the tool finishes.
     pub fn wait_for_tool(&mut self, backend: &mut Backend) {
         if backend.seed().is_none() {
             return;
@@ -160,9 +160,9 @@ impl Playback {
         backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
     }
 
-    /// Advances the simulation for an animation frame that took `elapsed_ms` of wall-clock time, slowing down while a
-    /// visible message is in flight. `step_speed` is the lesson step's speed multiplier, and `background` is whether
-    /// background traffic is shown.
+    /// Advances the simulation by one animation frame, which took `elapsed_ms` of wall-clock time. Time slows down
+    /// while a visible message is in flight. `step_speed` is the lesson step's speed multiplier. `background` is
+    /// whether routine messages, such as heartbeats, are visible.
     pub fn advance(&self, backend: &mut Backend, elapsed_ms: f64, step_speed: f64, background: bool) {
         let Some(scene) = &self.scene else {
             let pace = Pace::of_stage(self.speed, self.attention_until);

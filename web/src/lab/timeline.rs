@@ -8,13 +8,13 @@ use crate::{
     story::EventHistory,
 };
 
-/// The simulated time, in microseconds, that the timeline includes before the cluster has finished starting up. It lets
-/// the user rewind to before an action taken immediately.
+/// How long before the end of the cluster's startup the timeline begins, in microseconds of simulated time. This lets
+/// the user rewind to before an action that they took as soon as the page opened.
 const BEFORE_US: u64 = 1_000_000;
-/// The maximum number of event times that stepping to the next or previous event skips while looking for a visible
-/// change.
+/// The maximum number of events with no visible effect that one press of the next or previous event control skips.
 const MAX_SKIPPED_INSTANTS: usize = 100;
-/// An upper bound on the number of events at one instant.
+/// The number of latest events that single-stepping examines to decide whether anything visible happened at the new
+/// playback position.
 const MAX_EVENTS_PER_INSTANT: usize = 200;
 
 /// A cache of the backend's visible events, and the span of time that the page shows.
@@ -75,8 +75,8 @@ impl Timeline {
         self.jumps += 1;
     }
 
-    /// Records that the page has switched to a run with different events, such as another branch. Counts a jump and
-    /// discards the cached events.
+    /// Records that the page now shows a run with different events, such as another timeline branch. Discards the
+    /// cached events, and counts this as a jump of the playback position.
     pub fn note_other_run(&mut self) {
         self.note_jump();
         self.invalidate();
