@@ -71,7 +71,8 @@ struct Options {
     /// Restricts the run to this API.
     api: Option<String>,
     binary: Option<PathBuf>,
-    /// Restricts the run to APIs that Kafka Lab advertises.
+    /// Whether to test only the APIs that Kafka Lab implements (`--built`), skipping those that only Apache Kafka
+    /// supports.
     built: bool,
     /// Also prints the request count per API and the count of each kind of difference.
     verbose: bool,

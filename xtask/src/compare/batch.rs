@@ -28,7 +28,8 @@ pub struct Batch {
     pub base_sequence: i32,
     pub count: Option<i32>,
     pub records: Vec<Record>,
-    /// Corruption applied to the records before compression. `packed` is applied after compression.
+    /// The corruptions to apply to the encoded records before they are compressed. Those in the `packed` field are
+    /// applied to the compressed bytes.
     pub plain: Vec<Damage>,
     pub packed: Vec<Damage>,
 }
@@ -51,7 +52,7 @@ pub struct Record {
 pub enum Blob {
     Null,
     Of(&'static str),
-    /// A corrupt value: this length is encoded, but no bytes follow it.
+    /// A malformed key or value: its length prefix is this number, but no content follows it.
     Claims(i64),
 }
 
@@ -62,7 +63,8 @@ pub enum Damage {
     Prepend(Vec<u8>),
     /// Appends a second copy of the bytes.
     Twice,
-    /// Flips one bit, given as (byte position in thousandths of the data's length, bit index in that byte).
+    /// Flips one bit of the data. The first number selects the byte, in thousandths of the data's length (500 is the
+    /// middle). The second is the bit's index in that byte.
     Flip(usize, u8),
 }
 

@@ -6,12 +6,13 @@ use std::io::{Read, Write};
 pub enum Codec {
     None,
     Gzip,
-    /// Snappy in the framing of the Java library. librdkafka sends the raw format.
+    /// Snappy in the block framing that the Java client writes (xerial). `BareSnappy` is the raw format that librdkafka
+    /// sends.
     Snappy,
     BareSnappy,
     Lz4,
     Zstd,
-    /// An id that no codec uses.
+    /// An invalid compression codec id, which is written to the batch's attributes. The records stay uncompressed.
     Unknown(i16),
 }
 

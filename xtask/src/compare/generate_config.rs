@@ -4,11 +4,12 @@ use std::sync::LazyLock;
 
 use fastrand::Rng;
 
-/// Every key of Apache Kafka 4.3.1, read from its jars: `resource | name | type | default | allowed | ...`.
+/// The table of all configuration keys of Apache Kafka 4.3.1, extracted from its jars. Each line has the form `resource
+/// | name | type | default | allowed | ...`.
 const KEYS: &str = include_str!("../../../core/protocol/src/config/keys.txt");
 
 pub struct Key {
-    /// `topic`, `broker`, `group` or `client-metrics`.
+    /// The type of resource that the key configures: `topic`, `broker`, `group` or `client-metrics`.
     pub resource: &'static str,
     pub name: &'static str,
     kind: &'static str,

@@ -40,9 +40,9 @@ impl Row {
     }
 }
 
-/// Whether the request leaves the two clusters in different states even if their responses match. On Kafka, a group
-/// stays in its rebalance if its members list a protocol twice, and a rejected WriteTxnMarkers request is partly
-/// written.
+/// Whether the request leaves Apache Kafka and Kafka Lab in different states even if their responses match. There are
+/// two such cases. After a JoinGroup in which every protocol is listed more than once, Kafka's group stays in its
+/// rebalance. Kafka also partly applies a WriteTxnMarkers request that it rejects for a negative producer id or epoch.
 pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     match api.name() {
         "JoinGroup" => meets_condition("nothing-once", api, request),
@@ -85,8 +85,8 @@ fn has_duplicates(value: &Value) -> bool {
     names.iter().enumerate().any(|(at, name)| names[..at].contains(name))
 }
 
-/// Whether the array `value` is non-empty and each of its items shares its name (normally its first field) with another
-/// item.
+/// Whether the array `value` is non-empty and every item in it has a duplicate. Items are compared by their identifying
+/// fields, normally just the first field.
 fn has_only_duplicates(value: &Value) -> bool {
     let names = names(value);
     !names.is_empty() && names.iter().all(|name| names.iter().filter(|other| *other == name).count() > 1)

@@ -62,8 +62,9 @@ impl Names {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Discards the ids seen since [`Self::known`] returned `known`. Used when a request yields a different number of
-    /// new ids on each cluster, because their placeholders would no longer correspond.
+    /// Rolls back the id mappings to an earlier point, given by the counts `known` that [`Self::known`] returned then.
+    /// This is needed when the two clusters return different numbers of new ids for a request, because later
+    /// placeholders would otherwise no longer correspond.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
