@@ -35,7 +35,7 @@ pub enum ResourceType {
 /// create ACLs yet; they exist so that each API's authorization checks can be compared with Kafka's.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Acl {
-    /// For example, `User:alice`.
+    /// The principal to which the ACL grants access, such as `User:alice`.
     pub principal: String,
     pub resource_type: ResourceType,
 }
@@ -45,7 +45,8 @@ pub struct Acl {
 pub enum Resource<'a> {
     Cluster,
     Topic(&'a str),
-    /// Any topic (`Authorizer.authorizeByResourceType`).
+    /// An unspecified topic, to check whether the principal has access to at least one topic
+    /// (`Authorizer.authorizeByResourceType`).
     SomeTopic,
     Group(&'a str),
     TransactionalId(&'a str),
@@ -212,8 +213,8 @@ mod tests {
 
     use super::*;
 
-    /// APIs that Kafka serves without authorization. SASL precedes authentication, and delegation tokens belong to
-    /// their owner.
+    /// The APIs that Kafka serves without an ACL check. For example, the SASL APIs run before the client is
+    /// authenticated, and access to a delegation token depends on its owner.
     const FREE: &[ApiKey] = &[
         ApiKey::ApiVersions,
         ApiKey::SaslHandshake,

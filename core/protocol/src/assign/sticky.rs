@@ -15,7 +15,8 @@ const NO_GENERATION: i32 = -1;
 
 struct Computed {
     assignment: Assignment,
-    /// Partitions that are transferring ownership, with their new owners. The old owner may still be consuming them.
+    /// The partitions that this assignment moves from one member to another, each with the ID of its new owner. The old
+    /// owner may still be consuming them.
     moving: BTreeMap<TopicPartition, String>,
 }
 
@@ -58,9 +59,10 @@ struct Claims {
 }
 
 impl Claims {
-    /// Determines which member owns each partition, from the partitions that the members report. If two report the same
-    /// one, the newer generation wins. With `eager` (the non-cooperative assignor), the member processed later wins
-    /// instead, because Java reads the earlier member's generation from a field that is unset.
+    /// Determines each partition's owner from the partitions that `members` report as owned. If two members report the
+    /// same partition, the one with the newer generation wins. `eager` selects the non-cooperative `StickyAssignor`, in
+    /// which the member processed later wins instead. That matches Java, which reads the earlier member's generation
+    /// from an unset field.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
@@ -103,8 +105,8 @@ impl Claims {
 struct Constrained {
     min_quota: usize,
     max_quota: usize,
-    /// The number of members that must get one partition more than `min_quota`, because the partitions do not divide
-    /// evenly. `over_min` counts those chosen so far.
+    /// The number of members that must get one partition more than `min_quota`: the remainder of the partition count
+    /// divided by the member count.
     over_min_expected: usize,
     over_min: usize,
     assignment: Assignment,
@@ -213,8 +215,8 @@ fn assign_general(topics: &BTreeMap<String, i32>, members: &[Member], claims: &C
     Computed { assignment, moving }
 }
 
-/// Sorts members in Java's `HashMap` iteration order (by the hash bucket of the ID), which decides which members keep
-/// an extra partition.
+/// Returns `members` in the order in which Java iterates over a `HashMap` keyed by member ID. That order decides which
+/// members keep an extra partition, so it must match Kafka's.
 fn in_java_order(members: &[Member]) -> Vec<&Member> {
     let mut buckets = 16_usize;
     while members.len() * 4 > buckets * 3 {

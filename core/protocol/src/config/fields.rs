@@ -13,13 +13,14 @@ pub struct Field {
 }
 
 impl Field {
-    /// Returns the field's value in Kafka's format.
+    /// Returns this key's current value in `config`, as it would be written in a properties file.
     pub fn get(&self, config: &NodeConfig) -> String {
         (self.get)(config)
     }
 
-    /// Sets this key's field in `config` from `value`, which must already be validated. In a `u64` field, Kafka's -1
-    /// for "never" becomes `i64::MAX`. A narrower field is left unchanged if it cannot hold the value.
+    /// Parses `value`, which must already be validated, and stores it in this key's field of `config`. A negative
+    /// number in a `u64` field, such as Kafka's -1 for "never", is stored as `i64::MAX`. A smaller integer field is
+    /// left unchanged if the number does not fit.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
@@ -81,8 +82,9 @@ pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// Parses a validated config value into the integer type `T`. A number outside the range of `T`, such as -1 for an
-/// unsigned type, becomes `i64::MAX`. If `T` cannot hold that either, returns `otherwise`.
+/// Parses a validated config value as the integer type `T`. If the number does not fit in `T`, returns `i64::MAX` when
+/// `T` can hold that, and the fallback `otherwise` when it cannot. Thus Kafka's -1 for "never" becomes `i64::MAX` in a
+/// `u64`.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
     // A negative time means "never".
@@ -236,8 +238,9 @@ impl NodeConfig {
     }
 }
 
-/// Returns Kafka's default for the broker key `name` as text, in that key's unit. A key without a default of its own,
-/// such as `log.retention.ms`, takes that of the matching topic key. Panics if `name` is not a broker key.
+/// Returns Kafka's default value for the broker key `name`, as text. Some keys, such as `log.retention.ms`, have no
+/// default of their own and use that of the corresponding topic key. Returns an empty string if neither has a default.
+/// Panics if `name` is not a broker key.
 pub fn default_of_field(name: &str) -> String {
     let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {

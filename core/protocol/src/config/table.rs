@@ -11,7 +11,8 @@ use super::{fields, value::Limit};
 pub enum Scope {
     Topic,
     Broker,
-    /// Replication quotas, which can only be set dynamically on a broker (Kafka: `QuotaConfig.brokerQuotaConfigs`).
+    /// The replication quota keys of a broker. They can be set only at run time, not in `server.properties` (Kafka:
+    /// `QuotaConfig.brokerQuotaConfigs`).
     Quota,
     Group,
     ClientMetrics,

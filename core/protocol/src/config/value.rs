@@ -27,7 +27,8 @@ pub enum Limit {
     GzipLevel,
     /// A list of `partition:broker` pairs, or `*` (Kafka: `ThrottledReplicaListValidator`).
     ThrottledReplicas,
-    /// `earliest`, `latest` or `by_duration:` with a duration (Kafka: `ShareGroupAutoOffsetResetStrategy.Validator`).
+    /// An offset reset strategy: `earliest`, `latest`, or a duration such as `by_duration:PT1H` (Kafka:
+    /// `ShareGroupAutoOffsetResetStrategy.Validator`).
     OffsetReset,
 }
 
