@@ -186,8 +186,9 @@ fn check(world: &mut World, out: &mut String) {
     }
 }
 
-/// Runs the script `line`, after adding the current cluster state and new events to `evidence`. `mark NAME` saves that
-/// state under a name, and `goal EXPRESSION` evaluates the expression and prints its value to `out`.
+/// Runs a `mark` or `goal` line of a test script. `mark NAME` saves the current cluster state under a name, and `goal
+/// EXPRESSION` prints the expression's value to `out`. Both first add the current state and new events to `evidence`,
+/// the observations that goal expressions query.
 fn mark_or_evaluate(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {

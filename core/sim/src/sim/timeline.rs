@@ -20,11 +20,11 @@ use super::{
 /// The simulated time between keyframes, the snapshots of the simulation from which a rewind replays. Some are dropped
 /// later, once there are too many.
 const KEYFRAME_MS: u64 = 5000;
-/// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Extra ones are dropped mostly far
-/// from the playback position, so seeking there replays more.
+/// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Beyond it, snapshots far from the
+/// playback position are dropped first, which makes seeking there slower.
 const MAX_KEYFRAMES: usize = 24;
-/// The minimum simulated time that is replayed before the target of a rewind, if the events there were evicted and must
-/// be rebuilt.
+/// The minimum simulated time that a rewind replays if the events before its target were evicted. The replay
+/// regenerates those events.
 const REPLAY_MS: u64 = 30_000;
 
 /// One alternative history of a simulation run. Branch 0 is the original; another is created when the user rewinds and
@@ -38,8 +38,9 @@ pub struct Branch {
     pub actions: Vec<(Time, Action)>,
     /// The furthest time to which the branch has run.
     pub head: Time,
-    /// The configuration change, if this branch reruns its parent from the start with a different cluster. It is a
-    /// setting in scenario syntax, or the summary from [`Scenario::unlike`].
+    /// A description of what changed, if this branch reruns its parent from the start with a different configuration.
+    /// It is either one setting, such as `P1.acks=0`, or the summary from [`Scenario::unlike`]. `None` for other
+    /// branches.
     pub setting: Option<String>,
 }
 
@@ -50,7 +51,7 @@ pub struct Timeline {
     world: World,
     branches: Vec<Branch>,
     /// For each branch, snapshots of the simulation in time order, from which a rewind replays. The first is the
-    /// initial state. Snapshots omit the event history, because they could not share its memory.
+    /// initial state. To save memory, later snapshots omit the event history, which `memories` holds once per branch.
     keyframes: Vec<Vec<Rc<World>>>,
     /// For each branch, the recent events and network frames as of the furthest time to which it has run.
     memories: Vec<RetainedHistory>,
@@ -122,8 +123,9 @@ impl Timeline {
         }
     }
 
-    /// Resets the simulation to a saved snapshot of the current branch at or before time `at`; the caller then runs it
-    /// forward. Picks an earlier snapshot if evicted events must be rebuilt by replay.
+    /// Restores the latest snapshot of the current branch at or before time `at`. The caller must then run the
+    /// simulation forward to `at`. If the events before that snapshot were evicted, restores an earlier one so that the
+    /// replay regenerates them.
     fn restore(&mut self, at: Time) {
         let (frames, memory) = (&self.keyframes[self.current], &self.memories[self.current]);
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
@@ -214,8 +216,8 @@ impl Timeline {
         now
     }
 
-    /// If the current branch is a rerun with changed settings, or descends from one, returns the index of the branch
-    /// that was rerun. Otherwise returns `None`.
+    /// Returns the index of the baseline branch for a rerun with changed settings: the branch that was rerun. Returns
+    /// `None` if neither the current branch nor any of its ancestors is such a rerun.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -224,8 +226,8 @@ impl Timeline {
         branch.parent.map(|(original, _)| original)
     }
 
-    /// Creates a branch at the current playback position and switches to it. It inherits the first `done` actions of
-    /// its parent, and `seen` is the number of events before the fork.
+    /// Forks the current branch at the playback position, and switches to the new branch. `done` is the number of
+    /// actions applied before the fork, which the new branch inherits. `seen` is the number of events before the fork.
     fn branch_off(&mut self, done: usize, seen: u64) {
         let (now, current) = (self.now(), self.current);
         let actions = self.branches[current].actions[..done].to_vec();
@@ -272,8 +274,8 @@ impl Timeline {
             .or_else(|| self.replay_intervals(self.head()).find_map(|world| world.frame(event)))
     }
 
-    /// Lazily replays the current branch up to time `to`, one interval between saved snapshots at a time, newest first.
-    /// Yields the simulation at the end of each interval, which holds that interval's events.
+    /// Regenerates the current branch's history before time `to`, working backwards. Each item is the simulation after
+    /// a replay from one snapshot to the next, and holds the events of that interval. The replays run lazily.
     fn replay_intervals(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {
@@ -338,9 +340,11 @@ impl Timeline {
         Session { scenario: self.world.scenario().name.clone(), seed: self.world.seed(), actions, cursor: self.now() }
     }
 
-    /// Runs the simulation forward to `to`, applying the branch's recorded actions and saving snapshots. `budget` is
-    /// the number of steps left; it is decremented, and the run stops at zero. If an event satisfies `wanted`, stops at
-    /// the end of that instant and returns the event.
+    /// Runs the simulation forward to time `to`, applying the branch's recorded actions and saving snapshots. Each step
+    /// is deducted from `budget`, and the run stops early when that reaches zero.
+    ///
+    /// If an event satisfies `wanted`, finishes everything else due at the same simulated time and returns that event.
+    /// Otherwise returns `None`.
     fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
         while self.world.halted().is_none() {
             self.keep_keyframe();

@@ -110,8 +110,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Applies a Kafka setting that names no particular component. A topic config goes to every topic, a client config
-    /// to every client that has it, and a broker config to the configuration that all nodes share.
+    /// Applies a Kafka setting written without a prefix, such as `acks=0` rather than `P1.acks=0`. A topic config goes
+    /// to every topic, a client config to every client that supports it, and a broker config to all nodes.
     fn set_of_all(&mut self, key: &str, value: &str) -> Result<(), String> {
         if table::key(Scope::Topic, key).is_some() {
             return (0..self.topics.len()).try_for_each(|i| self.set_of_topic(i, key, value));

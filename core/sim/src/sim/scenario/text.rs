@@ -24,9 +24,9 @@ impl Statement {
         ScenarioError { line: self.line, why: excerpt(&why, 1000) }
     }
 
-    /// Returns the key that this scenario statement shares with any later statement that overrides it, such as `rf` for
-    /// both `rf=3` and `rf=1`. Returns `None` for a declaration with settings, such as `topic orders rf=3`, which is
-    /// never overridden.
+    /// Returns a key that identifies what this statement sets, such as `rf` for `rf=3`. Of several statements with the
+    /// same key, only the last is applied. Returns `None` for a declaration with settings, such as `topic orders rf=3`,
+    /// which is always applied.
     pub fn replaceable(&self) -> Option<&str> {
         match self.text.split_once('=') {
             Some(("without", _)) => Some(&self.text),
