@@ -18,7 +18,8 @@ use crate::memory::Memory;
 
 /// The id of the HTML element whose JSON content maps lesson names to the files to download.
 const NAMES: &str = "lessons";
-/// The key under which the page's list of downloadable files names the model answers for interview questions.
+/// The name of the file of model answers for interview questions, as listed among the downloadable files in the page's
+/// HTML.
 const ANSWERS: &str = "asked.md";
 
 /// A lesson's downloaded JSON file: the source text of its definition, prose, quiz and optional exercise.

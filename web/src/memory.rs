@@ -134,7 +134,8 @@ impl Memory {
         Storage::Local.persists(KEY)
     }
 
-    /// Moves stored entries that cannot be parsed into `unreadable`. Returns a message for the user if there were any.
+    /// Rewrites the stored progress so that entries that cannot be parsed are kept in its `unreadable` list instead of
+    /// being lost. Returns a message for the user, or `None` if no such entry was found.
     pub fn set_aside_unreadable() -> Option<String> {
         let (_, unreadable) = Self::read_stored();
         if unreadable.is_empty() {
@@ -229,8 +230,8 @@ impl Memory {
     }
 }
 
-/// Whether another tab changed the learner's saved position in the lesson or interview at the URL fragment `address`.
-/// `changed` is the browser's storage event.
+/// Whether the browser storage event `changed` means that another tab has moved on in the lesson or interview that this
+/// tab shows. `address` is this tab's URL fragment.
 pub fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {
@@ -241,7 +242,7 @@ pub fn has_moved(changed: &Event, address: &str) -> bool {
     text("key").as_deref() == Some(KEY) && place("oldValue") != place("newValue")
 }
 
-/// The stored progress, updated when another tab or an import changes it.
+/// A hook that returns the learner's stored progress, and re-renders when another tab or an import changes it.
 #[hook]
 pub fn use_memory() -> Memory {
     let memory = use_state(Memory::load);

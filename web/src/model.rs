@@ -74,8 +74,7 @@ pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
     active.is_some_and(|active| active.brokers.iter().any(|b| b.id == broker && b.fenced))
 }
 
-/// Whether every node is alive and unfenced and no link has a fault. Otherwise a session may still expire without
-/// further action.
+/// Whether every node is alive and unfenced, and no link is cut or slowed.
 pub fn is_fault_free(view: &ClusterView) -> bool {
     let runs = |node: &NodeView| node.process == ProcessState::Alive && !fenced(view, node.id);
     view.nodes.iter().all(runs) && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
@@ -104,8 +103,8 @@ pub fn is_quiescent(view: &ClusterView) -> bool {
         && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
 }
 
-/// Returns a broker's session timers in milliseconds: (time until expiry, time since the last heartbeat, session
-/// timeout). Returns `None` if the broker is fenced or no active controller tracks it.
+/// Returns the state of a broker's session with the controller, in milliseconds: (time until it expires, time since the
+/// last heartbeat, session timeout). Returns `None` if the broker is fenced or no active controller tracks it.
 pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> {
     // Only an active controller tracks sessions.
     let active = view.active_controller().filter(|node| node.process == ProcessState::Alive)?;

@@ -22,8 +22,8 @@ pub(super) fn has_tour(lab: &Lab, snapshot: &Snapshot) -> bool {
     snapshot.live.is_some() || lab.workspace().shared_at.is_none() && is_default()
 }
 
-/// Returns (whether the Sandbox's guide column is open, a callback that opens or closes it). Returns `None` while the
-/// column must stay open for the "Find the fault" form.
+/// A hook that holds whether the Sandbox's guide column is open. Returns that state and a callback that sets it.
+/// Returns `None` while the column cannot be closed, because it shows the "Find the fault" form.
 #[hook]
 pub(crate) fn use_guide(snapshot: &Snapshot, settings: &Settings) -> Option<(bool, Callback<bool>)> {
     let (lab, choose) = (use_lab(), use_choose());

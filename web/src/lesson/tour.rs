@@ -63,8 +63,8 @@ pub const STEPS: [TourStep; 6] = [
 ];
 
 impl TourStep {
-    /// Returns the tour step's text, with `{partition}` replaced by a partition whose preferred leader is broker 1.
-    /// That choice is the same on every branch and after broker 1 is killed.
+    /// Returns the text of this tour step for the cluster in `snapshot`. The placeholder `{partition}` becomes the
+    /// first partition whose preferred leader is broker 1, so the text stays the same after that broker is killed.
     pub fn words(&self, snapshot: &Snapshot) -> String {
         if snapshot.live.is_some() {
             return self.live.into();
@@ -75,8 +75,8 @@ impl TourStep {
     }
 }
 
-/// Returns the command that creates a replicated topic, if a live cluster has no user topic yet. The tour needs one to
-/// show a failover.
+/// Returns a `kafka-lab topics create` command for the user to run if the live cluster has no user topic yet, because
+/// the tour needs one to show a failover. Returns `None` otherwise, and for a simulated cluster.
 pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
     let live = snapshot.live.as_ref().filter(|live| live.connected)?;
     let brokers = model::brokers(&snapshot.view).count();
@@ -118,8 +118,8 @@ fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Performs the tour step with index `step` for the user. `live` is whether the cluster is a real one, and `back` is
-/// whether the user has already rewound.
+/// Performs the tour step with index `step` on the user's behalf. `live` is whether the cluster is a real one. `back`
+/// matters only for the Rewind step: if set, the user has already rewound, so broker 1 is stopped instead.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

@@ -7,14 +7,15 @@ use serde::de::DeserializeOwned;
 use super::{Answer, LessonProgress, Memory, SavedPosition, Sitting, Unreadable};
 use crate::lenient::{Object, Raw, parse, salvage};
 
-/// The latest accepted timestamp: the start of the year 2200. Review scheduling adds up to a century to a timestamp,
-/// and would panic near the end of the supported date range.
+/// The latest timestamp accepted in stored progress: the start of the year 2200, in milliseconds since the Unix epoch.
+/// Later ones could make review scheduling panic, because it adds up to a century to them.
 const LATEST_MS: f64 = 7_258_118_400_000.0;
-/// The maximum number of lessons, saved positions, steps of a lesson, and rounds and answers of one interview.
+/// The upper limit on counts in stored progress: the number of lessons and of saved positions, a lesson's step index,
+/// and the number of questions and answers in one interview. Larger values make the entry unreadable.
 const MAX_COUNT: usize = 1000;
 const MAX_ANSWERS: usize = 100_000;
-/// The maximum value of `SavedPosition::stepped`, which counts how often the learner stepped to another event in a
-/// lesson.
+/// The largest value accepted in stored progress for `SavedPosition::stepped`, which counts the learner's uses of the
+/// previous and next event controls.
 const MAX_STEPPED: i64 = 1_000_000_000;
 
 impl Memory {

@@ -32,10 +32,11 @@ pub fn remove(address: &str) {
     Storage::Session.remove(&key(address));
 }
 
-/// Returns the address of the run that a visit to `fragment` resumes, or `None` if the visit starts a new run.
+/// Decides whether opening the URL fragment `fragment` resumes a saved Sandbox run. Returns the fragment under which
+/// that run is saved, or `None` to start a new run.
 ///
-/// A reload and the Back button resume the run recorded in the history entry. A link to `#sandbox` resumes the current
-/// run.
+/// A reload or the Back button resumes the run recorded in the browser's history entry. A link to `#sandbox` resumes
+/// the run that was shown last.
 pub(crate) fn to_resume(fragment: &str) -> Option<String> {
     let entry = gloo::utils::history().state().unwrap_or(JsValue::NULL);
     // Releases up to 0.3 marked a visited entry with `true`.
@@ -58,8 +59,8 @@ pub(crate) fn mark_history(address: &str) {
     let _ = gloo::utils::history().replace_state(&address.into(), "");
 }
 
-/// Records that this browser tab created the `s=...` URL fragment `address`, so that the page does not present it as
-/// someone else's shared link.
+/// Records that this browser tab generated the share link `address`, a URL fragment of the form `s=...`. When the link
+/// is opened here, the page then does not present it as someone else's shared run.
 pub(crate) fn mark_own(address: &str) {
     Storage::Session.set(&own_key(address), "true".into());
 }

@@ -84,8 +84,8 @@ impl Sitting {
         self.rounds.get(self.at)
     }
 
-    /// Returns the current question or its follow-up if it is computed from a simulation. Returns `None` for an
-    /// open-ended question, or after the last question.
+    /// Returns the interview question on screen, which may be a follow-up, provided that it is computed from a
+    /// simulation. Returns `None` for an open-ended question, or after the last question.
     pub(crate) fn item(&self) -> Option<&Item> {
         let Turn::Computed(round) = self.turn()? else { return None };
         if self.second { round.second.as_ref() } else { Some(&round.first) }
@@ -120,8 +120,8 @@ impl Sitting {
         self.outcomes.iter().fold((0, 0), |(scored, of), it| (scored + it.score(), of + it.points.len()))
     }
 
-    /// Fills in `outcomes` from `answers` for an interview stored by release 0.2.0, which saved neither question texts
-    /// nor answer texts. Does nothing if there are outcomes already.
+    /// Migrates an interview stored by release 0.2.0, which has `answers` but no `outcomes`. Builds the outcomes from
+    /// the answers, with placeholder question texts. Does nothing if there are outcomes already.
     pub(crate) fn upgrade(&mut self) {
         let outcome = |answer: &Answer| {
             let is_it = |item: &Item| (&item.lesson, &item.quiz) == (&answer.lesson, &answer.quiz);

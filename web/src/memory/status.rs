@@ -8,8 +8,8 @@ use super::Memory;
 pub(crate) enum Status {
     NotStarted,
     InProgress,
-    /// The learner may skip this unfinished lesson, having solved its module's incident (the module's troubleshooting
-    /// challenge).
+    /// The learner may skip this unfinished lesson, because they have solved the troubleshooting challenge (incident)
+    /// of its module.
     TestedOut,
     Done,
 }
