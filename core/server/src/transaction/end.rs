@@ -65,9 +65,11 @@ impl Shard {
         Ok(())
     }
 
-    /// Aborts the open transaction of the transactional ID `id`, and fences its producer with an epoch bump
-    /// (`prepareFenceProducerEpoch`). Once the abort is replicated, `asker` gets a response, which is the error
-    /// `refusal` if that is set. `ids` supplies a new producer ID if the epochs are exhausted.
+    /// Aborts the open transaction of the transactional ID `id`, and fences its producer by bumping the epoch
+    /// (`prepareFenceProducerEpoch`).
+    ///
+    /// `asker` gets a response once the decision to abort is replicated. If `refusal` is set, that response is this
+    /// error. `ids` supplies a new producer ID if the epoch cannot be bumped further.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,
@@ -96,8 +98,8 @@ impl Shard {
     }
 }
 
-/// Returns the producer ID to switch to once the `current` transaction ends, or -1 to keep the same one. A new ID is
-/// taken from `ids` only if the epochs are exhausted and the transaction `version` is at least 2.
+/// Returns the producer ID to use after the `current` transaction ends, or -1 to keep the same one. A new ID is
+/// allocated from `ids` only under transaction `version` 2 or later, when the producer epoch has reached its limit.
 fn next_producer_id(current: &Transaction, version: i16, ids: ProducerIds) -> Result<i64, ErrorCode> {
     if version >= EPOCH_BUMP && Transaction::is_epoch_exhausted(current.producer.epoch) {
         ids().ok_or(ErrorCode::CoordinatorLoadInProgress)

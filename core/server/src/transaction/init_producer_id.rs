@@ -61,9 +61,10 @@ impl Shard {
     }
 }
 
-/// Whether the producer ID that an InitProducerId request sent in `expected` is acceptable. It must be the current ID,
-/// or the previous one if that ran out of epochs. Any ID is accepted before the first initialization
-/// (`isValidProducerId`).
+/// Whether an InitProducerId request may claim the producer ID in `expected` (`isValidProducerId`).
+///
+/// The current ID is valid. So is the previous one if the claimed epoch is at its limit, which means that the ID was
+/// just replaced. Any ID is valid if the transactional ID has never been initialized.
 fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
     current.producer.epoch == -1
         || expected.id == current.producer.id

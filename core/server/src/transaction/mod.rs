@@ -60,8 +60,8 @@ impl Producer {
 #[derive(Clone, Debug)]
 pub enum Requester {
     Client(Reply),
-    /// One transaction in a request that covers several. `gather` is the id of the pending response, and `transaction`
-    /// is this transaction's index in it.
+    /// The result is part of a response that covers several transactions. `gather` is the id of that pending response,
+    /// and `transaction` is the result's index in it.
     Gathered {
         gather: u64,
         transaction: usize,

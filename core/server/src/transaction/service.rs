@@ -54,8 +54,8 @@ impl TransactionCoordinator {
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
-    /// Records that the partitions in `known` have written the commit or abort marker described by `of`. The
-    /// transaction completes once all its partitions have.
+    /// Records that a transaction's commit or abort marker has been written to the partitions in `known`. `of`
+    /// identifies the transaction. It completes once all its partitions have the marker.
     pub fn handle_markers_written(
         &mut self,
         ctx: &mut Ctx,

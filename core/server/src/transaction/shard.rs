@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{coordinator::CoordinatorShard, metadata::configs};
 
-/// The backoff before retrying a failed write that the coordinator itself initiated.
+/// The delay before retrying a failed write of a `CompleteCommit` or `CompleteAbort` record.
 const RETRY_MS: u64 = 100;
 
 #[derive(Clone, Debug, Default)]
@@ -27,8 +27,8 @@ pub struct Entry {
     pub(super) transaction: Transaction,
     /// The target state of the transition in progress, which blocks any other transition.
     pub(super) pending: Option<TransactionState>,
-    /// Whether the write of a fencing epoch bump failed. No producer has received that epoch, so the next attempt
-    /// reuses it.
+    /// Whether the coordinator bumped the epoch to fence the producer, but failed to write that to the log. The next
+    /// attempt to fence then reuses the bumped epoch, which no producer has received.
     pub(super) has_failed_epoch_fence: bool,
 }
 
@@ -55,7 +55,8 @@ pub struct Transition {
     pub transactional_id: String,
     pub next: Transaction,
     pub asker: Requester,
-    /// An error to respond with even if the write succeeds.
+    /// The error to send to the requester even if the state change succeeds. For example, an InitProducerId that first
+    /// aborts an open transaction gets `CONCURRENT_TRANSACTIONS`.
     pub refusal: Option<ErrorCode>,
     pub is_epoch_fence: bool,
 }
@@ -172,7 +173,8 @@ impl CoordinatorShard for Shard {
 
     type Record = TransactionRecord;
     type Then = PendingOperation;
-    /// The transactional ID whose completion record must be retried.
+    /// A timer is identified by a transactional ID. When it fires, the failed write of that ID's `CompleteCommit` or
+    /// `CompleteAbort` record is retried.
     type Timer = String;
     type Effect = Effect;
 

@@ -17,7 +17,8 @@ pub enum TransactionState {
     CompleteCommit = 4,
     CompleteAbort = 5,
     Dead = 6,
-    /// The state before `PrepareAbort` when the coordinator itself aborts the transaction. Never written to the log.
+    /// Kafka's intermediate state between `Ongoing` and `PrepareAbort`, while the coordinator fences the producer.
+    /// Never written to the log.
     PrepareEpochFence = 7,
 }
 
@@ -57,7 +58,8 @@ pub struct Transaction {
     /// The producer ID that replaces the current one when this transaction completes, or -1. Set when the epochs are
     /// exhausted.
     pub next_producer_id: i64,
-    /// The previous epoch, accepted from a client that has not received its new one. Not stored in the log.
+    /// The producer epoch before the last bump, or -1. It identifies an InitProducerId retry from a producer that
+    /// missed the response with its new epoch. Not stored in the log.
     pub last_epoch: i16,
     pub timeout_ms: i32,
     pub state: TransactionState,

@@ -34,8 +34,8 @@ pub(super) struct Session {
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
     last_order: u64,
-    /// The keys in `order` of the partitions to read on the next fetch. All others are idle: the fetcher is up to date
-    /// on them, so they are skipped until they change.
+    /// The partitions that the next fetch must read, as keys into `order`. The others are idle: the client has caught
+    /// up on them, so they are skipped until they change.
     awake: BTreeSet<u64>,
     resting: BTreeMap<PartitionKey, u64>,
 }
@@ -43,7 +43,8 @@ pub(super) struct Session {
 #[derive(Clone, Debug)]
 struct Cached {
     planned: PlannedPartition,
-    /// The high watermark last sent. The value -1 never matches, which forces the partition into the next response.
+    /// The high watermark last sent to the client for this partition, or -1 to force the partition into the next
+    /// response.
     high_watermark: i64,
     log_start_offset: i64,
 }
@@ -134,8 +135,9 @@ impl Session {
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Records `asker` as the session's client. If it differs from the previous one, which may have seen different
-    /// data, every partition that was skipped as idle is read again. Returns those partitions.
+    /// Updates the sender and request version that this session last saw to `asker`. If they changed, the client may
+    /// now be allowed to read more, so all idle partitions are read again. Returns the partitions that stopped being
+    /// idle.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();

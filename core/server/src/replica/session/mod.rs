@@ -34,8 +34,8 @@ const FINAL_EPOCH: i32 = -1;
 /// The first Fetch version that identifies topics by id.
 const BY_ID_SINCE: i16 = 13;
 
-/// Whether `session_id` is in the range that Kafka's sharded fetch session cache covers; Kafka fails a fetch with any
-/// other id. The range ends slightly below `i32::MAX` (`FetchSessionCache.getCacheShard`).
+/// Whether Kafka's fetch session cache has a shard for `session_id`. Kafka fails the fetch if not, which happens for
+/// ids near `i32::MAX` and for very negative ones (`FetchSessionCache.getCacheShard`).
 pub fn has_shard(session_id: i32) -> bool {
     const SHARDS: i32 = 8;
     const RANGE: i32 = i32::MAX / SHARDS;
@@ -66,12 +66,13 @@ pub struct Sessions {
     /// The (partition, session id) pairs in which the partition is idle: the fetcher is up to date on it, so fetches
     /// skip it until it changes.
     resting: BTreeSet<(PartitionKey, i32)>,
-    /// The caught-up times that `take_caught_up` has yet to return, for partitions that are no longer idle.
+    /// Updates to the followers' last caught-up times, queued until `take_caught_up` is called. One is added whenever a
+    /// follower's session stops skipping a partition as idle.
     level: Vec<CaughtUp>,
 }
 
-/// A note that `follower` was caught up on partition `key` until the time `until`. It stands in for the follower's
-/// fetches during which its session skipped the partition because nothing had changed.
+/// An update to a follower's last caught-up time: `follower` had all of partition `key` at the time `until`. The leader
+/// needs it because fetches that skip an idle partition do not update that time.
 #[derive(Clone, Copy, Debug)]
 pub struct CaughtUp {
     pub key: PartitionKey,
@@ -147,8 +148,10 @@ impl Sessions {
         Ok((SessionContext { id: session_id, incremental: true }, erroneous_last(awake, by_follower)))
     }
 
-    /// Returns whether the fetch response must include this partition, which an incremental response omits if
-    /// unchanged. Also records `data` as the state last sent in the session `answer`. `bytes` is the size of the
+    /// Returns whether the fetch response must include the partition `planned`. A full response always does, and an
+    /// incremental one only if there is something new to report.
+    ///
+    /// `answer` identifies the fetch session, which remembers the offsets in `data` as sent. `bytes` is the size of the
     /// records read.
     pub fn must_respond(
         &mut self,
@@ -213,7 +216,8 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
-    /// Whether the fetch session `answer` has already sent the offsets in `data` for the partition `planned`.
+    /// Whether the high watermark and log start offset in `data` are the ones last sent for the partition `planned`.
+    /// `answer` identifies the fetch session.
     #[cfg(debug_assertions)]
     pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
@@ -241,8 +245,9 @@ impl Sessions {
     }
 }
 
-/// Moves the partitions of unknown topics to the end, to match the order of Kafka's Fetch response. Unless
-/// `by_follower` is set, unknown topic ids come before other unknown partitions (`KafkaApis.handleFetchRequest`).
+/// Moves unknown partitions to the end of `partitions`, as in Kafka's Fetch response (`KafkaApis.handleFetchRequest`).
+/// For a consumer (`by_follower` is false), those with `UNKNOWN_TOPIC_ID` precede those with
+/// `UNKNOWN_TOPIC_OR_PARTITION`.
 fn erroneous_last(mut partitions: Vec<PlannedPartition>, by_follower: bool) -> Vec<PlannedPartition> {
     partitions.sort_by_key(|planned| match planned.key {
         Err(ErrorCode::UnknownTopicId) => 1,
@@ -268,9 +273,11 @@ fn planned(topic: &Arc<str>, topic_id: Uuid, p: FetchPartition) -> PlannedPartit
     }
 }
 
-/// Looks up the partition in the current metadata, by topic id if `by_id` is set, and stores its key or the error in
-/// `planned.key`. A session keeps the name that an id first resolved to, so a topic that was deleted and recreated gets
-/// INCONSISTENT_TOPIC_ID (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
+/// Looks up the partition `planned` in the metadata, and stores its key or an error in `planned.key`. `by_id` is set if
+/// the request identifies topics by id.
+///
+/// An id is resolved to a name only once per session. A topic that is later deleted and recreated therefore gets
+/// `INCONSISTENT_TOPIC_ID` (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
 fn resolve(planned: &mut PlannedPartition, by_id: bool, image: &MetadataImage) {
     if by_id
         && planned.topic.is_empty()
