@@ -203,12 +203,14 @@ impl RunningProducer {
         self.0.read(|producer, _, _| producer.view().last_error)
     }
 
-    /// See [`Producer::confirm_writes`].
+    /// Makes the producer report an `acks=0` batch as delivered only after the broker has read it. See
+    /// [`Producer::confirm_writes`].
     pub(crate) fn confirm_writes(&self) {
         self.0.with(|producer, _| producer.confirm_writes());
     }
 
-    /// See [`Producer::fatal_error`].
+    /// Returns the error that prevents the buffered records from ever being sent, such as an invalid topic, or `None`
+    /// if there is none. See [`Producer::fatal_error`].
     pub(crate) fn fatal_error(&self) -> Option<String> {
         self.0.read(|producer, _, _| producer.fatal_error())
     }
@@ -271,17 +273,19 @@ impl RunningConsumer {
         self.0.read(|consumer, _, _| consumer.view().last_error)
     }
 
-    /// See [`Consumer::fatal_error`].
+    /// Returns the error that stopped the consumer permanently, or `None` if there is none. See
+    /// [`Consumer::fatal_error`].
     pub(crate) fn fatal_error(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.fatal_error().map(str::to_owned))
     }
 
-    /// See [`Consumer::retry_cause`].
+    /// Describes the error that is currently making the consumer retry, or returns `None` if it is not retrying. See
+    /// [`Consumer::retry_cause`].
     pub(crate) fn retry_cause(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.retry_cause())
     }
 
-    /// See [`Consumer::disable_auto_commit`].
+    /// Stops automatic offset commits, including the commit on close. See [`Consumer::disable_auto_commit`].
     pub(crate) fn disable_auto_commit(&self) {
         self.0.with(|consumer, _| consumer.disable_auto_commit());
     }
@@ -342,8 +346,8 @@ impl RunningConsumer {
     }
 }
 
-/// A producer, consumer or application from a scenario, running against a real cluster together with the built-in code
-/// that uses it.
+/// A Kafka client defined by a simulator scenario (a producer, consumer or application), running against a real
+/// cluster. It includes the simulated application code that drives the client, such as a consumer's poll loop.
 pub struct RunningClient(Running<Process>);
 
 impl RunningClient {
@@ -366,8 +370,8 @@ impl RunningClient {
         self.0.read(|process, _, _| process.client().expect("it is a client").client_view())
     }
 
-    /// Discards the results that the client has queued for its caller, so that they do not accumulate. Its built-in
-    /// application has already processed them.
+    /// Discards the client's queued delivery reports and consumed records. Call this regularly, because they otherwise
+    /// accumulate in memory.
     pub fn discard_results(&self) {
         self.0.with(|process, _| _ = process.take_results());
     }
@@ -387,8 +391,8 @@ impl RunningClient {
         self.0.has_exited()
     }
 
-    /// Stops the client as SIGKILL would: its sockets close without notifying its group. Returns its event ID counters,
-    /// from which a restarted client continues.
+    /// Stops the client as SIGKILL would: its sockets close, and it does not leave its consumer group. Returns its ID
+    /// counters, which a restarted client takes over so that it does not reuse event IDs.
     pub fn kill(self) -> Numbering {
         self.0.numbering()
     }

@@ -34,10 +34,11 @@ pub struct FileDisk {
     free: Vec<usize>,
     /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
     by_path: BTreeMap<String, usize>,
-    /// The files whose descriptor may be closed, least recently used first: a map from a use counter to an index into
-    /// `files`. Unlinked files are excluded because they cannot be reopened by name.
+    /// The LRU cache of open file descriptors. It maps each file's `last_used` value to its index in `files`, so the
+    /// first entry is the next to be closed. Deleted files are excluded, because they could not be reopened by name.
     idle: RefCell<BTreeMap<u64, usize>>,
-    /// The capacity of `idle`. Beyond it, the least recently used file is closed, and reopened on demand.
+    /// The maximum number of descriptors in the LRU cache, `idle`. When it is exceeded, the least recently used file is
+    /// closed, and later reopened on demand.
     open_files: Cell<usize>,
     clock: Cell<u64>,
 }
@@ -48,8 +49,8 @@ struct OpenFile {
     /// Whether `path` no longer refers to this file. An unlinked file must not be reopened by name.
     unlinked: bool,
     file: RefCell<Option<Arc<File>>>,
-    /// The value of the disk's use counter when the file was last used. It is the file's key in the LRU map
-    /// `FileDisk::idle`.
+    /// The logical time at which this file was last used, from a counter that increases on every file access. It is the
+    /// file's key in the LRU cache of descriptors, `FileDisk::idle`.
     last_used: Cell<u64>,
     /// The file's length, cached so that an append needs no system call besides the write.
     len: u64,

@@ -11,8 +11,8 @@ use lab_core::{
 
 use crate::failure::{Failure, Outcome};
 
-/// The simulator scenarios in which to search for a seed that detects the injected bug, in order: random clusters
-/// (which detect most bugs), the default sandbox cluster, and a consumer group.
+/// The simulator scenarios that mutation testing tries, in order, until one detects the injected bug. They are randomly
+/// generated clusters (which detect most bugs), the default sandbox cluster, and a consumer group.
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 

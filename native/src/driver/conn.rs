@@ -27,8 +27,8 @@ use super::{
     links::{LinkState, Links},
 };
 
-/// The number of queued bytes in memory above which a connection is congested. The state machine gets `Writable` once
-/// the queue has drained.
+/// The size in bytes of a connection's in-memory output queue above which the connection counts as congested. When a
+/// congested queue becomes empty, the state machine receives a `Writable` input.
 const CONGESTED: usize = 1 << 20;
 /// A connection is closed when it has more than this many queued bytes in memory.
 const QUEUE_MAX: usize = 256 << 20;
@@ -57,7 +57,8 @@ enum Piece {
 pub(super) enum Flushed {
     /// The queue is empty.
     All,
-    /// Output remains, because the socket buffer is full or the connection has written enough for one turn.
+    /// Output remains and should be written later. The socket is full or not connected yet, or the connection is
+    /// yielding to others after a large write.
     Later,
     /// The next frame is delayed until this time.
     Until(Instant),
@@ -115,9 +116,10 @@ impl Conn {
         }
     }
 
-    /// Builds the description of a frame on this connection for the callback that observes traffic. `sent` is false for
-    /// a received frame, `head` is the frame's first contiguous bytes, and `bytes` returns up to a given number of its
-    /// bytes.
+    /// Describes a frame on this connection for the callback that observes network traffic (`Tap`).
+    ///
+    /// `sent` is false for a received frame. `len` is the frame's full length, and `head` is its first in-memory
+    /// buffer. `bytes(n)` returns up to its first `n` bytes.
     pub(super) fn passing<'a>(
         &'a self,
         sent: bool,

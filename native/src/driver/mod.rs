@@ -114,7 +114,8 @@ pub struct Traced {
     pub id: EventId,
     pub at: Time,
     pub cause: Option<EventId>,
-    /// Whether the event is rare enough to be logged.
+    /// Whether the event also belongs in the node's log. This is set for rare events, such as an election, a recovery
+    /// or a disk error.
     pub note: bool,
     pub kind: EventKind,
 }
@@ -131,7 +132,8 @@ pub struct TappedFrame<'a> {
     pub sent: bool,
     pub at: Time,
     pub len: usize,
-    /// The first contiguous bytes of the frame.
+    /// The start of the frame, without its length prefix, as far as it is available in one memory buffer. A sent frame
+    /// may continue in further buffers or file ranges.
     pub head: &'a [u8],
     /// Returns the frame's bytes, up to the given length. May read files, so request only as many bytes as will be
     /// shown.
@@ -318,7 +320,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow_mut().conns.clear();
     }
 
-    /// Returns the outbox's ID counters, so that a restarted state machine can continue numbering from them.
+    /// Returns the counters from which the state machine allocates event IDs, connection IDs and tokens. A restarted
+    /// state machine continues from them, so that it does not reuse an ID.
     pub fn numbering(&self) -> Numbering {
         self.0.state.borrow().outbox.numbering()
     }
@@ -329,8 +332,9 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         read(&state.machine, &state.disk, self.0.clock.now())
     }
 
-    /// Calls `change` on the state machine, performs the resulting outputs, and returns the result of `change`. For
-    /// changes that are not inputs, such as draining a client's queues.
+    /// Calls `change` with mutable access to the state machine and returns its result. Any outputs that it causes, such
+    /// as sends, are performed before this returns. Use it to call the state machine's methods directly, for example to
+    /// send or poll records.
     pub fn with<R>(&self, change: impl FnOnce(&mut M, &mut Ctx<'_>) -> R) -> R {
         let mut state = self.0.state.borrow_mut();
         let now = self.0.clock.now();
@@ -565,8 +569,11 @@ fn with(conns: &HashMap<ConnId, Rc<Conn>>, conn: ConnId, change: impl FnOnce(&Co
     }
 }
 
-/// A drop guard that stops the driver if the state machine panics while handling an input; otherwise tokio would keep
-/// running the driver's other tasks. On success the guard is passed to `mem::forget` instead of being dropped.
+/// A guard that stops the driver if the state machine panics while handling an input. Without it, tokio would keep
+/// running the driver's other tasks.
+///
+/// Dropping the guard signals the panic, so the caller must pass it to `mem::forget` when the input was handled
+/// normally.
 struct OnPanic<'a>(&'a Notify, &'a Cell<bool>);
 
 impl Drop for OnPanic<'_> {

@@ -15,12 +15,13 @@ use super::{
     throttle::{self, Category},
 };
 
-/// The length of the startup phase, in which nodes open their ports at different times. During it, a refused connection
-/// is logged only if the peer has been unreachable for [`STARTUP_GRACE`].
+/// The period after a node starts during which its peers may not have opened their ports yet. In this period, a refused
+/// connection is logged only once the peer has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// The time that an outbound connection must have been waiting for its close by the state machine to count as a
-/// timeout. An earlier close may just mean that it is no longer needed.
+/// The minimum wait for a closed outbound connection to count as timed out. If the state machine closes a connection
+/// after waiting this long to connect or for a response, the peer is considered unreachable. An earlier close may only
+/// mean that the connection is no longer needed.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -28,7 +29,8 @@ pub(super) struct Peers {
     /// Whether to log unreachable peers. True for a server until it is asked to stop.
     pub(super) logging: bool,
     started: Instant,
-    /// One entry per voter or broker that was connected to.
+    /// The address and reachability of each controller or broker to which this node has opened a connection, by node
+    /// ID.
     known: HashMap<NodeId, Peer>,
 }
 
@@ -73,8 +75,9 @@ impl Peers {
         }
     }
 
-    /// Handles an outbound connection that broke for the reason `why`. The peer is treated as unreachable only if it
-    /// never responded on this connection; otherwise the next connection attempt decides.
+    /// Handles an outbound connection that broke for the reason `why`. Marks the peer as unreachable if the connection
+    /// was still waiting for its first response. A peer that has already responded is marked only if a later connection
+    /// fails too.
     pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
         if !conn.responded.get() && conn.waiting_since.get().is_some() {
             self.failed(conn, &format!("the connection ended before the first response: {why}"), true);
