@@ -17,14 +17,14 @@ use crate::{
 /// The maximum number of log bytes replayed in one step, so that the broker keeps serving requests during a load.
 const REPLAY_BYTES: usize = 1 << 20;
 
-/// A group or transaction coordinator, as the broker that hosts it sees it. The trait gives generic broker code access
-/// to the coordinator's state and actions.
+/// The interface through which the broker runs a group or transaction coordinator, so that both share the code that
+/// loads and appends to their logs.
 pub(super) trait Coordinator: CoordinatorShard {
     /// Returns the coordinator's runtime and the broker's metadata image.
     fn runtime(broker: &mut Broker) -> (&mut CoordinatorRuntime<Self>, &MetadataImage);
 
-    /// Carries out an action that this kind of coordinator requested, such as sending a response. Log appends are
-    /// handled by the shared code instead.
+    /// Performs an action specific to this kind of coordinator, such as sending a response. Log appends never arrive
+    /// here, because `Broker::drive_coordinator` performs them for every coordinator.
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Self::Effect);
 }
 
@@ -118,7 +118,8 @@ impl Broker {
         }
     }
 
-    /// Returns the replica key for a partition of the coordinator's topic.
+    /// Returns the (topic ID, partition) key of a partition of coordinator `S`'s internal topic, or `None` if that
+    /// topic does not exist.
     fn key_of<S: Coordinator>(&self, partition: i32) -> Option<PartitionKey> {
         self.image.topic_id(S::TOPIC).map(|topic_id| PartitionKey { topic_id, partition })
     }

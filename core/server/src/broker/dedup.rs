@@ -3,14 +3,16 @@
 
 use std::collections::BTreeMap;
 
-/// Assigns indexes to topics and their partitions in order of first appearance.
+/// Detects repeated topics and partitions in a request. It numbers each one in order of first appearance, and gives a
+/// repeated one the same number again.
 #[derive(Debug)]
 pub struct Deduplicator<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// The position of a partition in a deduplicated list: the index of its topic, and its index within that topic. An
-/// index equal to the current length of its list means that the entry is new.
+/// The position of a partition in a deduplicated request: the index of its topic, and its index within that topic. On
+/// the first appearance of a topic or partition, its index is one past the last one assigned, so the caller appends it
+/// to its list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub topic: usize,

@@ -35,9 +35,9 @@ impl Api for DescribeTopicPartitionsRequest {
     }
 }
 
-/// Validates a DescribeTopicPartitions request. Its pagination cursor must not have a negative partition and, if topics
-/// are listed, must name one of them. Without a cursor, an empty topic name fails with UNKNOWN_SERVER_ERROR, as in
-/// Kafka (`DescribeTopicPartitionsRequestHandler`).
+/// Validates a DescribeTopicPartitions request, as Kafka does (`DescribeTopicPartitionsRequestHandler`). Returns
+/// INVALID_REQUEST if the pagination cursor has a negative partition, or if the request lists topics and the cursor's
+/// topic is not among them. Returns UNKNOWN_SERVER_ERROR if there is no cursor and a topic name is empty.
 fn check(request: &DescribeTopicPartitionsRequest) -> Result<(), ErrorCode> {
     let named = |name: &str| request.topics.iter().any(|t| t.name == name);
     match &request.cursor {

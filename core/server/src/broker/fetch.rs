@@ -101,8 +101,8 @@ impl Broker {
         }
     }
 
-    /// Responds to a Fetch request with the top-level `error` and the given `session_id`. `asked` holds the requested
-    /// partitions, which are also listed with the error in versions that use topic names
+    /// Fails a whole Fetch request, responding with the top-level `error` and `session_id`. In versions that identify
+    /// topics by name, the response also repeats the error for each requested partition in `asked`
     /// (`FetchRequest.getErrorResponse`).
     fn fetch_failed(
         &mut self,

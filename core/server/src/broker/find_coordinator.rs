@@ -119,8 +119,8 @@ impl Broker {
         }
     }
 
-    /// The definition of `__transaction_state`. Transaction state must not be lost, so it sets a minimum ISR and
-    /// disables unclean elections (`TransactionStateManager.transactionTopicConfigs`).
+    /// Returns the CreateTopics entry for `__transaction_state`. It sets `min.insync.replicas` and disables unclean
+    /// elections, because transaction state must not be lost (`TransactionStateManager.transactionTopicConfigs`).
     fn transaction_state_topic(&self) -> CreatableTopic {
         let config = &self.config;
         CreatableTopic {

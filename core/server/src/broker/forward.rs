@@ -48,9 +48,9 @@ impl Broker {
         self.forward_some(ctx, asked, LocalResults::new());
     }
 
-    /// Forwards a client's request to the controller, possibly without the config resources that the broker already
-    /// handled. `asked.frame` is the request to forward, and `asked.body` is the client's original. `answered` holds
-    /// the broker's own results, which are merged into the response.
+    /// Forwards a client's request to the controller. The broker may already have handled some resources of a config
+    /// change: `answered` holds those results, which are later merged into the response. In that case `asked.frame`
+    /// must contain only the remaining resources, while `asked.body` is still the client's original request.
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
         let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
@@ -77,9 +77,9 @@ impl Broker {
         self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
-    /// Handles the controller's response to a forwarded client request, and passes the result on to the client.
-    /// `question` is the Envelope request, which is retried if the node was not the active controller or the response
-    /// was malformed (`envelope` is `None`).
+    /// Passes the controller's response to a forwarded request on to the client. `envelope` is that response, or `None`
+    /// if it was malformed. If it was malformed or reports NOT_CONTROLLER, resends the Envelope request `question`
+    /// instead.
     pub(super) fn handle_envelope_response(
         &mut self,
         ctx: &mut Ctx,
@@ -118,8 +118,9 @@ impl Broker {
         Some(())
     }
 
-    /// Responds to a partly forwarded config change when forwarding failed. Resources that the broker handled itself
-    /// keep their results, and all others get `error`.
+    /// Responds to a config change after forwarding part of it to the controller has failed. Resources that the broker
+    /// handled itself keep their results, and all others get `error`. Returns `Err`, without responding, if the
+    /// original request cannot be decoded.
     fn reject_merged<R: AlterRequest>(
         &mut self,
         ctx: &mut Ctx,
@@ -134,8 +135,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Passes the controller's DescribeQuorum response on to the client, or an error if it was malformed (`response` is
-    /// `None`). Retries the request `question` if the node was not the quorum leader.
+    /// Passes the controller's DescribeQuorum response on to the client. If the response says that the node is not the
+    /// quorum leader, resends the request `question` instead. If it was malformed (`response` is `None`), the client
+    /// gets UNKNOWN_SERVER_ERROR.
     pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,
@@ -182,7 +184,8 @@ impl Broker {
     }
 }
 
-/// Builds a DescribeQuorum frame from the client's body and a new header.
+/// Builds the frame that forwards a client's DescribeQuorum request to the controller: a new header, followed by the
+/// client's unchanged `body`.
 fn relayed(version: i16, correlation_id: i32, body: Bytes) -> Vec<Part> {
     let mut head = BytesMut::new();
     head.extend_from_slice(&ApiKey::DescribeQuorum.code().to_be_bytes());

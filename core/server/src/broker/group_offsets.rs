@@ -211,8 +211,8 @@ impl Broker {
         self.conns.respond::<OffsetDeleteRequest>(ctx, reply, &response);
     }
 
-    /// Looks up a topic and fills in `name` from `id` if `by_id` is set, or else `id` from `name`. Returns `None` if
-    /// the topic is unknown.
+    /// Completes a topic's name and ID from the metadata. If `by_id` is set, looks up `id` and overwrites `name`.
+    /// Otherwise looks up `name` and overwrites `id`. Returns `None` if the topic is unknown.
     fn resolve(&self, by_id: bool, name: &mut String, id: &mut Uuid) -> Option<()> {
         if by_id {
             name.clone_from(&self.image.topic_by_id(*id)?.name);
@@ -223,10 +223,11 @@ impl Broker {
     }
 }
 
-/// Reorders a response's (topic, partition results) pairs so that unauthorized and unknown partitions come first and
-/// each topic is listed once, as Kafka does (`OffsetCommitResponse.Builder.merge`,
-/// `OffsetDeleteResponse.Builder.merge`). `error_code` returns a partition result's error code, and a topic without
-/// partitions counts as unknown. If nothing was rejected, the order is unchanged.
+/// Reorders the (topic, partition results) pairs of a response to match Kafka (`OffsetCommitResponse.Builder.merge`,
+/// `OffsetDeleteResponse.Builder.merge`). `error_code` extracts the error code from a partition result.
+///
+/// If any partition is unauthorized or unknown, those partitions move to the front and repeated topics are merged. A
+/// topic without partitions counts as unknown. Otherwise `topics` is returned unchanged.
 fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

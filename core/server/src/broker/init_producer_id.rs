@@ -32,8 +32,8 @@ pub struct ProducerIds {
     left: i32,
     waiting: VecDeque<(Reply, Time)>,
     asked: bool,
-    /// Whether the transaction coordinator needed a producer ID after the allocated range ran out, so that a new range
-    /// must be requested from the controller.
+    /// Whether the transaction coordinator found the current block of producer IDs exhausted. If so, the broker must
+    /// request a new block from the controller.
     wanted: bool,
     retry_at: Option<Time>,
 }

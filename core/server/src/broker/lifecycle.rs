@@ -33,8 +33,8 @@ pub struct Lifecycle {
     /// fenced again keeps serving requests (Kafka: `BrokerServer.startup` opens its sockets after
     /// `initialUnfenceFuture`).
     listening: bool,
-    /// Whether the broker's heartbeats report its log directory as offline, which they do so that the controller moves
-    /// leadership away from a full disk.
+    /// Whether heartbeats report the log directory as offline because the disk is full. The report makes the controller
+    /// move leadership to other brokers.
     reports_full_disk: bool,
     next_at: Time,
     retry_ms: u64,

@@ -84,9 +84,9 @@ impl Api for ListOffsetsRequest {
 }
 
 impl Broker {
-    /// Looks up the offset for the timestamp that `asked` gives for one partition, or returns `Ok(None)` if there is
-    /// none (`Partition.fetchOffsetForTimestamp`). A consumer (`replica_id` -1) sees only offsets below the high
-    /// watermark, or below the last stable offset if `read_committed` is set.
+    /// Performs the ListOffsets lookup for one partition, whose index and timestamp are in `asked`
+    /// (`Partition.fetchOffsetForTimestamp`). Returns `Ok(None)` if no offset matches. A consumer (`replica_id` -1) can
+    /// see the log only up to the high watermark, or up to the last stable offset if `read_committed` is set.
     fn fetch_offset_for_timestamp(
         &self,
         disk: &dyn Disk,
@@ -152,8 +152,8 @@ fn error_response(asked: Vec<ListOffsetsTopic>) -> ListOffsetsResponse {
     ListOffsetsResponse { topics: asked.into_iter().map(topic).collect(), ..Default::default() }
 }
 
-/// Groups the partitions by topic and removes duplicates. The flag is true for a partition that was listed more than
-/// once, which the caller rejects (`ListOffsetsRequest.duplicatePartitions`).
+/// Groups a ListOffsets request's partitions by topic name, listing each partition once. Each partition is paired with
+/// `true` if the request repeated it, so that the caller can reject it (`ListOffsetsRequest.duplicatePartitions`).
 fn by_partition(asked: Vec<ListOffsetsTopic>) -> Vec<(String, Vec<(ListOffsetsPartition, bool)>)> {
     let (mut topics, mut once) = (Vec::<(String, Vec<_>)>::new(), Deduplicator::default());
     for ListOffsetsTopic { name, partitions } in asked {

@@ -25,8 +25,9 @@ use super::{
 };
 use crate::replica::{PartitionKey, partition::Partition};
 
-/// The maximum length of a `topic-partition` name. It leaves space for the ID and suffix of a future log's directory
-/// name, which must fit in 255 characters (`ReplicaManager.alterReplicaLogDirs`).
+/// The maximum length of a `topic-partition` name in AlterReplicaLogDirs. While Kafka moves a replica, it adds an ID
+/// and a suffix to this name, and the resulting directory name must fit in 255 characters
+/// (`ReplicaManager.alterReplicaLogDirs`).
 const LONGEST_NAME: usize = 215;
 
 impl Api for DescribeLogDirsRequest {
