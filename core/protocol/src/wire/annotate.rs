@@ -89,7 +89,8 @@ struct Walk<'a> {
     reader: Reader<'a>,
     notes: Vec<Note>,
     path: String,
-    /// Whether the current topic is `__cluster_metadata`.
+    /// Whether the records being annotated belong to the `__cluster_metadata` topic. If so, their values are decoded as
+    /// metadata records.
     metadata: bool,
 }
 

@@ -213,9 +213,9 @@ impl ApiKey {
         })
     }
 
-    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. These are the
-    /// advertised versions, except that brokers also accept the telemetry APIs. As in Kafka, those are not advertised
-    /// because no metrics are collected (KIP-714).
+    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. This equals
+    /// `advertised`, except for the two telemetry APIs (KIP-714). A broker accepts those but, like a Kafka broker that
+    /// collects no client metrics, does not advertise them.
     pub fn served(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         match (self, listener) {
             (Self::GetTelemetrySubscriptions | Self::PushTelemetry, Listener::Broker) => self.versions(),
@@ -391,8 +391,8 @@ mod tests {
         assert_eq!(ApiKey::all_advertised(Listener::Controller).count(), CONTROLLER_APIS.len());
     }
 
-    /// APIs that Kafka serves and the lab does not, as documented in `fidelity`: the newer group types and multiple log
-    /// directories.
+    /// The APIs that Apache Kafka advertises and Kafka Lab does not. Most belong to the newer group types or to
+    /// multiple log directories. The `fidelity` module documents these differences.
     #[rustfmt::skip]
     const MISSING: &[ApiKey] = &[
         ApiKey::ConsumerGroupHeartbeat, ApiKey::ConsumerGroupDescribe,

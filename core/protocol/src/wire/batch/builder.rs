@@ -68,8 +68,8 @@ impl BatchBuilder {
         self
     }
 
-    /// Sets the producer ID, epoch and base sequence in place, unlike [`Self::producer`]. A producer calls this when it
-    /// drains a queued batch.
+    /// Sets the producer ID, producer epoch and base sequence, like [`Self::producer`] but without consuming the
+    /// builder. A producer calls this just before it first sends a batch.
     pub fn set_producer(&mut self, producer_id: i64, producer_epoch: i16, base_sequence: i32) {
         (self.producer_id, self.producer_epoch, self.base_sequence) = (producer_id, producer_epoch, base_sequence);
     }
@@ -86,7 +86,8 @@ impl BatchBuilder {
         self
     }
 
-    /// Sets the base offset and leader epoch, for batches that no leader appends (snapshots, tests).
+    /// Sets the batch's base offset and leader epoch. A partition leader normally assigns both on append, so only
+    /// snapshots and tests need this.
     #[must_use]
     pub fn at(mut self, base_offset: i64, leader_epoch: i32) -> Self {
         (self.base_offset, self.leader_epoch) = (base_offset, leader_epoch);

@@ -51,7 +51,8 @@ pub enum BatchError {
     Decompress { codec: &'static str, why: String },
     #[error("the records unfold to more than {limit} bytes")]
     TooLarge { limit: usize },
-    /// A record's length varint is longer than five bytes. Kafka has no error code for this.
+    /// A record's length prefix is invalid, because its varint does not end within five bytes. Kafka has no specific
+    /// error code for this.
     #[error("a record's length does not end")]
     EndlessLength,
     #[error("malformed record: {0}")]
@@ -191,7 +192,7 @@ mod tests {
         assert_eq!(found[2], Err(BatchError::Incomplete { have: 50, need: HEADER_LEN }));
     }
 
-    /// A huge count in a few bytes is rejected without allocating for it.
+    /// Checks that a short record that claims two billion headers is rejected without allocating memory for them.
     #[test]
     fn hostile_counts_take_no_memory() {
         let mut body = bytes::BytesMut::new();

@@ -10,12 +10,12 @@ use super::invalid;
 
 const MAGIC: [u8; 2] = [0x1f, 0x8b];
 const DEFLATE: u8 = 8;
-/// The largest window of deflate, 32 KiB.
+/// The base-2 logarithm of the largest deflate window, which is 32 KiB.
 const WINDOW_BITS: u8 = 15;
 /// The size of the inflater's input buffer.
 const CHUNK_BYTES: usize = 8192;
-/// The number of bytes, counting the trailer, that may follow a gzip member's data without Java's `GZIPInputStream`
-/// looking for another concatenated member.
+/// The decoder looks for another concatenated gzip member only if more than this many bytes follow the current member's
+/// compressed data. The count includes the 8-byte trailer. Java's `GZIPInputStream` uses the same threshold.
 const NO_ROOM_FOR_MEMBER: usize = 26;
 
 pub(in super::super) struct GzipDecoder<'a> {
@@ -23,8 +23,8 @@ pub(in super::super) struct GzipDecoder<'a> {
     inflate: Inflate,
     crc: Crc,
     done: bool,
-    /// The number of bytes at the start of `rest` that Java's `Inflater` would already have buffered. Tracked so that
-    /// errors surface in the same read as in Java.
+    /// The number of unread bytes in the current input chunk, which is at the start of `rest`. Input is passed to the
+    /// inflater in the same chunks as in Java, so that corrupt data fails in the same `read` call.
     chunk_left: usize,
 }
 
@@ -58,8 +58,9 @@ impl<'a> GzipDecoder<'a> {
 }
 
 impl GzipDecoder<'_> {
-    /// Decompresses into `buf`, and returns the number of bytes written and the stream status. Input is consumed in the
-    /// same chunks as by Java's `Inflater.inflate`. Output produced before an error in the same call is lost.
+    /// Decompresses the next bytes into `buf`. Returns the number of bytes written and the inflater's status, which
+    /// tells whether the gzip member has ended. Like Java's `Inflater.inflate`, it takes input one chunk at a time, and
+    /// an error discards any output of the same call.
     fn inflate(&mut self, buf: &mut [u8]) -> io::Result<(usize, Status)> {
         let mut filled = 0;
         loop {
@@ -99,7 +100,8 @@ impl Read for GzipDecoder<'_> {
     }
 }
 
-/// Length of the header of a member (RFC 1952).
+/// Validates the gzip member header at the start of `bytes` and returns its length (RFC 1952). Fails if the header is
+/// invalid or truncated.
 fn header_len(bytes: &[u8]) -> io::Result<usize> {
     const HEADER_CRC: u8 = 2;
     const EXTRA: u8 = 4;

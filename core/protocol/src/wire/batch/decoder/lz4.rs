@@ -9,7 +9,8 @@ use super::invalid;
 
 const MAGIC: u32 = 0x184D_2204;
 const NOT_COMPRESSED: u32 = 1 << 31;
-/// The maximum expansion ratio of a block: one byte can lengthen a match by at most 255.
+/// An upper bound on the ratio of an LZ4 block's decompressed size to its compressed size. Each input byte adds at most
+/// 255 bytes of output.
 const MAX_EXPANSION: usize = 256;
 
 pub(in super::super) struct Lz4Decoder<'a> {

@@ -27,8 +27,9 @@ pub(super) enum Decoder<'a> {
 }
 
 impl<'a> Decoder<'a> {
-    /// Creates a decompressor for `packed`, a batch's compressed records. It reads as much up front as Java does
-    /// (`Compression.wrapForInput`), so that invalid data fails at the same point.
+    /// Creates a decompressor for `packed`, a batch's records compressed with `codec`. Fails if the start of the data,
+    /// such as the gzip header, is invalid. It checks as much at this point as Kafka's `Compression.wrapForInput` does,
+    /// so that both report an error at the same step.
     pub(super) fn new(codec: Codec, packed: &'a [u8]) -> Result<Self, BatchError> {
         let decoder = match codec {
             Codec::None => Ok(Self::None(packed)),

@@ -8,8 +8,8 @@ use super::invalid;
 /// The magic bytes of the xerial framing, which the Java client puts around snappy blocks. librdkafka writes this
 /// framing too, and also reads raw blocks.
 pub(in super::super) const XERIAL_MAGIC: &[u8; 8] = b"\x82SNAPPY\0";
-/// The length of the xerial header: the magic bytes and two version numbers. The first stream's versions are not
-/// checked.
+/// The length in bytes of the header that snappy-java (xerial) writes before a stream: the magic bytes and two version
+/// numbers. The decoder does not check the versions in the first header.
 const HEADER_LEN: usize = 16;
 
 pub(in super::super) struct SnappyDecoder<'a> {
