@@ -17,8 +17,8 @@ use anyhow::{Context, Result, bail, ensure};
 /// or type.
 type Names = BTreeMap<String, BTreeSet<String>>;
 
-/// Checks that no released name has disappeared. With `--record`, which is a step of each release, adds the current
-/// names to the lists instead.
+/// Runs `cargo xtask compat`, which fails if a CLI command, flag or public Rust path of an earlier release no longer
+/// exists. With `--record`, a step of each release, it instead adds the current ones to the lists in `xtask/compat`.
 pub fn compat(args: &[String]) -> Result<()> {
     let is_recording = match args {
         [] => false,
@@ -52,8 +52,8 @@ pub fn check(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Returns (file that lists the released names, names that exist now), first for the CLI commands of `binary` and then
-/// for the public Rust paths.
+/// Collects the public names that exist now: first the CLI commands and flags of `binary`, then the public Rust paths.
+/// Each set is returned with the path of the file that lists its released names.
 fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
     let list = |name: &str| crate::root().join("xtask/compat").join(name);
     Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])

@@ -74,7 +74,8 @@ fn check_archive(sh: &Shell, archive: &Path) -> Result<()> {
     check_program(&empty.path().join("kafka-lab"))
 }
 
-/// Installs the last commit from a git URL, as a user would.
+/// Installs the `HEAD` commit with `cargo install --git` into a temporary directory, as a user would, and checks that
+/// the installed binary works.
 fn check_install(sh: &Shell) -> Result<()> {
     let (empty, url) = (tempfile::tempdir()?, format!("file://{}", crate::root().display()));
     let (root, commit) = (empty.path(), cmd!(sh, "git rev-parse HEAD").quiet().read()?);

@@ -39,7 +39,7 @@ pub struct Outcome {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Received {
     Answer(Value),
-    /// No response, as requested with `acks=0`.
+    /// The broker sent no response, which is correct for a Produce request with `acks=0`.
     Nothing,
     Closed,
     Silence,

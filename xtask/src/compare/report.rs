@@ -20,7 +20,7 @@ use super::{
 pub struct Finding {
     pub seed: u64,
     pub api: String,
-    /// The preceding requests needed to reproduce it.
+    /// The requests that must be sent before `request` to reproduce the difference, as text.
     pub before: Vec<String>,
     pub request: String,
     /// The request as a line for a regression test in `core/testdata/answers`, or `None` if that syntax cannot express
@@ -42,7 +42,8 @@ struct Counts {
     requests: u64,
     batches: u64,
     by_api: BTreeMap<String, u64>,
-    /// Count and total duration of each activity.
+    /// The number of occurrences and the total duration of each timed activity, such as an API's requests or a round's
+    /// setup, by name. Printed in the verbose report.
     spent: BTreeMap<String, (u64, Duration)>,
     /// The number of times that each known difference occurred, by its index in `Report::rows`.
     known: BTreeMap<usize, u64>,

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 /// The schema of a Kafka request or response message.
 #[derive(Debug)]
 pub struct Message {
-    /// The name without the `Request` or `Response` suffix.
+    /// The API's name, such as `Fetch`: the message's name without its `Request` or `Response` suffix.
     pub name: String,
     pub flexible: Versions,
     pub fields: Arc<Vec<Field>>,
@@ -23,7 +23,8 @@ pub struct Field {
     pub nullable: Versions,
     pub tagged: Versions,
     pub tag: u32,
-    /// The flexible versions, if they differ from the message's.
+    /// The versions in which this field uses the flexible (compact) encoding. `None` means the same versions as its
+    /// message.
     pub flexible: Option<Versions>,
     pub default: Option<String>,
     /// The schema's `entityType`, such as `topicName`, `groupId` or `brokerId`.

@@ -25,9 +25,9 @@ const BATCHES: usize = 200;
 /// The kind of requests that one round of differential testing sends. The round's seed determines it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoundKind {
-    /// Requests for all APIs that both sides support.
+    /// A random mix of requests for all the APIs that both Apache Kafka and Kafka Lab support.
     Mixed,
-    /// Record batches, mostly malformed.
+    /// Only Produce requests, most of which carry a malformed record batch.
     Batches,
     /// Requests for APIs that Kafka Lab does not implement. They change state only on Apache Kafka, so they are not
     /// mixed with other requests.

@@ -19,7 +19,8 @@ pub enum Value {
     Text(Vec<u8>),
     Bytes(Vec<u8>),
     Uuid([u8; 16]),
-    /// Records to encode. Decoded records are a [`Value::Array`] of strings.
+    /// The record batches of a request, not yet encoded. The batches of a decoded response are instead a
+    /// [`Value::Array`] with one description string per batch.
     Batches(Vec<Batch>),
     Array(Vec<Self>),
     /// One value for each field of the schema, including fields that the version lacks.
@@ -94,7 +95,8 @@ impl Value {
         }
     }
 
-    /// Sets every records field to these batches.
+    /// Sets every field of type `records` in this struct to `batches`, including those in nested arrays of structs.
+    /// `fields` is the struct's schema.
     pub fn set_records(&mut self, fields: &[Field], batches: &[Batch]) {
         let Self::Struct(values) = self else { return };
         for (field, value) in fields.iter().zip(values) {

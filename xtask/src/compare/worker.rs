@@ -17,8 +17,8 @@ use super::{
     value::Value,
 };
 
-/// The maximum number of replays spent on dropping earlier requests while minimizing the sequence that reproduces a
-/// difference.
+/// The most times that a request sequence is replayed with some of its earlier requests removed, in the search for the
+/// shortest sequence that still reproduces a difference.
 const ROUNDS: usize = 16;
 const MAX_SHRINK_REQUESTS: usize = 300;
 
@@ -247,9 +247,9 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Returns `requests` with the last one simplified as far as it still produces a difference with the signature
-    /// `kind`. All attempts share the same topics and groups and may affect each other, so the caller must verify the
-    /// result on fresh ones.
+    /// Simplifies the last of `requests` as far as possible while the clusters' responses to it still differ in the
+    /// same way, identified by the signature `kind`. Returns the whole sequence. All attempts share the same topics and
+    /// groups and may affect each other, so the caller must verify the result on fresh ones.
     fn simplest(&mut self, requests: &[Request], kind: &str) -> Result<Vec<Request>> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
         self.prepare()?;

@@ -42,15 +42,17 @@ fn read(directory: &Path) -> Result<Names> {
     Ok(names)
 }
 
-/// An item, with the JSON of the crate in which its ids are valid.
+/// An item of rustdoc's JSON output (`json`), together with the JSON of its whole crate (`krate`), which is needed to
+/// resolve the ids that the item refers to.
 #[derive(Clone, Copy)]
 struct Item<'a> {
     krate: &'a Value,
     json: &'a Value,
 }
 
-/// The members of a module or type, keyed by (name, whether it is a function, constant, static or macro). A member is
-/// `None` if it comes from outside the workspace.
+/// The members of a Rust module or type. The key is the member's name and a flag that is true for a function, constant,
+/// static or macro, since these may share a name with a type or module. The value is `None` if the member is defined
+/// outside the workspace.
 type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
 
 struct Workspace<'a> {
@@ -70,7 +72,8 @@ impl<'a> Workspace<'a> {
         Self { definitions }
     }
 
-    /// Resolves an id of `krate`, which may refer to an item of another crate.
+    /// Returns the item that `id` refers to in the rustdoc JSON `krate`, even if another workspace crate defines it.
+    /// Returns `None` if it is not found in the workspace.
     fn item(&self, krate: &'a Value, id: &Value) -> Option<Item<'a>> {
         let id = id.to_string();
         let local = krate["index"].get(&id).map(|json| Item { krate, json });
@@ -138,7 +141,8 @@ fn definition_key(summary: &Value) -> String {
     format!("{} {}", summary["kind"], summary["path"])
 }
 
-/// Whether the item is outside the namespace of modules and types, so that it can share a name with one of them.
+/// Whether the rustdoc `item` is a function, constant, static or macro. Rust allows these to have the same name as a
+/// module or type.
 fn is_value(item: Item) -> bool {
     ["function", "constant", "static", "macro"].iter().any(|kind| item.json["inner"].get(kind).is_some())
 }
@@ -149,8 +153,9 @@ mod tests {
 
     use super::*;
 
-    /// Uses the rustdoc JSON of a crate `facade` that contains `pub use inner::*; pub use inner::New as Old; pub mod
-    /// hidden {}`.
+    /// Checks that a re-exported item keeps its members, and that an explicit item shadows a glob import. The input is
+    /// the rustdoc JSON of a crate `facade` that contains `pub use inner::*; pub use inner::New as Old; pub mod hidden
+    /// {}`.
     #[test]
     fn reexports_keep_their_members_unless_they_are_shadowed() {
         let module = |name, items: &[u32]| json!({ "name": name, "inner": { "module": { "items": items } } });
