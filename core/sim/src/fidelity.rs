@@ -13,7 +13,7 @@ use lab_runtime::seam::Listener;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Simplification {
     pub area: Area,
-    /// A description of the lab's behavior and of Kafka's.
+    /// The description of the difference: what Kafka Lab does, and what Apache Kafka does instead.
     pub text: &'static str,
 }
 
@@ -284,8 +284,9 @@ pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)>
     MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES)).iter().map(|(apis, text)| (apis.as_str(), *text))
 }
 
-/// Parses `table`, the `|`-separated text of `known_differences.txt`, into (comma-separated API names, description)
-/// pairs. Adjacent rows with the same description are merged, and any `:condition` after an API name is dropped.
+/// Parses `table`, the contents of `known_differences.txt`, into pairs of API names (comma-separated) and the
+/// description of how their responses differ from Kafka's. Adjacent rows with the same description are merged. A
+/// qualifier after an API name, as in `Fetch:no-id`, is dropped.
 fn merge_rows(table: &str) -> Vec<(String, &str)> {
     let rows = table.lines().filter(|line| !line.starts_with('#'));
     let rows: Vec<(&str, &str)> =

@@ -46,8 +46,8 @@ impl Expr {
         self.value(&Scope { budget: Budget::default(), ..scope.clone() })
     }
 
-    /// Evaluates this expression as part of a larger one. Unlike `eval`, it draws on the work limit that remains in
-    /// `scope` instead of starting with a new one.
+    /// Evaluates this expression as part of a larger one. Its cost counts towards the larger expression's work limit in
+    /// `scope`, whereas `eval` starts a new count.
     pub(super) fn value(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
         eval_object(self, scope).map(Object::plain)
     }

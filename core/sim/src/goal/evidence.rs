@@ -28,8 +28,8 @@ pub struct Evidence {
     pub learner: Learner,
     /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
     seen: u64,
-    /// The watched `held(...)` conditions, keyed by their structure. Each has the history of its value as (time of
-    /// change, new value).
+    /// The conditions of the `held(condition, duration)` calls being tracked, keyed by a text form of each condition.
+    /// Each is stored with the times at which it became true or false.
     held: BTreeMap<String, (Expr, Vec<(Time, bool)>)>,
 }
 
@@ -164,8 +164,9 @@ impl Evidence {
         found.map_or(Value::None, |h| Value::Int(h.partition.isr.len() as i64))
     }
 
-    /// Returns the leader epoch in which `leader` appended this offset, or `none` if the append was not observed. Only
-    /// appends by `leader` count, because another broker may also consider itself the leader.
+    /// Returns the leader epoch in which the broker `leader` appended `offset` to `partition`, or `Value::None` if no
+    /// such append was observed. Other brokers' appends are ignored, because a stale leader may have written the same
+    /// offset.
     pub(super) fn appended_epoch(&self, partition: &TopicPartition, leader: i32, offset: i64) -> Value {
         let covers = |fact: &&Fact| {
             fact.name == "Appended"

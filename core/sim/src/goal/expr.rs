@@ -14,7 +14,7 @@ pub(super) enum Node {
     Int(i64),
     Text(String),
     List(Vec<Expr>),
-    /// A variable, or a property of the cluster.
+    /// An identifier, which refers to a variable or else to a property of the cluster, such as `brokers`.
     Name(String),
     /// A bare word in an event pattern, such as `isr` in `kind: isr`. It names a variable if one exists, and is a
     /// string literal otherwise.

@@ -37,16 +37,17 @@ impl Fact {
 /// to derive it from trace events.
 pub(super) struct FactType {
     pub name: &'static str,
-    /// The field names, besides `at_ms` and `at_us`, which every fact has. Topic fields hold strings; partition, node
-    /// and offset fields hold numbers.
+    /// The names of this event's fields. `at_ms` and `at_us` are not listed, because every event has them. Topic fields
+    /// hold strings; partition, node and offset fields hold numbers.
     pub fields: &'static [&'static str],
-    /// Converts a trace event to facts of this type and returns the fields of each. Most events yield none. The
-    /// `Evidence` argument is the history before the event.
+    /// Derives events of this type from a trace event, and returns the fields of each. The result is empty if the trace
+    /// event does not match. The `Evidence` argument is the history observed before it.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
-/// Defines `EVENTS`, the events that goal expressions can match. Each row gives an event's name, the trace events from
-/// which it is derived, and its fields. A row with `each` yields one event per item.
+/// Defines `EVENTS`, the table of events that goal expressions can match. Each row has the form `"Name": pattern => {
+/// field: value }`, where `pattern` matches the kind of a trace event. Adding `each item in items =>` before the fields
+/// produces one event per item.
 macro_rules! events {
     ($event:ident, $known:ident; $(
         $name:literal: $pattern:pat $(if $guard:expr)? => $(each $item:ident in $items:expr =>)? {

@@ -20,7 +20,7 @@ pub(super) struct Function {
     /// The minimum number of positional arguments; `most` is the maximum.
     pub least: usize,
     pub most: usize,
-    /// Number of leading arguments that are event patterns rather than values.
+    /// The number of leading arguments that are event patterns, such as `LeaderElected{}`, rather than values.
     pub patterns: usize,
     pub named: &'static [&'static str],
     pub gives: ReturnKind,
@@ -35,7 +35,8 @@ pub(super) enum ReturnKind {
     Cluster,
     /// The function returns the same type as its argument.
     Same,
-    /// An event if the argument is an event pattern, or a value if it is a list.
+    /// The function returns a recorded event if its argument is an event pattern, and a plain value if it is a list, as
+    /// `first` and `last` do.
     EventOrValue,
 }
 
@@ -185,8 +186,8 @@ impl<'a> Call<'_, 'a> {
         self.scope.budget.spend(work)
     }
 
-    /// Charges the cost of one scan of all recorded events against the evaluation's work limit, and fails if that is
-    /// exceeded. The cost is low so that a goal can still be evaluated late in a long session.
+    /// Charges one scan of all recorded events to the evaluation's work limit, and fails if the limit is exceeded. Each
+    /// event costs only a fraction of a unit, so that goals still evaluate once many events have accumulated.
     fn spend_on_facts(&self) -> Result<(), GoalError> {
         self.spend(self.evidence().facts.len() / 64)
     }
@@ -225,8 +226,9 @@ impl<'a> Call<'_, 'a> {
         Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &wanted)).collect())
     }
 
-    /// Implements `first` and `last`: returns one of the events that match the argument, or one item if the argument is
-    /// a list. `wanted` maps their count to the index to pick, or to `None` if there is none.
+    /// Implements the goal functions `first` and `last`. Returns one of the events that match the call's event pattern,
+    /// or one item of its list argument. `wanted` receives the number of candidates and returns the index to pick, or
+    /// `None` if there are none.
     fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.matching_facts(0)?;

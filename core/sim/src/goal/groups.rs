@@ -69,9 +69,10 @@ pub(super) fn offsets_partitions(view: &ClusterView) -> i32 {
     paths::of_topic(view, OFFSETS_TOPIC).len() as i32
 }
 
-/// Returns the milliseconds that the group's partitions spent without a consumer, summed over the partitions, from the
-/// start of observation to `until`. A partition counts only after it has had a consumer. Only members that report their
-/// own state, as simulated consumers do, are seen.
+/// Returns the total milliseconds for which the partitions of `group` had no consumer, between the start of observation
+/// and `until`. The time is summed over the partitions, and each counts only after it has first had a consumer.
+///
+/// Only consumers that report their assignments in the trace, as simulated ones do, are taken into account.
 pub(super) fn paused_ms(group: &str, until: Time, evidence: &Evidence) -> i64 {
     let mut readers: BTreeMap<String, Value> = BTreeMap::new();
     let start = evidence.marks.get("start").unwrap_or(&evidence.view);

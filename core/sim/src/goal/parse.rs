@@ -326,9 +326,9 @@ impl<'a> Parser<'a> {
         Ok(conditions)
     }
 
-    /// Parses the value of a condition in an event pattern, or of a named argument. An unquoted word, such as `isr` in
-    /// `kind: isr`, becomes a `Node::Bare`. Evaluation later treats that as a variable if one has that name, and
-    /// otherwise as a string.
+    /// Parses the value in an event pattern's condition (`kind: isr`) or in a named argument (`acks=all`). An unquoted
+    /// word becomes a `Node::Bare`, which evaluates to the variable of that name if there is one, and otherwise to a
+    /// string.
     fn operand(&mut self) -> Result<Expr, GoalError> {
         self.skip_whitespace();
         let at = self.at;
