@@ -14,28 +14,31 @@ pub const HOP_MS: f64 = 450.0;
 pub const ROUTINE_HOP_MS: f64 = 60.0;
 /// The factor by which simulated time runs faster than real time while no message is in flight.
 pub const WAITING: f64 = 10.0;
-/// The simulated time after a notable event during which messages are animated slowly, each taking `HOP_MS` on screen.
+/// How long playback stays slow after an action or a notable event, in simulated time. During this period, each message
+/// takes `HOP_MS` to cross the screen.
 pub const ATTENTION_MS: u64 = 600;
 /// How long a quiescent cluster may be idle before playback pauses itself.
 pub const IDLE_MS: u64 = 10_000;
-/// The simulated time, in microseconds, by which playback advances at once while no message is in flight. It is small
-/// enough that no send is missed.
+/// The largest step, in microseconds of simulated time, by which playback advances while no message is in flight. It is
+/// small enough that playback notices each new message before it arrives.
 const STRIDE_US: f64 = 1000.0;
 
 pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
 
-/// The computation budget of one animation frame. Work that does not fit is dropped, so that a slow page does not fall
-/// further behind.
+/// The maximum wall-clock time spent simulating in one animation frame. Simulated time that does not fit is not made up
+/// later, so a slow page simply plays more slowly.
 const FRAME_MS: f64 = 12.0;
 
 /// The pace of playback: how much wall-clock time a message takes to cross the screen, and how fast time passes between
 /// messages.
 pub(crate) struct Pace {
     speed: f64,
-    /// The speed-up over real time while no message is in flight. It is multiplied by `speed`.
+    /// The factor by which simulated time runs faster than real time while no message is in flight, at a playback
+    /// `speed` of 1.
     waiting: f64,
     hop_ms: f64,
-    /// The end of the slow period after a notable event. Later messages are animated faster, in `ROUTINE_HOP_MS`.
+    /// The simulated time until which messages are animated slowly, because a notable event has just happened. After
+    /// it, a message crosses the screen in `ROUTINE_HOP_MS`.
     attention_until: Time,
 }
 
@@ -44,8 +47,8 @@ impl Pace {
         Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
     }
 
-    /// Returns the pace for a lesson's diagram. At a `speed` of 1, time between messages passes in real time, so that
-    /// timers can be read, and every message takes `hop_ms` to cross the screen.
+    /// Returns the playback pace for a lesson's diagram. At a `speed` of 1, a message takes `hop_ms` of wall-clock time
+    /// to cross the screen. Between messages the simulation runs in real time, so that timers can be read.
     pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
         Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
     }
@@ -81,8 +84,8 @@ impl Pace {
     }
 }
 
-/// Returns the label that says how much slower messages, and how much faster waits, are shown than in real time at the
-/// playback `speed`.
+/// Returns a label that compares playback at `speed` with real time: how much slower a message in flight is shown, and
+/// how much faster the time between messages passes.
 pub fn badge(speed: f64) -> String {
     let times = |factor: f64| if factor >= 2.0 { format!("{factor:.0}") } else { format!("{factor:.1}") };
     format!("a 4 ms hop is shown ×{} slower, waiting ×{} faster", times(HOP_MS / 4.0 / speed), times(WAITING * speed))

@@ -88,7 +88,8 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     ids.into_iter().map(of).collect()
 }
 
-/// The sort key of a group: the position of its first consumer, so that a new group does not reorder the others.
+/// Returns the key by which the page orders the consumer group `id`: the index of its first consumer among all
+/// consumers, then the id. A new group therefore does not reorder the others.
 fn sort_key<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
     let first = view.consumers().position(|c| c.group_id.as_deref() == Some(id));
     (first.unwrap_or(usize::MAX), id)

@@ -82,7 +82,8 @@ pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
     is_silent.then(|| registration.fences_at.ms_since(view.at))
 }
 
-/// Whether a broker was restarted while its previous session is still open, so that the controller rejects it (KIP-631).
+/// Whether a restarted broker cannot register yet, because the controller still holds the session of its previous
+/// incarnation (KIP-631).
 pub(crate) fn is_unregistered(view: &ClusterView, broker: NodeId) -> bool {
     let process = view.node(broker).filter(|node| runs(node)).and_then(|node| node.broker.as_ref());
     let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());

@@ -1,7 +1,7 @@
 //! The colour and letter of a record key, which are the same in every scene and in the Sandbox.
 
-/// The colour index, as an ASCII digit, for record keys that start with each letter from A to Z. The indexes mostly
-/// cycle, with exceptions so that the keys of each built-in scenario get different colours.
+/// Maps the first letter of a record key, A to Z, to one of six colours, written as an ASCII digit. The digits mostly
+/// cycle. The exceptions ensure that the keys of each built-in scenario get different colours.
 const BY_INITIAL: &[u8; 26] = b"01234501234531234501234505";
 const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"];
 

@@ -18,12 +18,13 @@ pub struct LifecycleStage {
     pub event: Event,
 }
 
-/// The maximum number of causal links between an append and its Produce request.
+/// The maximum number of `cause` links to follow from an append event when looking for the Produce request that led to
+/// it.
 const MAX_CAUSE_DEPTH: usize = 4;
 
-/// Returns the lifecycle of record `id`, from buffering to consumption, as found in the event history `story`. The list
-/// is oldest first, and empty if the record was appended before `story` begins. `event` looks up events that `story`
-/// omits.
+/// Returns the stages that the record `id` has passed, from buffering to consumption, oldest first. `story` is the
+/// event history to search, and `event` looks up by ID an event that it omits. The list is empty if the record's append
+/// is not in `story`.
 pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -41,8 +42,9 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// Returns the producer's part of a record's lifecycle: buffering the record and sending its batch. `appended` is the
-/// index of the leader's append in the event history `story`, and `event` looks up events that `story` omits.
+/// Returns the stages of the record `id` in its producer, as far as they are known: `buffered`, then `sent`. `story` is
+/// the event history, and `appended` is the index of the leader's append in it. `event` looks up by ID an event that
+/// `story` omits.
 fn sent(
     id: &RecordId,
     story: &[Event],
@@ -76,8 +78,9 @@ fn sent(
     handed_over.into_iter().chain([LifecycleStage { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Follows the causes of the `appended` event back to its Produce request. Returns (producer's node id, id of the
-/// request's event). Causes are looked up among the events `before` it, then with `event`.
+/// Finds the Produce request that caused the append event `appended`. Returns (node ID of the producer, ID of the
+/// request's event). Each cause is searched for in the earlier events, `before`, and then with the lookup function
+/// `event`.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..MAX_CAUSE_DEPTH {
@@ -101,8 +104,9 @@ struct RecordTracker<'a> {
     /// Whether a later leader reused the offset for another record. Further events for that offset then concern the
     /// other record.
     replaced: bool,
-    /// The lifecycle stages already reported, which must not repeat. Holds an empty string for the record's commit, and
-    /// a group id for each group that committed an offset past it.
+    /// The commits that have already been reported as lifecycle stages, so that each appears only once. An empty string
+    /// stands for the high watermark passing the record. Any other entry is the id of a group that committed an offset
+    /// past it.
     seen: BTreeSet<String>,
 }
 

@@ -37,15 +37,16 @@ pub struct Strip {
     /// so that they line up.
     pub axis_end: i64,
     pub epochs: Vec<(i32, i64)>,
-    /// The base offsets of the newest segments, excluding the log's first.
+    /// The base offsets of the log's newest segments, newest first, at which segment boundaries are drawn. The log's
+    /// oldest segment is never included.
     pub segments: Vec<i64>,
     /// The (first, last) offsets, inclusive, of the records that were recently truncated from this log, if any.
     pub cut: Option<(i64, i64)>,
-    /// Whether the truncation may extend below the range in `cut`, because the view lists only a limited number of
-    /// truncated records.
+    /// Whether more records may have been truncated than the `cut` range shows, because the cluster view lists only a
+    /// limited number of them.
     pub cut_more: bool,
-    /// The log's newest records, with their tooltips. Empty unless the log is drawn so that the user can hover over
-    /// individual records.
+    /// The log's newest records, each with its tooltip. Empty if the log is drawn too small for the user to hover over
+    /// single records.
     pub tail: Vec<Record>,
     /// (offset, CSS colour class of its key) for each of the newest records, sorted by offset.
     pub colours: Vec<(i64, &'static str)>,
@@ -137,8 +138,8 @@ fn colour(record: &RecordView) -> (i64, &'static str) {
     (record.offset, KeyStyle::of(key).class)
 }
 
-/// Returns the half-open offset ranges that compaction has removed. Covers only the newest part of the log, for which
-/// the view lists every record.
+/// Returns the half-open offset ranges that compaction has removed from the replica `r`. Only recent offsets are
+/// covered, because the cluster view lists only a log's newest records.
 fn gaps(r: &ReplicaView) -> Vec<(i64, i64)> {
     let mut next = match r.tail.first() {
         Some(first) if r.tail.len() == RecordView::KEPT => first.offset,
