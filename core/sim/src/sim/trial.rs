@@ -23,8 +23,8 @@ const RESPONSE_TIMEOUT_MS: u64 = 5000;
 /// The maximum number of simulator steps in a scenario's trial run, which is a few seconds of work in a browser.
 const MOST_STEPS: usize = 400_000;
 
-/// The hint shown when a scenario fails its trial run and no single setting can be blamed. The fuzzer has never
-/// triggered it.
+/// The hint shown when a scenario from the cluster builder does not give a working cluster, and no single setting is
+/// found to be the cause. The fuzzer has never triggered it.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
 /// Tests that the scenario `text` gives a working cluster, by running it once without its scheduled faults. Returns a

@@ -47,8 +47,8 @@ impl WhatIf {
     }
 }
 
-/// Returns a copy of `actions` in which none overrides `setting`, given as `KEY=VALUE`. Any action that sets the same
-/// config, such as `kafka-configs --add-config`, gets the new value instead.
+/// Returns a copy of `actions` rewritten so that they cannot undo `setting`, which is given as `KEY=VALUE`. An action
+/// that sets the same config, such as `kafka-configs --add-config`, now sets it to `VALUE`.
 pub(super) fn override_in_actions(actions: &[(Time, Action)], setting: &str) -> Vec<(Time, Action)> {
     let setting = normalize(setting);
     let Some((key, new)) = setting.split_once('=') else { return actions.to_vec() };

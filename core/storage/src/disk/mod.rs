@@ -11,7 +11,7 @@ use thiserror::Error;
 
 pub use self::mem::MemDisk;
 
-/// The file to make durable when a state machine requests a disk sync with `Output::Sync`.
+/// The file that a sync request (`Output::Sync`) makes durable, identified by open handle or by path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SyncTarget {
     /// The contents of an open file.
@@ -54,13 +54,15 @@ pub trait Disk {
     fn append(&mut self, file: FileId, parts: &[&[u8]]) -> DiskResult<u64>;
     /// Reads up to `len` bytes from `position`, or fewer at the end of the file.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
-    /// Shortens the file to `len` bytes and changes its `generation`, which invalidates earlier slices of it. A power
-    /// loss may undo the truncation, but then also undoes any later file creation. Like Kafka, the log relies on the
-    /// file system journaling these operations in order.
+    /// Shortens the file to `len` bytes. This changes its `generation`, which invalidates every `FileSlice` taken
+    /// earlier.
+    ///
+    /// A power loss may undo the truncation. If so, it also undoes any file creation that followed, because the file
+    /// system journals these operations in order. The log relies on that order, as Kafka does.
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()>;
-    /// Pads the file with zeros to `len` bytes; a `len` of 0 removes the padding. The padding is invisible while the
-    /// file is open, but is part of the file when it is reopened after a crash. Does nothing on a disk that would not
-    /// benefit.
+    /// Preallocates space by padding the file with zeros to `len` bytes. A `len` of 0 removes the padding. While the
+    /// file is open, its length and reads exclude the padding; after a crash, the padding appears as content. Does
+    /// nothing on a disk that would not benefit.
     fn preallocate(&mut self, _file: FileId, _len: u64) -> DiskResult<()> {
         Ok(())
     }
@@ -74,9 +76,9 @@ pub trait Disk {
     fn set_modified_ms(&mut self, _file: FileId, _ms: i64) {}
     /// Reads the whole of a small file.
     fn read(&self, path: &str) -> DiskResult<Bytes>;
-    /// Atomically replaces a small file by writing a temporary file and renaming it. With `durable`, the contents are
-    /// synced before the rename, so that a power loss leaves either the old or the new file. The rename itself needs a
-    /// `Sync`.
+    /// Atomically replaces a small file by writing a temporary file and renaming it. If `durable` is set, the contents
+    /// are synced before the rename, so that a power loss leaves either the old or the new file. The rename is durable
+    /// only after the caller syncs `SyncTarget::Path`.
     fn replace(&mut self, path: &str, bytes: &[u8], durable: bool) -> DiskResult<()>;
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()>;
     /// Removes a file, or a directory recursively. A missing path is not an error.

@@ -20,8 +20,8 @@ use crate::{
 /// millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
-/// The number of bytes sent on the simulated network that count as one extra simulator step in a step budget, since
-/// sending them takes about as much real time.
+/// The number of network bytes that take about as much real time to simulate as one step. When a caller limits the
+/// number of steps, each such amount sent counts as one extra step.
 const STEP_BYTES: u64 = 2048;
 /// The memory in MiB that logs and queued records may use before the simulation is halted. A rewindable timeline has
 /// the lower limit `MAX_TIMELINE_MIB`, because it runs in a browser.
@@ -40,7 +40,8 @@ const COUNT_STEPS: u64 = 32;
 const MAX_KEPT_FRAME_BYTES: usize = 64 << 20;
 /// The estimated memory of a queued input or record, without its payload.
 const ITEM_BYTES: usize = 200;
-/// Memory is measured every `MEASURE_STEPS` steps or `MEASURE_BYTES` bytes sent, whichever comes first.
+/// The maximum number of simulator steps between measurements of memory use. Memory is measured sooner if
+/// `MEASURE_BYTES` bytes have been sent.
 const MEASURE_STEPS: u64 = 4096;
 const MEASURE_BYTES: u64 = 8 << 20;
 /// The growth of the simulated disks, in bytes, after which the replicas' identical files are deduplicated again to
@@ -62,8 +63,8 @@ pub(super) struct Guard {
     /// Whether a timeline has saved snapshots of this world. They keep deleted log segments alive, so retention frees
     /// no memory.
     pub has_keyframes: bool,
-    /// The backlog of simulator steps taken beyond the allowed rate of [`STEPS_PER_MS`], as of the simulated
-    /// millisecond `counted_ms`.
+    /// The number of steps by which the simulation exceeds the rate limit [`STEPS_PER_MS`], as of the simulated
+    /// millisecond `counted_ms`. The simulation halts when this passes `BURST_STEPS`.
     excess_steps: u64,
     counted_ms: u64,
     /// The metadata offset at which replicas were last counted.
@@ -185,7 +186,8 @@ impl World {
     }
 }
 
-/// Estimates the memory of a paused node's queued inputs, a producer's buffered records, and the node's recording.
+/// Estimates the bytes of memory that `node` holds outside its disk: inputs queued while it is paused, a producer's
+/// buffered records, and its recording for replay.
 fn queued_bytes(node: &Node) -> u64 {
     let producer = match &node.process {
         Some(Process::Producer(producer)) => Some(&**producer),

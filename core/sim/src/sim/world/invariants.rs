@@ -18,8 +18,8 @@ use crate::{
     },
 };
 
-/// The number of node inputs between runs of the check that a server finished all work for its last input, and would
-/// produce no output if woken again.
+/// The number of node inputs between runs of `check_drained`, an expensive check that a server has left no work
+/// unfinished after an input.
 const DRAIN_CHECK_INTERVAL: u64 = 499;
 
 impl World {

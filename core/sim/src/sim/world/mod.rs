@@ -59,9 +59,11 @@ use super::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// The memory cost of one retained event, expressed in disk bytes. Includes the event's share of the frames, and
-/// checker and keyframe overhead. Measured in WASM, where an event is smaller than in a native build (`cargo xtask
-/// bench chromium`).
+/// The estimated memory in bytes of one retained event. A timeline retains one event fewer for each such amount stored
+/// on the simulated disks.
+///
+/// The estimate includes the event's share of frames, checker state and snapshots. It was measured in WASM, where an
+/// event is smaller than in a native build (`cargo xtask bench chromium`).
 const DISK_BYTES_PER_EVENT: u64 = 128;
 /// The minimum number of events retained, regardless of log size.
 const MIN_KEPT_EVENTS: usize = 20_000;
@@ -87,7 +89,8 @@ pub struct World {
     frames: History<(EventId, Bytes)>,
     pub(in crate::sim) tracing: bool,
     hash: Fold,
-    /// Whether each process that starts gets a recorder, whose output `recordings` returns.
+    /// Whether each process records its inputs and outputs for later replay. The `recordings` method returns the
+    /// results.
     recording: bool,
     /// The recordings of processes that have exited.
     recordings: Vec<Bytes>,
@@ -106,14 +109,14 @@ pub struct World {
     /// The invariant checkers, or `None` if checking is off.
     pub(in crate::sim) checks: Option<Box<Checks>>,
     records_lost: u64,
-    /// The names of the known cases in which an invariant check was skipped during this run, because Kafka makes no
-    /// guarantee there.
+    /// The names of the exemptions used in this run, such as "hanging transaction". An exemption skips a check in a
+    /// case where Kafka makes no guarantee.
     pub(in crate::sim) exempted: std::collections::BTreeSet<&'static str>,
     /// Counts of the situations that this run reached (event kinds, API error codes and invariant cases), or `None` if
     /// fuzzer coverage is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
-    /// The number of node inputs after which the invariant checkers have run. It is used to run one expensive check
-    /// only periodically.
+    /// The number of times the invariant checkers have run on a node. The expensive `check_drained` runs only when this
+    /// is a multiple of `DRAIN_CHECK_INTERVAL`.
     checked: u64,
     guard: guard::Guard,
     /// The active streams of generated records. Maps (producer's node index, topic) to (records per second, bytes per
@@ -151,8 +154,8 @@ impl World {
         RetainedHistory { events: self.events.clone(), frames: self.frames.clone() }
     }
 
-    /// Lowers the number of retained events and frames as the simulated disks grow, to bound memory; replay can rebuild
-    /// them. Also deduplicates the replicas' files. The timeline calls this before it saves a snapshot.
+    /// Reduces memory use before the timeline saves a snapshot. Deduplicates the replicas' files, and retains fewer
+    /// events and frames as the simulated disks grow. A replay can regenerate the evicted ones.
     pub(in crate::sim) fn trim_history(&mut self) {
         self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
@@ -296,8 +299,8 @@ impl World {
         &self.actions
     }
 
-    /// Returns the newest 70,000 events (as few as 20,000 in a [`super::timeline::Timeline`] with long logs), indexed
-    /// from the start of the run.
+    /// Returns the retained events, indexed from the start of the run. About the newest 70,000 are retained. In a
+    /// [`super::timeline::Timeline`], that falls to as few as 20,000 as the partition logs grow.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }

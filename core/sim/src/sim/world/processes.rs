@@ -19,8 +19,8 @@ use crate::{
     },
 };
 
-/// The number of consecutive times that a node's timer may already be due after it has handled an input. At this limit
-/// the simulation halts, because simulated time is not advancing.
+/// The limit on how many times in a row a node's timer may be due again immediately after the node handles an input.
+/// Reaching it indicates a busy loop, and halts the simulation.
 const MAX_IDLE_WAKES: u32 = 10_000;
 
 impl World {
