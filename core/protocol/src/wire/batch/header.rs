@@ -50,8 +50,9 @@ pub struct BatchHeader {
 }
 
 impl BatchHeader {
-    /// Decodes the first 61 bytes. Validates the format, the length and the signs, so that offset arithmetic on the
-    /// result cannot overflow.
+    /// Decodes and validates the batch header in the first 61 bytes of `bytes`. Rejects a wrong magic byte, an
+    /// impossible length, and a negative base offset, offset delta or record count. Also checks that the offset after
+    /// the batch fits in an `i64`.
     pub fn parse(bytes: &[u8]) -> Result<Self, BatchError> {
         let header = Self::decode(bytes)?;
         if header.last_offset_delta < 0 || header.record_count < 0 {

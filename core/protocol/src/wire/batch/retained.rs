@@ -50,7 +50,7 @@ pub fn emptied(header: &BatchHeader) -> Bytes {
     assemble(BatchHeader { attributes, base_timestamp: NO_TIMESTAMP, record_count: 0, ..*header }, &[])
 }
 
-/// The attributes that compaction always preserves.
+/// The bits of a batch's `attributes` field that are always copied when compaction rewrites the batch.
 const PRESERVED_ATTRIBUTES: i16 = LOG_APPEND_TIME | TRANSACTIONAL | CONTROL;
 
 fn assemble(mut header: BatchHeader, records: &[u8]) -> Bytes {

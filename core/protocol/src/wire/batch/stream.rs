@@ -12,8 +12,8 @@ use super::{
     varint::stream_varint,
 };
 
-/// The fields that a broker needs to validate a record without keeping its key, value or headers
-/// (`PartialDefaultRecord`). Used for batches that are stored unchanged.
+/// A summary of one record without its key, value and headers (`PartialDefaultRecord`). It is enough for a broker to
+/// validate a batch that it stores unchanged.
 #[derive(Clone, Copy, Debug)]
 pub struct PartialRecord {
     pub timestamp_delta: i64,

@@ -42,9 +42,9 @@ fn read_raw(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
     Err(if bytes.len() < longest { VarintError::Cut } else { VarintError::Endless })
 }
 
-/// Reads an unsigned varint of at most `longest` bytes, without zigzag decoding. `next` supplies one byte per call, or
-/// `None` at the end of the stream. Returns `None` if the varint is truncated or too long; Java cannot tell the two
-/// apart, because it reads the end of the stream as a byte of all ones.
+/// Reads an unsigned varint of at most `longest` bytes from a stream, without zigzag decoding. `next` returns the
+/// stream's next byte, or `None` at its end. Returns `Ok(None)` if the varint is truncated or too long. Kafka does not
+/// distinguish these two cases either, because it reads the end of the stream as a byte of all ones.
 pub(super) fn stream_varint<E>(
     longest: usize,
     mut next: impl FnMut() -> Result<Option<u8>, E>,

@@ -22,7 +22,7 @@ const BLOCK_HEADER_LEN: usize = 3;
 const MAX_BLOCK_BYTES: u64 = 128 << 10;
 /// The size of each read that Kafka makes from zstd-jni (`ZstdCompression.decompressionOutputSize`).
 const CHUNK_BYTES: usize = 16 << 10;
-/// Block types: raw, run-length encoded, compressed and reserved.
+/// The type code of a zstd block whose content is stored uncompressed.
 const RAW: u8 = 0;
 const RLE: u8 = 1;
 const COMPRESSED: u8 = 2;
@@ -33,7 +33,8 @@ pub(in super::super) struct ZstdDecoder<'a> {
     frame: Option<Box<Frame<'a>>>,
     /// Whether at least one frame has been read to its end.
     some_finished: bool,
-    /// The error for a truncated frame, reported after all its complete blocks have been read.
+    /// The pending error if the first zstd frame is truncated. It is returned only after the output of the frame's
+    /// complete blocks has been read.
     fault: Option<io::Error>,
     /// The most recently decompressed output, up to 16 KiB. Its first `given` bytes have already been returned to the
     /// reader.
@@ -45,12 +46,14 @@ struct Frame<'a> {
     decoder: FrameDecoder,
     source: Cursor<Cow<'a, [u8]>>,
     given: u64,
-    /// The decompressed size declared in the header.
+    /// The frame's decompressed size in bytes, if its header declares one. The actual size is checked against it at the
+    /// end of the frame.
     content_size: Option<u64>,
     /// The byte range, within the compressed frame, of the last block that decompressed successfully. It includes the
     /// block's header.
     last_block: Option<(u64, u64)>,
-    /// The error caused by an invalid block. It is held back until the output of all earlier blocks has been read.
+    /// The pending error if the frame has an invalid block. It is returned only after the output of the earlier blocks
+    /// has been read.
     fault: Option<io::Error>,
 }
 
@@ -112,8 +115,9 @@ impl<'a> ZstdDecoder<'a> {
     }
 }
 
-/// Turns `blocks`, a truncated zstd frame, into a valid one by marking its last block as final and dropping the
-/// checksum flag. `last_header` is the position of that block's header.
+/// Returns a valid zstd frame made from `blocks`, the beginning of a frame up to the end of some block. That block,
+/// whose header is at position `last_header`, is marked as the last one, and the frame's checksum flag is cleared. This
+/// lets the decoder return the data that precedes a truncation or an invalid block.
 fn finish(blocks: &[u8], last_header: usize) -> Vec<u8> {
     let mut frame = blocks.to_vec();
     frame[4] &= !CHECKSUM;
@@ -167,9 +171,10 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Handles an invalid zstd block by ending the frame at the last valid one, so that `fault` is reported after the
-    /// earlier output. The decoder withholds output that later blocks may refer to, so the shortened frame is
-    /// decompressed again. `filled` is the number of bytes that the current read has already produced.
+    /// Recovers the output that precedes an invalid zstd block, and saves `fault` to be returned after it. The decoder
+    /// holds back recent output until a frame ends, so this decodes the frame again, cut off after its last valid
+    /// block. Output that was already returned is skipped, including the `filled` bytes of the current read. Returns
+    /// `fault` immediately if no block was valid.
     fn end_before(&mut self, fault: io::Error, filled: usize) -> io::Result<()> {
         let Some((header, end)) = self.last_block else { return Err(fault) };
         let whole = finish(&self.source.get_ref()[..end as usize], header as usize);
@@ -214,8 +219,8 @@ impl Read for ZstdDecoder<'_> {
 }
 
 enum FrameLen {
-    /// The frame is truncated or has an invalid block. `last_whole_block` holds the start and end of the last complete
-    /// block. `why` describes what is wrong with the next block, if it is invalid.
+    /// The frame is truncated or has an invalid block. `last_whole_block` is the (start, end) position of the last
+    /// usable block, if any. `why` describes the invalid block, and is `None` if the frame is only truncated.
     Cut {
         last_whole_block: Option<(usize, usize)>,
         why: Option<&'static str>,
@@ -250,7 +255,7 @@ fn frame_len(bytes: &[u8]) -> io::Result<FrameLen> {
 
 struct FrameHeader {
     len: usize,
-    /// The total decompressed size, if declared.
+    /// The frame's decompressed size in bytes, or `None` if the header omits it.
     content_size: Option<u64>,
     most_block_bytes: usize,
     has_checksum: bool,
@@ -338,8 +343,9 @@ fn little_endian(bytes: &[u8], from: usize, len: usize) -> Option<u64> {
     Some(bytes.get(from..from + len)?.iter().rev().fold(0, |number, &byte| number << 8 | u64::from(byte)))
 }
 
-/// Whether reserved bits are set in the compression modes of a block (RFC 8878, 3.1.1.3.2.1). libzstd checks them since
-/// 1.5.6; `ruzstd` does not. Returns `None` if the block is too short.
+/// Whether a compressed zstd block is invalid because it sets the reserved bits of its `Symbol_Compression_Modes` byte
+/// (RFC 8878, 3.1.1.3.2.1). libzstd rejects such a block since 1.5.6 but `ruzstd` accepts it, so it is checked here.
+/// Returns `None` if the block is too short.
 fn has_reserved_mode(block: &[u8]) -> Option<bool> {
     let first = *block.first()?;
     let number = |len: usize| little_endian(block, 0, len);
