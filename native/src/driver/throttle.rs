@@ -11,7 +11,8 @@ use lab_core::printable::printable;
 use tracing::warn;
 
 pub(super) const WINDOW: Duration = Duration::from_secs(10);
-/// The maximum number of distinct problems per category that are logged separately. Further problems share one summary.
+/// The maximum number of distinct rate-limited warnings that are logged individually in each category. Any further
+/// warnings in the category are only counted, and reported in one shared summary line.
 const PROBLEMS_MAX: usize = 20;
 
 static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle(BTreeMap::new()));
@@ -35,8 +36,8 @@ pub(crate) fn warn(category: Category, key: &str, line: &str) {
     }
 }
 
-/// Stops tracking the warnings in `category` whose key starts with `prefix`, because their cause has gone. No summary
-/// of their repeats is logged afterwards.
+/// Resets the rate limit of the warnings in `category` whose key starts with `prefix`. Call this when their cause is
+/// fixed. Repeats that have not been reported yet are discarded, and the next occurrence is logged immediately.
 pub(super) fn resolved(category: Category, prefix: &str) {
     if let Some(problems) = throttle().0.get_mut(&category) {
         problems.retain(|key, _| !key.as_ref().is_some_and(|key| key.starts_with(prefix)));
@@ -60,8 +61,8 @@ fn throttle() -> MutexGuard<'static, Throttle> {
     THROTTLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The repeat counts of rate-limited warnings, by category and key. Once a category has [`PROBLEMS_MAX`] keys, further
-/// warnings are counted together under `None`.
+/// The rate limiter for warnings. For each category, it maps a warning's key to the number of repeats in the current
+/// time window. Once a category has [`PROBLEMS_MAX`] keys, all further warnings share the key `None`.
 #[derive(Debug, Default)]
 struct Throttle(BTreeMap<Category, BTreeMap<Option<String>, Repeats>>);
 

@@ -107,9 +107,10 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
     }
 }
 
-/// Handles a WebSocket message from the page, and returns the response if it is available immediately. Otherwise
-/// returns `None`, and the response is later sent through `done`. `tell` receives the output of commands typed into the
-/// page's terminal.
+/// Handles one JSON message, `text`, that the web page sent over the WebSocket.
+///
+/// Returns the response if it is ready immediately. Otherwise returns `None` and sends the response through `done`
+/// later. If the message is a line typed into the page's terminal, that command's output is sent through `tell`.
 fn handle_message(
     text: &str,
     cluster: &Handle,

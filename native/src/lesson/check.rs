@@ -91,8 +91,10 @@ impl Drop for ScratchDir {
     }
 }
 
-/// Starts a real cluster for the lesson's scenario, with ports from `port` upwards, and runs one solution script on it.
-/// The outer error means that the cluster failed, and the inner error that the script did.
+/// Starts a real cluster for the lesson's `scenario` and runs one solution `script` on it. The nodes use ports from
+/// `port` upwards.
+///
+/// Returns `Err` if the cluster itself failed, and `Ok(Err(reason))` if the script failed or left a goal unmet.
 fn run_on_cluster(lesson: &Lesson, scenario: &Scenario, script: &Script, port: u16) -> Outcome<Result<(), String>> {
     let folder = ScratchDir::new(&lesson.name)?;
     let layout = layout(&folder.0, scenario, port)?;

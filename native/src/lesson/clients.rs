@@ -32,8 +32,8 @@ pub use crate::deprecated::lesson_clients::*;
 /// The interval at which traffic is produced and events are reported.
 const TICK: Duration = Duration::from_millis(50);
 
-/// A report from a lesson's producers and consumers to the supervisor: their events since the last report, and their
-/// current state.
+/// A periodic report from the producers and consumers that a lesson runs on a real cluster. It carries their new events
+/// and current state to the supervisor, which manages the cluster's processes.
 #[derive(Debug, Default)]
 pub struct ClientsReport {
     pub events: Vec<Event>,
@@ -46,8 +46,11 @@ pub struct ClientsReport {
 /// result is returned.
 pub type Order = (Action, oneshot::Sender<Result<(), String>>);
 
-/// Starts the scenario's producers and consumers on a new thread, which calls `tell` regularly with their events and
-/// state. Returns a sender for actions on them. Dropping it stops the clients, and the consumers leave their groups.
+/// Starts the scenario's producers and consumers on a new thread, connected to the cluster at `bootstrap`. The thread
+/// calls `tell` regularly with their new events and current state.
+///
+/// Returns a channel for sending them actions, such as producing a record. Dropping the channel stops the clients, and
+/// the consumers leave their groups.
 pub fn start(
     scenario: Scenario,
     bootstrap: String,
@@ -158,8 +161,8 @@ impl LessonClients {
         }
     }
 
-    /// Sends one record for each of the scenario's background traffic sources that is due. The producers of a source
-    /// take turns.
+    /// Generates the scenario's background load. Each traffic definition whose interval has elapsed sends one record,
+    /// using its producers in round-robin order.
     async fn make_traffic(&mut self) {
         for (i, traffic) in self.scenario.traffic.iter().enumerate() {
             let (due, count) = &mut self.traffic[i];

@@ -17,8 +17,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use super::check::ScratchDir;
 use crate::failure::{Outcome, While};
 
-/// The timeout of one command. It exceeds the timeout of `practice --until`, so that that command can report its own
-/// error first.
+/// The time limit for one shell command of an exercise. It is longer than the 90 seconds of `kafka-lab practice
+/// --until`, so that such a command times out first and prints its own error.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
 /// The text that the shell prints after each command, followed by the exit status.

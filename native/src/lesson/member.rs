@@ -49,7 +49,8 @@ impl Member {
         self.begin(bootstrap)
     }
 
-    /// Like [`Self::start`], but records no `Started` event. Used for clients that run from the start of the lesson.
+    /// Starts the client and connects it to `bootstrap`, without recording the `Started` event that [`Self::start`]
+    /// records. Used for clients that are already running when the lesson opens.
     pub(super) fn begin(&mut self, bootstrap: &str) -> Result<(), String> {
         let client = RunningClient::traced(bootstrap, self.config.clone(), self.clock, self.numbering);
         self.client = Some(client.map_err(|failure| failure.to_string())?);
@@ -80,8 +81,8 @@ impl Member {
         Ok(())
     }
 
-    /// Adds the client's new events and current state to the report `told`. If the client has exited, or its shutdown
-    /// has timed out, marks it as stopped.
+    /// Appends this client's new events and current state to the report `told`. Also completes a shutdown: if the
+    /// client has exited or has missed its shutdown deadline, it is dropped and a `Stopped` event is reported.
     pub(super) fn poll(&mut self, told: &mut ClientsReport) {
         if let Some(client) = &self.client {
             client.discard_results();

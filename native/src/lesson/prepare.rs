@@ -19,7 +19,8 @@ use crate::{
 
 pub use crate::deprecated::lesson_prepare::*;
 
-/// The time to wait for a member killed in an earlier run of the lesson to expire: `session.timeout.ms` plus a margin.
+/// The maximum time to wait for a lesson's consumer groups to become empty. A consumer killed in an earlier run stays a
+/// member until `session.timeout.ms` expires, so this is slightly longer than that timeout.
 const MEMBER_EXPIRY_TIMEOUT: Duration = Duration::from_secs(50);
 /// The interval between checks for remaining members.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
