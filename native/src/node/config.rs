@@ -15,7 +15,8 @@ use crate::{
     properties::{self, ServerConfig, environment},
 };
 
-/// Every `server.properties` that `up` writes starts with `# Node ID` followed by this text.
+/// The marker that identifies a `server.properties` written by `kafka-lab up`. It appears in the comment on the file's
+/// first line, after the node's ID.
 pub(crate) const MADE_BY_UP: &str = "of a cluster made by `kafka-lab up`";
 /// The data directory of a node, relative to its `node-ID` directory.
 pub(crate) const DATA: &str = "data";
@@ -49,8 +50,10 @@ fn read_with(path: &Path, variables: &[(String, String)]) -> Outcome<ServerConfi
     parse_with(path, &bytes, node_dir.as_deref(), if node_dir.is_some() { &[] } else { variables })
 }
 
-/// Parses and validates `bytes`, the content of the `server.properties` at `path`. `node_dir` is the file's directory
-/// if `kafka-lab up` created the node; a relative `log.dirs` is then resolved against it.
+/// Parses and validates `bytes`, the content of the `server.properties` at `path`.
+///
+/// Pass the file's directory as `node_dir` if `kafka-lab up` created the node, so that a relative `log.dirs` is
+/// resolved against it. With `None`, it stays relative to the working directory, as in Kafka.
 pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
     parse_with(path, bytes, node_dir, &[])
 }
@@ -86,9 +89,11 @@ pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
-/// Upgrades a `server.properties` (`bytes`) written by release 0.2.0 or earlier, by replacing its absolute `log.dirs`
-/// with a relative path. `recorded` is the node's directory according to `cluster.json`. The content is returned
-/// unchanged unless `log.dirs` is that directory's `data`.
+/// Returns the `server.properties` content `bytes` with its absolute `log.dirs` made relative, so that the cluster
+/// directory can be moved. Releases up to 0.2.0 wrote an absolute path.
+///
+/// `recorded` is the node's directory as stored in `cluster.json`. Nothing is changed unless `log.dirs` is the `data`
+/// subdirectory of `recorded`.
 pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.
@@ -101,7 +106,8 @@ pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8>
     bytes
 }
 
-/// Returns the directory that contains the file, if the directory is named `node-ID`.
+/// Returns the canonical parent directory of the file `path` if it is a node directory, which has a name such as
+/// `node-1`. Otherwise returns `None`.
 fn containing_node_dir(path: &Path) -> Option<PathBuf> {
     let dir = std::path::absolute(path).ok()?.parent()?.canonicalize().ok()?;
     node_id_of(&dir).map(|_| dir)

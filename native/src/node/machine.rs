@@ -50,11 +50,11 @@ pub(super) enum MachineRequest {
 /// The amount of detail that a node includes in its status report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Detail {
-    /// Omits all potentially large collections.
+    /// The smallest report, which omits the lists of partitions, replicas and consumer groups.
     Bare,
-    /// Includes partitions, replicas and groups.
+    /// A report that lists partitions, replicas and consumer groups, but not records or connected clients.
     Brief,
-    /// Also includes records and clients.
+    /// A complete report for the web page, which also includes records and connected clients.
     Full,
 }
 

@@ -280,8 +280,11 @@ impl Supervised {
 
 type UnixStreamStd = std::os::unix::net::UnixStream;
 
-/// Starts the node's broker, its controller, or both, according to its roles. They listen on `ports` and send their
-/// trace events to `events`. `lock` is the data directory's lock, which is renewed before they start.
+/// Starts the node's broker, its controller or both, each on its own thread, and returns their handles. They listen on
+/// `ports` and send their trace events to `events`.
+///
+/// `lock` is the data directory's lock. It is acquired again first, because reading the directory for a recording
+/// releases a POSIX lock.
 fn start(
     config: &ServerConfig,
     ports: Ports,

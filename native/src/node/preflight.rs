@@ -16,11 +16,12 @@ use crate::{
     properties::{self, LISTENERS, PROTOCOL_MAP, ServerConfig},
 };
 
-/// The paths and the address that appear in the commands suggested by error messages.
+/// The node whose data directory is being checked before startup. Its paths and address are inserted into the repair
+/// commands that error messages suggest.
 struct Target<'a> {
     data_dir: &'a Path,
     config_file: &'a Path,
-    /// The option with which Kafka's tools reach this node.
+    /// The command-line option that points Kafka's tools at this node, such as `--bootstrap-server HOST:PORT`.
     bootstrap: String,
 }
 
@@ -157,9 +158,10 @@ impl Target<'_> {
     }
 }
 
-/// Checks a controller whose data directory has no metadata log. Fails if the log is in `metadata.log.dir` instead, or
-/// if this is the only voter and the directory has partitions. Starting without the log would create an empty cluster,
-/// whose brokers would delete every replica.
+/// Checks that it is safe to start a controller whose data directory has no metadata log.
+///
+/// Fails if the log is in `metadata.log.dir`, which is not supported, or if this is the only voter and the directory
+/// already has partitions. Starting would then create an empty cluster, whose brokers would delete every replica.
 fn check_metadata_is_here(config: &ServerConfig) -> Outcome {
     let data_dir = &config.data_dir;
     let elsewhere = config.node.properties.get("metadata.log.dir").map(Path::new);

@@ -62,7 +62,7 @@ pub(super) struct Requests {
 struct ApiMetrics {
     count: u64,
     total: Duration,
-    /// Latencies in microseconds.
+    /// The request latencies of the current time window, in microseconds. `before` holds those of the previous window.
     window: Histogram<u32>,
     before: Histogram<u32>,
     since: Instant,

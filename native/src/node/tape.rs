@@ -44,9 +44,11 @@ impl Sink for Tape {
     }
 }
 
-/// Creates a file that records the inputs of `program`, a broker or controller, starting with a copy of the files on
-/// `disk`. `salt` is the value that it mixes into its IDs, which a replay must reuse. If `path` exists, the file is
-/// named `path.2`, `path.3` and so on.
+/// Starts a recording of the inputs of `program`, a broker or controller, for `kafka-lab replay`.
+///
+/// The recording begins with a copy of the files on `disk`. It also stores `salt`, the number that `program` mixes into
+/// the IDs it generates. It is written to `path` or, if that exists, to `path.2`, `path.3` and so on. Fails if the
+/// files are too large to copy.
 pub(super) fn begin(path: &Path, program: Program, salt: u8, disk: &FileDisk) -> Outcome<Recorder<Tape>> {
     let files = disk.image().doing(|| format!("cannot read {}", disk.root().display()))?;
     let size: usize = files.iter().map(|(_, content)| content.len()).sum();

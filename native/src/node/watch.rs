@@ -24,8 +24,9 @@ use crate::driver::TappedFrame;
 /// The maximum number of requests per second that a broker or controller samples for display on the web page. It is
 /// also the burst size.
 const RATE: u64 = 20;
-/// The part of the sampling rate limit, in requests, that background traffic (heartbeats, empty polls) may not use, so
-/// that other requests are still shown.
+/// The number of rate limiter tokens that background requests, such as heartbeats and empty fetches, may not use.
+/// Sampling a request costs one token, so this reserve keeps background traffic from hiding other requests on the web
+/// page.
 const FOREGROUND_RESERVE: u64 = 10;
 /// The maximum number of bytes retained per frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
@@ -36,8 +37,8 @@ const MAX_CONNS: usize = 1000;
 /// Samples the requests and responses of one broker or controller, so that the web page can show them and their bytes.
 pub(super) struct Watch {
     node: NodeId,
-    /// Whether this is a broker, which samples inbound connections from clients. A controller samples no inbound
-    /// connections, because the nodes that open them report those frames.
+    /// Whether to sample the connections that clients open to this node. True for a broker, and false for a controller.
+    /// A connection between two nodes is always sampled by the node that opened it.
     serves_clients: bool,
     incarnation: u64,
     counted: u64,
@@ -55,7 +56,8 @@ pub(super) struct Watch {
 struct Followed {
     facts: ConnFacts,
     client: Option<NodeId>,
-    /// Whether the last response was empty, so that the next request is probably background traffic too.
+    /// Whether the last sampled frame on this connection was background traffic, such as a heartbeat or an empty fetch
+    /// response. If so, the next request is assumed to be background traffic too, and gets a lower sampling priority.
     quiet: bool,
     /// The correlation ID and event ID of each sampled request that is awaiting its response.
     open: VecDeque<(i32, EventId)>,
@@ -174,8 +176,10 @@ impl Watch {
     }
 }
 
-/// Returns the node ID under which the page shows the client on this connection. It is derived from the client ID in a
-/// request (`bytes`) and cached in `followed`, from where it is taken for a response.
+/// Returns the ID that represents this connection's client on the web page, or `None` if it is unknown.
+///
+/// For a request, the ID is derived from the client ID in the frame `bytes` and from the remote address, and is cached
+/// in `followed`. A response carries no client ID, so the cached value is returned.
 fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;
