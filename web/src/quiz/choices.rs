@@ -37,8 +37,9 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     }
 }
 
-/// Returns the label shown on an answer option after submission, such as "Your answer". `right` is whether the option
-/// is correct, `chosen` whether the learner selected it, and `is_computed` whether the answer came from a simulation.
+/// Returns the label shown on an answer option after submission, such as "Your answer". It is empty for a wrong option
+/// that was not selected. `right` is whether the option is correct, and `chosen` is whether the learner selected it.
+/// `is_computed` is whether the correct answer came from a simulation.
 fn verdict_label(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static str {
     match (right, chosen) {
         (true, false) if kind.takes_several() => "Correct, but you did not select it",

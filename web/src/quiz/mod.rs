@@ -27,8 +27,8 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub struct QuestionFormProps {
     pub asked: ActiveQuestion,
-    /// The learner's confidence. `None` if the form does not ask for it, and `Some(None)` if it asks, as in an
-    /// interview, but has no answer yet.
+    /// Whether the learner is sure of their answer, for the form's "How sure are you?" field. `None` hides the field.
+    /// `Some(None)` shows it with nothing selected yet.
     #[prop_or_default]
     pub sure: Option<Option<bool>>,
     /// Whether the form is embedded in a lesson's text pane. The pane's primary button then submits the answer, so the
@@ -106,8 +106,8 @@ fn printed_line(line: &str) -> Html {
     html! { <span>{ for line.split_inclusive('\t').map(|field| html! { <span>{ field }</span> }) }</span> }
 }
 
-/// Returns a ref for the "Lock in" button, and scrolls the button into view once a single-choice answer is selected. A
-/// long question could otherwise hide it.
+/// A hook that scrolls the "Lock in" button into view once the learner selects a single-choice answer, because a long
+/// question could hide it. Returns the ref to attach to that button.
 #[hook]
 fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     let button = use_node_ref();
@@ -125,7 +125,8 @@ fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     button
 }
 
-/// Focuses `next` and scrolls it into view once the answer is locked in, because the "Lock in" button then disappears.
+/// A hook that focuses the element `next` and scrolls it into view once the answer is submitted (`locked`). The "Lock
+/// in" button, which had the focus, disappears then.
 #[hook]
 fn use_focus_after(locked: bool, next: &NodeRef) {
     let next = next.clone();
@@ -189,8 +190,8 @@ fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     }
 }
 
-/// Returns a callback that focuses the element matching a selector after the next render. A timer could fire too early
-/// on a slow machine.
+/// A hook that returns a callback for moving the keyboard focus. The callback takes a CSS selector, and focuses the
+/// matching element after the next render, so the element need not exist yet.
 #[hook]
 fn use_focus_soon() -> Callback<String> {
     let (wanted, anew) = (use_mut_ref(|| None::<String>), use_force_update());

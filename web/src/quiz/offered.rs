@@ -8,8 +8,8 @@ use crate::{
     lab::{Lab, Offered, QuestionDelay},
 };
 
-/// Shows the lesson's question called `name`. Then uses `focus`, which takes a CSS selector, to focus the question's
-/// input, since it may be out of view.
+/// Shows the lesson's question called `name`, and moves the keyboard focus to its input, which may be out of view.
+/// `focus` is a callback that focuses the element matching a CSS selector.
 fn ask(lab: &Lab, name: &str, focus: &Callback<String>) {
     lab.ask(name);
     focus.emit("form.question :is(input, textarea, .move)".into());
@@ -45,8 +45,8 @@ pub struct QuestionsProps {
     pub asked: Option<String>,
 }
 
-/// Lists the lesson's questions about the cluster's current state. Each is asked with new values every time. A question
-/// that cannot be asked yet shows its precondition.
+/// Renders the lesson's optional quiz questions, with one button per concept. Each press generates a question from the
+/// cluster's current state. Questions that cannot be asked yet are listed with their preconditions.
 #[component]
 pub fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();

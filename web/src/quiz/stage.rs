@@ -9,8 +9,8 @@ use yew::prelude::*;
 use super::{AnswerProps, choices::Choices};
 use crate::context::use_lab;
 
-/// The CSS selector for the diagram's node boxes, which the learner can click to answer a question. `ACTS` matches the
-/// buttons inside them, which keep their usual action.
+/// The CSS selector for the diagram's node boxes, which the learner can click to answer a question. Clicks on the
+/// buttons inside them, matched by `ACTS`, do not count as answers.
 const CARDS: &str = "#cluster [data-node]";
 const ACTS: &str = ".act";
 

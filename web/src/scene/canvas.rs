@@ -115,8 +115,9 @@ impl Canvas {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// Draws `content` as a message travelling along the connecting line `wire`, with a longer route. It first passes
-    /// through the points `before`, and after the line continues to `end`, if given.
+    /// Draws `content` as a message travelling along the connecting line `wire`, on a route that extends beyond the
+    /// line. The message starts at the points `before`, follows the line, and then continues to `end`, if given. Only
+    /// `wire` itself is drawn as a line.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,
@@ -173,8 +174,8 @@ fn eased(flight: &Flight) -> f64 {
     t * t * (3.0 - 2.0 * t)
 }
 
-/// Renders `count` records in flight, of which `chips` are the drawable ones. A single record is drawn at the given
-/// size, and a batch as several small tiles.
+/// Renders the records that a message in flight carries. `count` is their number, and `chips` holds the tiles of those
+/// whose contents are known. A single record is drawn at the given size, and a batch as several small tiles.
 pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> Html {
     if let ([chip], ..=1) = (chips, count) {
         let style = format!("width:{}px;height:{}px", width as i32, height as i32);
@@ -183,8 +184,8 @@ pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> 
     html! { <div class="sc-batch">{ letters(chips, count, BATCH_CHIPS) }</div> }
 }
 
-/// Renders a batch of `count` records as at most `limit` small tiles from `chips`, followed by `+N` for the remaining
-/// records.
+/// Renders a batch of `count` records as a row of small tiles, each showing the letter of its key. At most `limit`
+/// tiles are taken from `chips`, and `+N` stands for the remaining records.
 pub(super) fn letters(chips: &[Chip], count: u32, limit: usize) -> Html {
     let more = (count as usize).saturating_sub(chips.len().min(limit));
     html! { <>{ for chips.iter().take(limit).map(|chip| chip.inline(Shape::Letter)) }if more > 0 { <small>{ format!("+{more}") }</small> }</> }

@@ -62,8 +62,8 @@ impl<'a> Cx<'a> {
         self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
     }
 
-    /// Returns the first diagram element of this `kind`, such as `group`, that the lesson step highlights. Hovered
-    /// elements are excluded, because hovering must not change what the diagram contains.
+    /// Returns the first diagram element of this `kind`, such as `group`, that the lesson step highlights. It ignores
+    /// the hovered element, because the result may decide what is drawn, and hovering must not change that.
     pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
         self.highlights.iter().find(|part| part.kind == kind)
     }
@@ -106,8 +106,8 @@ impl<'a> Cx<'a> {
         flights.map(|flight| i64::from(flight.payload.count)).sum()
     }
 
-    /// Returns the half-open (start, end) range of offsets to draw for the partition's log. The end leaves space for
-    /// records in flight and for `free` more.
+    /// Returns the half-open range of offsets to draw for the log of partition `name`. It begins at the log start
+    /// offset. It extends past the log end offset to leave space for the records in flight, plus `free` empty slots.
     pub(super) fn extent(&self, name: &TopicPartition, free: i64) -> (i64, i64) {
         self.log(name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset + self.incoming(name) + free))
     }
@@ -117,8 +117,9 @@ impl<'a> Cx<'a> {
         tail.binary_search_by_key(&offset, |record| record.offset).ok().map(|index| &tail[index])
     }
 
-    /// Returns the tile to draw for the record at `offset` in the partition. If the log's view no longer has the
-    /// record, it is looked up in the Produce request that wrote it.
+    /// Returns the tile to draw for the record at `offset` in partition `name`, or `None` if its contents are unknown.
+    /// The cluster view lists only a log's newest records, so an older one is looked up in the Produce request that
+    /// wrote it.
     pub(super) fn chip_at(&self, name: &TopicPartition, offset: i64) -> Option<Chip> {
         let produced =
             || self.produced.get_or_init(|| produced(self.events)).get(&(name, offset)).map(|it| Chip::preview(it));
@@ -146,8 +147,8 @@ impl<'a> Cx<'a> {
         if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
     }
 
-    /// Returns the offset at which the first record of the animated Produce request is drawn arriving: its actual
-    /// offset if it is already appended, otherwise the log end offset.
+    /// Returns the log offset towards which the Produce request `flight` is animated. That is the offset of its first
+    /// record if the broker has already appended it, and otherwise the log end offset.
     pub(super) fn destination(&self, flight: &Flight) -> i64 {
         let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
         let first = flight.payload.records.first().filter(|_| flight.is_past);
@@ -155,8 +156,8 @@ impl<'a> Cx<'a> {
         stored.map_or(log.log_end_offset, |record| record.offset)
     }
 
-    /// Whether the record at `offset` is still being animated on its way to `node`, although the node has in fact
-    /// received it.
+    /// Whether `node` has already received the record at `offset` in partition `name`, but the animation of its
+    /// delivery has not finished yet.
     pub(super) fn is_arriving(&self, node: NodeId, name: &TopicPartition, offset: i64) -> bool {
         let is_consumer = || self.view.consumers().any(|consumer| consumer.id == node);
         let carries = |flight: &Flight| match flight.hop {

@@ -63,8 +63,8 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
     page(body, has_scene)
 }
 
-/// Renders the interview page around `body`. `has_scene` is whether `body` includes a cluster diagram; if not, the main
-/// element gets the id `cluster`, which the skip link targets.
+/// Renders the interview page with `body` as its main content. `has_scene` is whether `body` includes a cluster
+/// diagram. If it does not, the "Skip to the cluster" link targets the main content instead.
 fn page(body: Html, has_scene: bool) -> Html {
     html! {
         <div class="ui-site iv-site">
@@ -97,7 +97,7 @@ struct FooterProps {
     /// answered.
     #[prop_or_default]
     follow_up: Option<String>,
-    /// The primary button while the question is unanswered.
+    /// The primary button to show while the question is unanswered, such as "Show the model answer".
     #[prop_or_default]
     children: Html,
 }

@@ -117,7 +117,7 @@ fn all_modules() -> BTreeSet<String> {
     modules().into_iter().map(String::from).collect()
 }
 
-/// An event handler that sets the state to `value`.
+/// Returns an event handler that ignores its event and sets `state` to `value`.
 fn set<T: Clone + 'static, E>(state: &UseStateHandle<T>, value: T) -> Callback<E> {
     let state = state.setter();
     Callback::from(move |_| state.set(value.clone()))
