@@ -8,7 +8,8 @@ use crate::tools::print_status;
 
 const KINDS: [&str; 5] = ["requests", "responses", "batches", "snapshots", "files"];
 
-/// Fuzzes the given kinds of input, or all of them if none is given.
+/// Runs the input fuzzer, `cargo xtask hammer`. `args` names the kinds of input to fuzz, such as `requests` or
+/// `batches` (all by default), and may include `--inputs N` and `--seed N`.
 pub fn hammer(args: &[String]) -> Result<()> {
     let (mut kinds, mut inputs, mut seed) = (Vec::new(), 1_000_000_u64, 0_u64);
     let mut args = args.iter();

@@ -17,7 +17,8 @@ const STATUS: i32 = 130;
 
 static CAME: LazyLock<Arc<AtomicBool>> = LazyLock::new(Default::default);
 
-/// Installs the signal handlers, so that the first signal no longer terminates the process.
+/// Installs handlers for SIGINT and SIGTERM. The first signal then only sets a flag, so that the task can shut down
+/// cleanly. A second one exits immediately.
 pub fn listen() -> Result<()> {
     for signal in [SIGINT, SIGTERM] {
         // The order matters: the shutdown handler must see the flag unset on the first signal.

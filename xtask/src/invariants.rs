@@ -10,7 +10,8 @@ use crate::{root, tidy};
 /// All crates of core. Only their `src` directories are checked.
 const CORE: &str = "core";
 
-/// Source files under `dir` must not contain any of `words`, except the files for which `allowed` holds.
+/// A rule that enforces an architectural `invariant` by text search: no source file under `dir` may contain any of
+/// `words`. Files for whose path `allowed` returns true are exempt.
 struct ForbiddenWords {
     invariant: &'static str,
     dir: &'static str,

@@ -41,7 +41,8 @@ impl Build {
         crate::root().join("target").join(self.profile()).join("kafka-lab")
     }
 
-    /// Returns the `cargo build` command for the native package, which uses the page from `page::build`.
+    /// Returns the `cargo build` command for the native `kafka-lab` package in this build's profile. The command does
+    /// not build the web page; `page::build` does that.
     fn cargo(self, sh: &Shell) -> xshell::Cmd<'_> {
         match (self, self.profile()) {
             (Self::Checked, _) => cargo::build_checked(sh),

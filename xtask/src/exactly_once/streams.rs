@@ -65,9 +65,9 @@ pub fn join(stage: &mut Stage) -> Result<Outcome> {
     })
 }
 
-/// Runs the Kafka Streams `application` while faults are injected, and compares the topic `output` with the records
-/// that `expected` computes from the input topics. Each of `inputs` is (topic, function that returns its nth
-/// `key:value` line).
+/// Runs the Kafka Streams `application` while faults are injected, and checks its results. Each of `inputs` is an input
+/// topic and a function that generates its nth record as a `key:value` line. `expected` computes the correct results
+/// from the input topics' records, and they are compared with the topic `output`.
 fn process(
     stage: &mut Stage,
     application: &str,

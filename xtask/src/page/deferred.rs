@@ -7,8 +7,9 @@ use std::{fs, path::Path};
 
 use anyhow::{Result, ensure};
 
-/// A set of Rust paths, as (module path, space-separated paths inside that module). A name that ends in `_` is a
-/// prefix, and `_` alone selects the code that serde derives.
+/// A compact list of Rust paths: a module path, and the space-separated paths inside that module. A path that ends in
+/// `_` matches every name that starts with it. A final segment of just `_` matches the code that serde derives in that
+/// module.
 type Paths = (&'static str, &'static str);
 
 /// The code that goes into the second WASM file, which is loaded after the home page is shown. The home page does not
@@ -57,8 +58,9 @@ const DEFERRED_CRATES: [&str; 10] =
 /// does not verify that they exist, because they vary with the user's compiler.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Name fragments of generic and derived functions that are never selected for the later-loaded WASM file. The compiler
-/// merges identical instances under the name of an arbitrary one, so the name does not show who needs the function.
+/// Fragments of function names that override the lists of deferred code: a matching function is not selected for the
+/// second WASM file. These are generic or derived functions. The compiler merges their identical copies under one
+/// arbitrary name, so the name does not show which code needs the function.
 const MERGED: [&str; 8] = [
     "core::ptr::drop_in_place",
     "Default>::default",
@@ -103,7 +105,8 @@ fn expand(list: &[Paths]) -> impl Iterator<Item = String> {
     list.iter().flat_map(|(module, paths)| paths.split(' ').map(move |path| format!("{module}::{path}")))
 }
 
-/// Shortens `module::<impl Type>::method`, the name of a method outside its type's module, to `module::method`.
+/// Shortens a compiled function's name of the form `module::<impl Type>::method` to `module::method`. The compiler uses
+/// that form for a method defined outside its type's module. Returns `None` for any other name.
 fn without_impl(name: &str) -> Option<String> {
     let (module, rest) = name.split_once("<impl ")?;
     Some(format!("{module}{}", rest.rsplit_once(">::")?.1))

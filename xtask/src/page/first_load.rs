@@ -8,9 +8,8 @@ use serde_json::json;
 use super::hashed_name;
 use crate::lab::Build;
 
-/// The maximum number of bytes that a browser may download for the first screen of a `Dist` build. Other builds use
-/// `QUICK`, which is deliberately tighter relative to their size (150 KB more, for a page 200 KB larger), so that
-/// `cargo xtask test` reports an overrun before a release build does.
+/// The download budget in bytes for the first screen of a `Dist` build. Other builds are about 200 KB larger, but their
+/// budget (`QUICK`) is only 150 KB higher. This makes `cargo xtask test` report an overrun before a release build does.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 

@@ -26,7 +26,8 @@ const IS_HERE: &str = "later_is_here";
 pub struct Parts {
     pub first: Vec<u8>,
     pub later: Vec<u8>,
-    /// The names of the functions moved to `later`, indexed by the number with which the stubs in `first` request them.
+    /// The names of the functions moved to the later-loaded WASM file. A stub in the first file passes an index into
+    /// this list when it triggers that file's download.
     pub names: Vec<String>,
 }
 
@@ -109,9 +110,9 @@ enum Kind {
     Global,
 }
 
-/// Turns `module` into the later-loaded WASM file, which keeps only the functions with indexes in `moved` and imports
-/// everything else. They are added to the function table after its `slots` existing entries. Returns the items that the
-/// file imports.
+/// Turns `module`, a copy of the whole program, into the later-loaded WASM file. It keeps only the functions whose
+/// indexes are in `moved`, and adds them to the function table after the `slots` entries already there. Everything else
+/// that they use is imported from the first file, and those imports are returned.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -168,9 +169,9 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Turns `module` into the first WASM file. Each function in `moved` becomes a stub that loads the second file if
-/// necessary and calls through the function table, after its `slots` existing entries. The `wanted` items are exported
-/// for the second file.
+/// Turns `module`, a copy of the whole program, into the first WASM file. Each function whose index is in `moved` is
+/// replaced by a stub, which loads the second file if necessary and then calls the real function through the function
+/// table. `slots` is the table's original size. The items in `wanted` are exported for the second file to import.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));
@@ -218,7 +219,8 @@ fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted:
 mod tests {
     use super::*;
 
-    /// `main` calls a deferred function, which calls a private helper and a function that it shares with `main`.
+    /// Checks that a helper called only by a deferred function moves to the later-loaded WASM file with it, while a
+    /// function that `main` also calls stays in the first file.
     #[test]
     fn what_only_the_later_part_calls_goes_with_it() {
         let mut module = Module::default();
