@@ -141,8 +141,8 @@ impl Process {
         }
     }
 
-    /// Removes and returns what a client has accumulated since the last call, such as delivery reports and consumed
-    /// records. Empty unless the process is a producer, consumer or application.
+    /// Removes and returns a client's results since the last call, such as delivery reports and consumed records. The
+    /// results are empty unless this process is a producer, a consumer, or an application that does both.
     pub fn take_results(&mut self) -> Results {
         match self {
             Self::Producer(m) => m.take_results(),

@@ -103,8 +103,9 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Evaluates this object's property `name`, which ends in `(` if it takes arguments; `asked` holds those arguments.
-    /// Yields the goal language's `none` if the object has no such property.
+    /// Evaluates the property `name` of this object with the arguments in `asked`. Returns `Plain(Value::None)` if
+    /// there is no such property. For a property that takes arguments, `name` must end in an opening parenthesis, as in
+    /// `owner(`.
     pub fn property(self, name: &str, asked: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));

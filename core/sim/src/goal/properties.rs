@@ -41,8 +41,10 @@ pub(super) struct Property {
 }
 
 /// Defines `PROPERTIES`, the properties that goal expressions can read on each kind of object, such as a partition's
-/// `leader`. A row `name: expr` yields a plain value. A row `name is Kind: expr` yields an optional object that has
-/// properties of its own.
+/// `leader`.
+///
+/// In a row `"name": expr`, the expression gives a plain value. In a row `"name" is Kind: expr`, it gives an `Option`
+/// of another object of that kind, such as a topic.
 macro_rules! properties {
     ($asked:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
         /// All properties, grouped by object kind.

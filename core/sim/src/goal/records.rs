@@ -13,7 +13,8 @@ pub struct ProcessingAnomaly {
     pub partition: TopicPartition,
     pub offset: i64,
     pub group: String,
-    /// Whether the record was processed more than once. If not, it was skipped: committed but never processed.
+    /// True if the record was processed more than once. False if it was skipped: its offset was committed, but it was
+    /// never processed.
     pub is_done_again: bool,
 }
 
@@ -138,8 +139,9 @@ pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) 
         .collect()
 }
 
-/// Returns the records that the group received since observation began and whose offsets it committed, but that it
-/// never processed. Ignores applications with no processing time, because they emit no `Processed` event.
+/// Returns the records that `group` skipped since observation began: a consumer received them and their offsets were
+/// committed, but they were never processed. Consumers whose processing time is zero are ignored, because they do not
+/// report processing.
 pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<RecordLocation> {
     let ours = |fact: &&Fact| fact.field("group") == Value::from(group.id.as_str());
     let named = |name| evidence.facts.iter().filter(move |fact| fact.name == name && fact.at <= view.at);
@@ -169,8 +171,9 @@ fn record_location(fact: &Fact) -> RecordLocation {
     (fact.field("topic").to_string(), fact.field("partition").as_int(), fact.field("offset").as_int())
 }
 
-/// Maps the (topic, partition, offset) of each acknowledged record to its position in the order in which all records
-/// were passed to producers. Relies on a producer's records for one partition being acknowledged in the order sent.
+/// Returns the send order of each acknowledged record, keyed by topic, partition and offset. Records are numbered in
+/// the order in which they were passed to any producer. Assumes that a producer's records for one partition are
+/// acknowledged in the order sent.
 fn sending_order(evidence: &Evidence) -> BTreeMap<RecordLocation, usize> {
     let mut waiting: BTreeMap<(String, String, Option<i64>), VecDeque<usize>> = BTreeMap::new();
     let mut sent = BTreeMap::new();

@@ -25,13 +25,14 @@ pub struct Header {
     /// The version of Kafka Lab that made the recording.
     pub made_by: String,
     pub program: Program,
-    /// The id counters at process start. They may be nonzero, because a simulated node keeps counting across restarts.
+    /// The counters for event ids, connection ids and tokens when the process started, so that a replay allocates the
+    /// same ids. They may be nonzero, because a simulated node keeps counting across restarts.
     pub numbering: Numbering,
 }
 
 impl Header {
-    /// Creates the header for a recording of `program`, which is about to start. `out` is the outbox that it will use,
-    /// whose id counters are saved so that a replay generates the same ids.
+    /// Creates the header for a recording of `program`, which is about to start. `out` is the program's output queue.
+    /// Its counters are saved so that a replay allocates the same event ids, connection ids and tokens.
     pub fn new(program: Program, out: &Outbox) -> Self {
         Self { made_by: VERSION.into(), program, numbering: out.numbering() }
     }

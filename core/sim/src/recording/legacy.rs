@@ -11,8 +11,8 @@ use serde::Deserialize;
 
 use super::file::Entry;
 
-/// The version number of the first release. Entries that it recorded can decode in the current format with the wrong
-/// meaning, so the legacy decoder is tried first for them.
+/// The version of Kafka Lab's first release. Its recordings are tried with the legacy decoder first, because the
+/// current decoder would accept some of their entries but misread them.
 pub(super) const FIRST_RELEASE: &str = "0.1.0";
 
 /// A placeholder for a background job's result that an older release recorded in an encoding that can no longer be
@@ -37,7 +37,8 @@ enum OldInput {
     JobDone { token: Token },
 }
 
-/// The old variant order of `DiskError`, in which `Broken` had the position that `TooManyOpenFiles` has now.
+/// `DiskError` as older recordings encode it. Variants are encoded by position, and `Broken` has moved since
+/// `TooManyOpenFiles` was added.
 #[derive(Deserialize)]
 enum OldDiskError {
     NotFound(String),
@@ -55,8 +56,8 @@ impl From<OldDiskError> for DiskError {
     }
 }
 
-/// Decodes a recording entry in the encoding of an earlier release. Covers only the kinds whose encoding has changed
-/// (job results, sync results and outcomes), and returns `None` for any other.
+/// Decodes a recording entry that an earlier release wrote. Only the entries whose encoding has since changed are
+/// handled: job results, disk sync results and `Entry::Did`. Returns `None` for any other entry.
 pub(super) fn decode(payload: &[u8]) -> Option<Entry<Input>> {
     match postcard::take_from_bytes(payload).ok()? {
         (OldEntry::Told { now, input: Some(OldInput::JobDone { token }) }, _result) => {

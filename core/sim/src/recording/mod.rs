@@ -49,7 +49,8 @@ pub enum ReplayError {
     Damaged { at: u64, what: String },
     #[error("the recorded program failed to start: {why}")]
     NotStarted { why: String },
-    /// The replay diverged after `inputs` matching inputs.
+    /// The replay diverged from the recording: handling `input` had different effects. `inputs` is the number of
+    /// earlier inputs that matched.
     #[error(
         "{input} had a different outcome: hash {replayed:016x} instead of {recorded:016x}. {}",
         mismatch_hint(made_by)

@@ -28,11 +28,12 @@ pub struct Recording {
 /// The result of a replay in which every input had its recorded outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Replayed {
-    /// The hash of all the state machine's effects.
+    /// The hash of all outputs and disk changes that the program produced during the replay.
     pub hash: u64,
     /// The number of inputs replayed, not counting the process start.
     pub inputs: u64,
-    /// The number of outputs, excluding traces.
+    /// The number of outputs that the program produced, such as sent frames and disk sync requests. Trace events are
+    /// not counted.
     pub outputs: u64,
     /// The time of the last input.
     pub at: Time,
@@ -119,16 +120,18 @@ struct Replay<'a> {
     out: Outbox,
     watch: Watch,
     process: Option<Process>,
-    /// The pending jobs, kept only for a recording made by another version. Their recorded results may be unreadable,
-    /// so the replay may have to rerun them.
+    /// The background jobs that have been started but not completed, by token. They are kept only when another version
+    /// made the recording, so that a job whose recorded result cannot be decoded can be run again.
     jobs: BTreeMap<Token, Job>,
     done: Replayed,
 }
 
 impl Replay<'_> {
-    /// Replays one `input`, or the process start if it is `None`, and fails if the outcome differs from `did`, the
-    /// recorded disk errors and hash. `did` is `None` if the process died while handling the input. The input is then
-    /// still run, to reproduce the crash, but is not counted.
+    /// Replays one `input`, or the process start if it is `None`. Fails if the resulting disk errors and hash differ
+    /// from the recorded ones in `did`.
+    ///
+    /// `did` is `None` if the recorded process died while handling this input. The input is then run to reproduce the
+    /// crash, but is neither compared nor counted.
     fn step(
         &mut self,
         now: Now,

@@ -19,7 +19,8 @@ pub(super) struct Watch {
     /// Identifies each file by the order in which it was opened.
     files: BTreeMap<FileId, u64>,
     opened: u64,
-    /// The number of fallible disk calls made so far while handling the current input.
+    /// The number of fallible disk calls made so far for the current input. It serves as the index of the next call,
+    /// which is how a recording identifies a call that failed.
     calls: Cell<u32>,
     errors: RefCell<Vec<(u32, DiskError)>>,
     /// During replay, the recorded disk errors to inject while handling the current input, as (index of the disk call,
@@ -135,8 +136,8 @@ pub(super) struct WatchedDisk<'a> {
 }
 
 impl WatchedDisk<'_> {
-    /// Runs the mutating disk call `run`. If it succeeds, adds `kind`, a number that identifies the operation, and the
-    /// paths in `names` to the running hash.
+    /// Runs `run`, a disk call that modifies files. If it succeeds, the change is added to the hash of the program's
+    /// effects: `kind` is a code for the operation, and `names` are the paths involved.
     fn change<T>(
         &mut self,
         kind: u64,

@@ -41,7 +41,8 @@ pub use session::{LinkError, Session};
 pub use what_if::WhatIf;
 pub use world::{ExternalResponse, Halt, World};
 
-/// Whether an event is shown by default. Only background traffic is hidden.
+/// Whether a trace event is shown by default. Routine background activity, such as heartbeats and empty fetches, is
+/// hidden.
 pub fn visible(event: &Event) -> bool {
     !event.kind.is_background()
 }
