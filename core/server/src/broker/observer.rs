@@ -179,9 +179,9 @@ impl Broker {
         }
     }
 
-    /// Starts publishing metadata to the replicas. Called once the broker has replayed its own registration, because
-    /// earlier records refer to its previous incarnation, which may have led partitions with data that has since been
-    /// lost (Kafka: `BrokerServer` installs its publishers after the initial catch-up).
+    /// Starts passing metadata changes on to the replicas. Call it once the broker has replayed its own registration
+    /// (Kafka: `BrokerServer` installs its publishers after the initial catch-up). Earlier records describe the broker
+    /// before its restart, and could make it lead partitions whose data it has since lost.
     pub(super) fn begin_publishing(&mut self, ctx: &mut Ctx) {
         if !self.loader.publishing {
             self.loader.publishing = true;
@@ -214,7 +214,8 @@ impl Broker {
         ctx.out.because(cause);
     }
 
-    /// Applies the next metadata changes to the replicas, then updates which partitions the coordinators lead.
+    /// Lets the replica manager apply the next of its queued metadata changes, and then notifies the broker's
+    /// components that partition leadership may have changed.
     pub(super) fn catch_up(&mut self, ctx: &mut Ctx) {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);

@@ -36,16 +36,17 @@ use crate::{
 /// The first version that identifies topics by ID.
 const BY_ID_SINCE: i16 = 13;
 
-/// A Produce request that is waiting for a background job to validate its records. For each batch in the job, `opened`
-/// holds its position in `plan`, as (index of the topic, index in that topic's partition list).
+/// A Produce request that is waiting for a background job to validate its records. `opened` maps the job's results back
+/// to the request: for each batch in the job, it holds (topic index, partition index) into `plan`.
 #[derive(Clone, Debug)]
 pub struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
-/// The batches of a Produce request that a background job must validate before they are appended. `jobs` holds each
-/// batch with its topic's validation rules, and `opened` holds its (topic, partition) position in the request.
+/// The batches of a Produce request that need validation in a background job. `jobs` holds each batch with its topic's
+/// validation rules. `opened` holds, in the same order, the position of each batch in the request's lists of topics and
+/// partitions.
 #[derive(Default)]
 struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -227,9 +228,9 @@ impl Broker {
     }
 }
 
-/// Rejects every partition if any otherwise valid partition has null records. Kafka inspects all batches before the
-/// first append, throws, and sends no response (`ReplicaManager.handleProduceAppend`). This broker returns an error for
-/// each partition instead.
+/// Rejects every partition of a Produce request with INVALID_RECORD if one that passed the earlier checks has null
+/// records. Kafka also appends nothing in this case, but it throws and sends no response
+/// (`ReplicaManager.handleProduceAppend`).
 fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
     if partitions.any(|planned| planned.batch.as_ref().is_ok_and(|batch| batch.bytes.is_empty())) {
@@ -240,7 +241,8 @@ fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     }
 }
 
-/// The request's partitions, deduplicated. The last entry for a partition wins (`KafkaApis.handleProduceRequest`).
+/// Collects the partitions of a Produce request without duplicates. If a partition is listed twice, the later batch is
+/// the one appended, unless it fails the initial checks (`KafkaApis.handleProduceRequest`).
 #[derive(Default)]
 struct Merged {
     topics: Vec<PlannedTopic>,
@@ -248,9 +250,9 @@ struct Merged {
 }
 
 impl Merged {
-    /// Adds one partition of a Produce request; `planned` is (partition index, key if the topic is known). `checked` is
-    /// its batch, or the error from the request-level checks. `refused` is an error that Kafka would raise later, in
-    /// the replica manager, such as invalid `acks`.
+    /// Adds one partition of a Produce request, merging it with any earlier entry for the same partition. `planned` is
+    /// (partition index, replica key if the topic is known). `checked` is the partition's batch, or the error from the
+    /// initial checks. `refused` is an error that Kafka raises only after deduplication, such as invalid `acks`.
     fn add(
         &mut self,
         name: &str,

@@ -10,7 +10,8 @@ use super::{Broker, component::Component};
 
 /// The longest wait for a controller response during the leadership handover.
 const SILENCE_MAX_MS: u64 = 2000;
-/// The time limit for the whole handover.
+/// The time limit for moving leadership to other brokers during a controlled shutdown. After it, the broker shuts down
+/// anyway.
 const HAND_OVER_MAX_MS: u64 = 5000;
 const FLUSH_MAX_MS: u64 = 2500;
 

@@ -32,7 +32,7 @@ const REQUEST_VERSION: i16 = 2;
 #[derive(Clone, Debug)]
 pub struct MarkerChannel {
     channel: BrokerChannel<LeaderMarkers>,
-    /// Markers whose partition leaders have yet to be looked up.
+    /// The transaction markers that are waiting to be routed to the leaders of their partitions.
     unaddressed: Vec<Markers>,
     /// Transaction markers that could not be delivered and are sent again at `retry_at`.
     later: Vec<Markers>,
@@ -98,9 +98,9 @@ impl Broker {
         learned
     }
 
-    /// Queues a transaction's commit or abort markers for the leader of each partition, or for a retry if there is no
-    /// leader. Deleted partitions need no marker and are reported to the coordinator as done; returns `true` if there
-    /// were any.
+    /// Queues a transaction's commit or abort markers for sending to each partition's leader. A partition without a
+    /// leader is retried later. A deleted partition needs no marker, so it is immediately reported to the coordinator
+    /// as complete. Returns whether any partition was deleted.
     fn route_markers(&mut self, ctx: &mut Ctx, markers: Markers) -> bool {
         let Some(coordinator_epoch) = self.transactions.coordinator.epoch(&self.image, &markers.transactional_id)
         else {

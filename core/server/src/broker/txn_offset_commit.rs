@@ -62,9 +62,9 @@ impl Guarded for TxnOffsetCommitRequest {
     }
 }
 
-/// Rearranges the topics of a TxnOffsetCommit request so that the response lists them as Kafka's does
-/// (`KafkaApis.handleTxnOffsetCommitRequest`). A topic without partitions is kept only if it is unknown. If any topic
-/// or partition is unknown, repeated topics are merged and unknown partitions come first.
+/// Reorders the topics of a TxnOffsetCommit request so that the response has the same order as Kafka's
+/// (`KafkaApis.handleTxnOffsetCommitRequest`). Drops existing topics for which no partitions are listed. If any topic
+/// or partition does not exist, also merges repeated topics and puts each topic's unknown partitions first.
 fn normalize_topics(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
     request.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
     let is_there = |topic: &TxnOffsetCommitRequestTopic| {
@@ -101,10 +101,12 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
 }
 
 impl Broker {
-    /// Decides whether a transactional offset commit must first be verified with the transaction coordinator. If so,
-    /// returns (verification guard, the group's `__consumer_offsets` partition), where the guard is a token that the
-    /// later append must present. As in [`Self::verify_produce`], only the transaction's first write to the partition
-    /// is verified.
+    /// Checks whether a transactional offset commit must be verified with the transaction coordinator before it is
+    /// appended. As in [`Self::verify_produce`], only a transaction's first write to a partition is verified.
+    ///
+    /// Returns `Ok(None)` if no verification is needed. Otherwise returns (verification guard, the group's
+    /// `__consumer_offsets` partition). The guard is a token that the later append must present. Fails if the producer
+    /// epoch is stale.
     fn verify_offsets(
         &mut self,
         group_id: &str,
@@ -140,9 +142,10 @@ impl Broker {
         })
     }
 
-    /// Resumes a TxnOffsetCommit request after checking that the group's `__consumer_offsets` partition is in the
-    /// transaction. `verified` holds either the verification guard, a token that permits the append, or the error to
-    /// send to the client.
+    /// Resumes a TxnOffsetCommit request that waited for the transaction coordinator to confirm that the group's
+    /// `__consumer_offsets` partition is in the transaction. On success, `verified` holds the token (verification
+    /// guard) that permits the append, and the offsets go to the group coordinator. On failure, the client gets the
+    /// error.
     pub(super) fn offset_commit_verified(
         &mut self,
         ctx: &mut Ctx,

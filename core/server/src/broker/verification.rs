@@ -55,8 +55,8 @@ pub enum SupportedOperation {
 pub enum PendingWrite {
     /// A Produce request, and the number of times that its verification has been retried.
     Produce(ProducePlan, u32),
-    /// A TxnOffsetCommit request, with its response handle and the verification guard, a token that its append must
-    /// present.
+    /// A TxnOffsetCommit request, as (response handle, request, verification guard). The guard is a token that the
+    /// later append must present to the log.
     OffsetCommit(Reply, Box<TxnOffsetCommitRequest>, u64),
 }
 
@@ -97,8 +97,9 @@ impl Verifier {
 type Errors = BTreeMap<TopicPartition, ErrorCode>;
 
 impl Broker {
-    /// Appends a Produce request's batches, first checking with the transaction coordinator any partition that the
-    /// transaction has not yet written to. `retries` is the number of times that this check has already been retried.
+    /// Appends a Produce request's batches, after transaction verification if they need it. Before a transaction's
+    /// first write to a partition, the request waits for the transaction coordinator to confirm that the partition is
+    /// in the transaction. `retries` counts earlier attempts at this check, and is 0 for a new request.
     pub(super) fn verify_produce(&mut self, ctx: &mut Ctx, mut plan: ProducePlan, retries: u32) {
         let Some(transactional_id) = plan.transactional_id.clone() else { return self.append_records(ctx, plan) };
         let supports = match plan.version {
@@ -242,8 +243,9 @@ impl Broker {
     }
 }
 
-/// Converts a verification error to a Produce error. Errors that older clients would not retry become
-/// NOT_ENOUGH_REPLICAS, which they do retry (`ReplicaManager.handleProduceAppend`).
+/// Converts an error from transaction verification to the error that the Produce response reports. Transient
+/// coordinator errors become NOT_ENOUGH_REPLICAS, because older clients retry that error but not the original ones
+/// (`ReplicaManager.handleProduceAppend`).
 fn produce_error(error: ErrorCode, supports: SupportedOperation) -> Rejection {
     match error {
         ErrorCode::InvalidTxnState => Rejection::new(error, "Partition was not added to the transaction"),

@@ -35,13 +35,13 @@ use crate::{
 /// it.
 const TV_UNKNOWN: i8 = -1;
 
-/// A request that is waiting for its markers to reach all in-sync replicas.
+/// A WriteTxnMarkers request that is waiting for its markers to reach all in-sync replicas.
 #[derive(Clone, Debug)]
 pub struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
-    /// For each marker that was passed to the replica manager, its index in `parts`. The replica manager returns its
-    /// results in the same order.
+    /// Maps the replica manager's results back to `parts`: entry `i` is the index in `parts` of the `i`-th marker that
+    /// was passed to the replica manager.
     produced: Vec<usize>,
 }
 
@@ -50,7 +50,7 @@ pub struct PendingMarkers {
 struct Part {
     producer_id: i64,
     partition: TopicPartition,
-    /// The result, or `None` while the write is pending.
+    /// The error code of the marker's write (`ErrorCode::None` on success), or `None` while the write is pending.
     error: Option<ErrorCode>,
 }
 
@@ -144,8 +144,8 @@ fn planned(now_ms: i64, key: PartitionKey, name: &str, end: EndMarker, transacti
 }
 
 impl Broker {
-    /// Records the results of appending the markers of the WriteTxnMarkers request on `conn`, and responds if all are
-    /// complete. The replica manager reports them as a Produce `response`.
+    /// Records the append results for the WriteTxnMarkers request on `conn`, and responds once every marker has a
+    /// result. The results arrive as a Produce `response`, because markers are appended through the Produce path.
     pub(super) fn markers_written(&mut self, ctx: &mut Ctx, conn: ConnId, response: &ProduceResponse) {
         let Some(marking) = self.transactions.marking.get_mut(&conn) else { return };
         let errors = response.responses.iter().flat_map(|topic| &topic.partition_responses).map(|part| part.error_code);
@@ -155,9 +155,10 @@ impl Broker {
         self.maybe_complete_markers(ctx, conn);
     }
 
-    /// Records the group coordinator's `result` for a marker in `__consumer_offsets`; `part` identifies the
-    /// WriteTxnMarkers request and the marker in it. Coordinator errors become NOT_LEADER_OR_FOLLOWER, because the
-    /// transaction coordinator knows only about partition leaders.
+    /// Records the `result` of a marker that the group coordinator wrote to `__consumer_offsets`, and responds once
+    /// every marker has a result. `part` identifies the WriteTxnMarkers request and the marker in it. Errors such as
+    /// NOT_COORDINATOR become NOT_LEADER_OR_FOLLOWER, because the sender addresses partition leaders, not group
+    /// coordinators.
     pub(super) fn group_marker_written(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
         let error = match result {
             Ok(()) => ErrorCode::None,
