@@ -14,8 +14,8 @@ pub struct AbortedTxn {
     pub first_offset: i64,
     /// Offset of the abort marker.
     pub last_offset: i64,
-    /// The last stable offset after the marker was appended. A read that ends at or before this offset needs no later
-    /// entries.
+    /// The partition's last stable offset just after the abort marker was appended. Every transaction that is aborted
+    /// later starts at or after this offset, so an index search can stop here if the fetch ends no later.
     pub last_stable_offset: i64,
 }
 

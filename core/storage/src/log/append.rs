@@ -63,7 +63,9 @@ impl Log {
         self.append_as_leader_at(disk, &valid, leader_epoch, now_ms)
     }
 
-    /// Appends a batch that the leader itself created: quorum records or control records.
+    /// Appends a batch that the server created itself, such as KRaft metadata records or control records, assigning the
+    /// next offsets and `leader_epoch`. Verifies the checksum, but skips the record validation applied to client
+    /// batches.
     pub fn append_internal(
         &mut self,
         disk: &mut dyn Disk,
@@ -152,9 +154,11 @@ impl Log {
         Ok(Some(appended))
     }
 
-    /// Returns the complete batches in the fetched bytes, after checking their checksums and that their offsets follow
-    /// the log end. If the log is empty and the first batch straddles its start offset, resets the log to start at that
-    /// batch.
+    /// Parses the bytes that a follower `fetched`, and returns the complete batches. Fails if a checksum is wrong or
+    /// the offsets do not continue the log.
+    ///
+    /// If the log is empty and its start offset falls inside the first batch, first resets the log to start at that
+    /// batch's base offset.
     fn validate_fetched(&mut self, disk: &mut dyn Disk, fetched: &Bytes) -> Result<Vec<Batch>, AppendError> {
         let mut found = Vec::new();
         let mut next = self.log_end_offset();
@@ -183,9 +187,11 @@ impl Log {
         Ok(found)
     }
 
-    /// Appends one batch as the leader: sets the base offset and `leader_epoch` in `header`, checks the producer's
-    /// state, and writes the header and `records` in one write. `origin` says whether a client or a coordinator created
-    /// the batch, and `now_ms`, if given, is used for time-based segment rolling.
+    /// Appends one batch as the leader, after checking it against the producer's state. Sets the base offset and
+    /// `leader_epoch` in `header`, then writes `header` and `records` in a single write.
+    ///
+    /// `origin` says whether a client or a coordinator created the batch. `now_ms`, if given, is the wall-clock time
+    /// for time-based segment rolling.
     fn append_stamped(
         &mut self,
         disk: &mut dyn Disk,

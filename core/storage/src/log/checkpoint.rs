@@ -10,8 +10,8 @@ use crate::disk::{Disk, DiskError, DiskResult};
 pub const REPLICATION_OFFSET: &str = "replication-offset-checkpoint";
 /// The name of the checkpoint file that stores each log's recovery point: the offset before which it is synced to disk.
 pub const RECOVERY_POINT: &str = "recovery-point-offset-checkpoint";
-/// The name of the checkpoint file that stores the log start offsets that differ from their first segment's base
-/// offset.
+/// The name of the checkpoint file that stores log start offsets. It lists only the logs whose start offset differs
+/// from the base offset of their first segment.
 pub const LOG_START_OFFSET: &str = "log-start-offset-checkpoint";
 /// The name of the checkpoint file that stores the offset up to which each compacted log has been cleaned.
 pub const CLEANER_OFFSET: &str = "cleaner-offset-checkpoint";

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-/// The size in bytes of the chunks in which a simulated file is stored. The content is cloned at every sync and
-/// simulation snapshot, and the next write then copies only the last, partial chunk.
+/// The size in bytes of the chunks in which a simulated file is stored. Clones of a file share its full chunks, so a
+/// write after a sync or snapshot copies only the last, partial one.
 const CHUNK: usize = 4 << 10;
 
 /// The bytes of a file, stored as full chunks that clones share, followed by a partial tail.

@@ -26,8 +26,8 @@ pub struct MemDisk {
     synced_names: BTreeMap<String, u64>,
     /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
-    /// The truncations that are not durable yet, each with its position among the directory changes in `journal`. A
-    /// file created after a truncation survives a power loss only if the truncation does.
+    /// The truncations that are not durable yet. Each records its position among the directory changes in `journal`, so
+    /// that a power loss preserves their order: a file created after a truncation survives only if the truncation does.
     cuts: Vec<Truncation>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
@@ -45,7 +45,8 @@ pub struct MemDisk {
 /// removed.
 type NameChange = (String, Option<u64>);
 
-/// A truncation of already synced data to `len` bytes that is not durable itself yet, so a power loss may undo it.
+/// A pending truncation of a file to `len` bytes. It removed synced data but is not durable yet, so a power loss may
+/// restore that data.
 #[derive(Clone, Debug)]
 struct Truncation {
     file: u64,
@@ -55,8 +56,8 @@ struct Truncation {
 }
 
 /// The maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it would after a
-/// few seconds on a real disk. The limit bounds memory, because each change keeps its file alive in every snapshot of
-/// the simulation.
+/// few seconds on a real disk. This bounds memory, because a deleted file must be kept for as long as a power loss
+/// could restore it.
 const JOURNAL_CAPACITY: usize = 128;
 
 #[derive(Clone, Debug, Default)]
@@ -64,14 +65,14 @@ struct MemFile {
     content: Content,
     /// Content at the last sync.
     synced: Content,
-    /// The number of leading bytes of `content` that are certain to survive a power loss, because `synced` has them
-    /// too. After a truncation it is less than the length of `synced`, and a power loss may restore the old bytes.
+    /// The number of leading bytes of `content` that are certain to survive a power loss. It equals the length of
+    /// `synced`, unless the file has been truncated below that since the last sync.
     safe: usize,
     generation: u32,
     modified_ms: Option<i64>,
-    /// The number of current names and open handles that refer to this file. `durable` counts the names that may refer
-    /// to it after a power loss. The file is dropped when both are zero, which avoids scanning all files on each
-    /// change.
+    /// The reference count of this file: the number of current paths and open handles that refer to it. The field
+    /// `durable` separately counts the paths that a power loss could restore. The file is dropped when both counts are
+    /// zero.
     present: u32,
     durable: u32,
 }
@@ -128,7 +129,8 @@ impl MemDisk {
         }
     }
 
-    /// Makes `target` durable, as the driver does for `seam::Output::Sync`.
+    /// Performs an fsync of `target`, so that it survives a power loss. The simulator calls this to complete an
+    /// `Output::Sync` request.
     pub fn sync(&mut self, target: &SyncTarget) -> DiskResult<()> {
         match target {
             SyncTarget::File(id) => {
@@ -198,8 +200,8 @@ impl MemDisk {
         self.files.get_mut(&file).expect("names and handles point at files").set_synced();
     }
 
-    /// Makes the oldest `count` unsynced directory changes (creations, renames and removals) durable, together with the
-    /// truncations made before the last of them. `usize::MAX` syncs all changes.
+    /// Makes the oldest `count` unsynced directory changes (creations, renames and removals) durable. Pass `usize::MAX`
+    /// for all of them. Truncations that preceded any of these changes become durable too.
     fn sync_names(&mut self, count: usize) {
         let count = count.min(self.journal.len());
         for cut in std::mem::take(&mut self.cuts) {

@@ -26,8 +26,8 @@ pub(super) struct SegmentCopy {
     at: usize,
     position: u64,
     into: Segment,
-    /// Maps each producer id to (last offset of its last data batch, if any; producer epoch), as of the start of the
-    /// copy. It identifies the batches whose headers compaction must retain.
+    /// Each producer's state when this segment copy began, as producer id to (last offset of its last data batch, if
+    /// any; producer epoch). Used to recognize each producer's last batch, whose header compaction must retain.
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
@@ -47,9 +47,11 @@ impl SegmentCopy {
         })
     }
 
-    /// Reads the next batches of the source segments, each marked with whether to drop its records and whether to keep
-    /// its header. Returns `None` once all sources are read. `cleaned_to` is the end offset of the range being cleaned,
-    /// and `now_ms` decides whether markers have expired.
+    /// Reads the next batches of the source segments, and decides for each whether to drop its records and whether to
+    /// keep its header. Returns `None` once all segments are read.
+    ///
+    /// `cleaned_to` is the end offset of the range being cleaned. `now_ms` is the current time, used to expire
+    /// transaction markers.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
@@ -77,8 +79,9 @@ impl SegmentCopy {
         Ok(None)
     }
 
-    /// Returns whether the transaction marker `batch` ends a transaction that has no records left, or `None` if it is
-    /// not a control batch. If it aborts one that still has records, adds that to the new segment's transaction index.
+    /// Processes `batch` if it is a transaction marker. Returns `Some(true)` if its transaction has no records left,
+    /// `Some(false)` if it has, and `None` for a data batch. An aborted transaction that still has records is added to
+    /// the new segment's transaction index.
     fn check_control_batch(
         &mut self,
         disk: &mut dyn Disk,

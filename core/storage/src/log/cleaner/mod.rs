@@ -234,9 +234,9 @@ impl Cleaning {
     }
 }
 
-/// Reads the next batches of segment `source`, advancing the byte `position`, and returns a job that hashes their keys,
-/// or `None` at the end of the segment. The job skips markers, aborted batches, and batches before `from`, the first
-/// dirty offset.
+/// Reads the next batches of segment `source` and returns a job that hashes their keys, or `None` at the end of the
+/// segment. Reading starts at the byte `position`, which is advanced. The job skips transaction markers, aborted
+/// batches, and records before `from`, the first dirty offset.
 fn read_keys(
     source: &Source,
     position: &mut u64,

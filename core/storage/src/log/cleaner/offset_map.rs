@@ -33,8 +33,8 @@ pub struct OffsetMap {
 }
 
 impl OffsetMap {
-    /// Creates an empty key-to-offset map for log compaction. It holds as many keys as fit in the fraction
-    /// `load_factor` (`log.cleaner.io.buffer.load.factor`) of `buffer_bytes`, and at least one.
+    /// Creates an empty key-to-offset map for log compaction. Its capacity is the number of entries that fit in
+    /// `buffer_bytes`, multiplied by `load_factor` (`log.cleaner.io.buffer.load.factor`), and at least one.
     pub fn new(buffer_bytes: u64, load_factor: f64) -> Self {
         let keys_max = (buffer_bytes.min(i32::MAX as u64) / BYTES_PER_KEY) as f64 * load_factor;
         // Hold at least one key: Kafka does not start with a map that can hold none.
