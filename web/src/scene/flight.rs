@@ -20,8 +20,8 @@ const METADATA_TOPIC: &str = "__cluster_metadata";
 const MAX_FLIGHTS: usize = 24;
 /// The fraction of its path that an animated message travels before it stops, if the network link is cut.
 const BEFORE_CUT: f64 = 0.35;
-/// The maximum number of consecutive messages that a diagram animates for one record, such as produce, replicate and
-/// acknowledge.
+/// The maximum number of messages that a diagram animates one after another for one record, such as produce, replicate
+/// and acknowledge. It bounds how far back the event history is searched for messages to animate.
 const MAX_HOPS: f64 = 3.0;
 
 /// The kind of a protocol message that a lesson diagram animates, such as a Produce request or a Fetch response to a
@@ -55,8 +55,8 @@ impl Hop {
 }
 
 impl Subject {
-    /// Returns the kinds of message that this diagram animates, grouped by stage of a record's journey, earliest stage
-    /// first.
+    /// Returns the kinds of message that this diagram animates, in the order in which a record passes through them,
+    /// such as produce, replicate, acknowledge. Kinds in the same inner slice share a place in that order.
     fn hops(&self) -> &'static [&'static [Hop]] {
         match self.scene {
             Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
@@ -78,8 +78,9 @@ impl Subject {
         }
     }
 
-    /// Returns (kind of message, 0-based stage in a record's journey) for `frame`, or `None` if this diagram does not
-    /// animate it. `brokers` distinguishes follower fetches from consumer fetches.
+    /// Classifies the network message `frame` for this diagram, or returns `None` if the diagram does not animate it.
+    /// Returns the kind of message and its index in `hops`, which is its place in the animation order. `brokers` is
+    /// needed to tell follower fetches from consumer fetches.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
@@ -114,11 +115,11 @@ impl Subject {
 pub(super) struct Flight {
     pub hop: Hop,
     pub frame: FrameFacts,
-    /// The message's data for the one partition that this animation represents. Empty if the message has no partition
-    /// data.
+    /// The part of the message that this animation represents: its data for one partition, such as the records. Empty
+    /// if the message has no partition data.
     pub payload: Payload,
-    /// The fraction of its path that the message has travelled, from 0 to 1. Negative while it waits for the animation
-    /// of the record's previous message to finish.
+    /// The fraction of its path that the message has travelled, from 0 to 1. Negative if its animation has not started,
+    /// because an earlier message for the same record is still being animated.
     pub progress: f64,
     /// Whether the message has already arrived and is animated after the fact, so that the cluster view already shows
     /// its effect.
@@ -131,8 +132,9 @@ impl Flight {
     }
 }
 
-/// Returns the messages to animate in the diagram `subject` at the current time. `events` is the history up to now, and
-/// `speed` is the playback speed between messages. On a live cluster (`is_live`), messages are animated after the fact.
+/// Returns the messages that the diagram `subject` should animate now. `events` is the history up to now, and `speed`
+/// is the ratio of cluster time to real time between messages. On a live cluster (`is_live`), time cannot be slowed, so
+/// messages are animated after they have arrived.
 pub(super) fn flights(
     subject: &Subject,
     view: &ClusterView,

@@ -23,8 +23,8 @@ use crate::{
     model::health::{count, runs},
 };
 
-/// The number of earlier records that are searched to detect a duplicate delivery in a consumer's list of received
-/// records.
+/// How many of a consumer's earlier records, beyond those on screen, are searched to detect that a record was delivered
+/// twice.
 const REPEATS_WITHIN: usize = 200;
 
 /// The layout of one partition in the flow diagram: its box, its offset axis, and the route of its line from the
@@ -242,7 +242,8 @@ impl Lane {
         self.axis.slot(offset).within(self.card)
     }
 
-    /// Returns the connecting line from the partitioner to the position of `offset` in this partition's drawn log.
+    /// Returns the connecting line along which produced records travel: from the partitioner to the place where the
+    /// record at `offset` is drawn in this partition's log.
     fn wire_in(&self, cx: &Cx<'_>, offset: i64) -> Wire {
         let slot = self.slot(offset);
         if cx.is_narrow() {

@@ -33,7 +33,8 @@ impl Rect {
         (self.x + self.w / 2.0, self.y + self.h / 2.0)
     }
 
-    /// Converts this rectangle from coordinates relative to `outer` to those of `outer`'s parent.
+    /// Returns this rectangle shifted by the position of `outer`. This converts a position inside the box `outer` to a
+    /// position in the diagram.
     pub(super) fn within(self, outer: Self) -> Self {
         Self { x: outer.x + self.x, y: outer.y + self.y, ..self }
     }
@@ -180,8 +181,8 @@ fn distance(a: Point, b: Point) -> f64 {
     ((a.0 - b.0).powi(2) + (a.1 - b.1).powi(2)).sqrt()
 }
 
-/// Maps a log's offsets to slots, the rectangles in which its records are drawn. A record keeps its slot until all
-/// slots are used, and then the whole log scrolls.
+/// The offset axis of a drawn log: a row or column of equal rectangles (slots), one per record. A record stays in its
+/// slot until the log outgrows the axis, and then all records scroll.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Axis {
     pub first: i64,

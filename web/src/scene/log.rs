@@ -26,8 +26,8 @@ const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
 const GAP: f64 = 5.0;
-/// The number of a consumer's latest received records from which the diagram builds its table of the latest value per
-/// key.
+/// The maximum number of a consumer's most recently received records that are used to build its table of the latest
+/// value per key.
 const TABLE_RECORDS: usize = 500;
 
 /// The box drawn for a log segment. A segment that wraps over several rows of the diagram has one box per row.

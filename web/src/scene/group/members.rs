@@ -25,7 +25,8 @@ use crate::{
 /// A consumer of the group that is running, or that the coordinator still counts as a member.
 pub(super) struct Member<'a> {
     pub consumer: &'a ConsumerView,
-    /// The partitions that the consumer reads, or that are still assigned to it.
+    /// The partitions that the consumer reads. If it is down, paused or an external client, these are the partitions
+    /// that the coordinator has assigned to it.
     pub partitions: Vec<&'a TopicPartition>,
     pub card: Rect,
 }

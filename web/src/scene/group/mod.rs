@@ -38,8 +38,8 @@ struct Progress<'a> {
     pool: Option<PoolView>,
     /// The next offset that the partition's owner reads, or `None` if no running consumer owns it.
     position: Option<i64>,
-    /// The milliseconds since the partition last had a running consumer. `None` if it has one now, or if the time is
-    /// unknown.
+    /// How long no running consumer has been reading the partition, in milliseconds. `None` if one is reading it, or if
+    /// the duration is unknown.
     paused_ms: Option<u64>,
 }
 

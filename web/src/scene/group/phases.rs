@@ -17,8 +17,8 @@ pub(super) struct Phases {
     pub all: [(&'static str, String); 4],
     /// The index in `all` of the rebalance phase in progress, or 4 when the group is stable.
     pub current: usize,
-    /// Index of the first incomplete phase. It can precede `current`, because some members of an eager group are still
-    /// revoking while others have rejoined.
+    /// The index of the first rebalance phase that is not complete. It can be lower than `current`, because in an eager
+    /// rebalance some members are still revoking partitions while others have rejoined.
     pub first_open: usize,
 }
 
@@ -27,8 +27,8 @@ pub(super) struct Phases {
 #[derive(Default)]
 struct Round {
     revoked: usize,
-    /// Whether this is the second round of a cooperative rebalance, which members start by revoking partitions after
-    /// the first.
+    /// Whether this is the second round of a cooperative rebalance. Members trigger that round by rejoining after they
+    /// have revoked partitions in the first.
     is_second: bool,
 }
 
@@ -54,8 +54,8 @@ fn latest_round(group: &str, events: &[Event]) -> Round {
 }
 
 impl Phases {
-    /// Derives the phases from the group's state and the events. `unowned` is the number of partitions that no member
-    /// reads.
+    /// Returns the four phases of the latest rebalance of `group`, and which one is in progress. `events` is the
+    /// history up to now, and `unowned` is the number of partitions that no member is reading.
     pub(super) fn of(group: &GroupView, events: &[Event], unowned: usize) -> Self {
         let round = latest_round(&group.id, events);
         let is_joining = group.state == GroupState::PreparingRebalance;
