@@ -49,7 +49,8 @@ pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     Ok(path)
 }
 
-/// Runs the workload and the broker restart that are recorded.
+/// Runs the workload to be recorded, once the cluster process `up` is ready. It produces 100 records, kills and
+/// restarts the broker, produces 100 more, and checks that all 200 can be consumed.
 fn run_workload(sh: &Shell, binary: &Path, dir: &Path, bootstrap: &str, up: &mut Child) -> Result<()> {
     let mut lines = BufReader::new(up.stdout.take().expect("piped")).lines();
     if !lines.by_ref().map_while(|line| line.ok()).any(|line| line.starts_with("ready bootstrap=")) {

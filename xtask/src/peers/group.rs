@@ -19,11 +19,13 @@ pub const TOPIC: &str = "peers";
 pub const GROUP: &str = "peers-group";
 pub const PARTITIONS: usize = 12;
 const RECORDS: usize = 1200;
-/// Longer than any session or rebalance timeout that the members request.
+/// The longest that the consumer group test waits for a rebalance, for all records to be read, or for offsets to be
+/// committed. It exceeds every session and rebalance timeout that the members request.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// One client library's results in the consumer group test: the number of records it read, and the seconds that the
-/// rebalance took after it joined, was killed and left. `None` means that the step failed.
+/// One client library's results in the consumer group test. `read` is the number of records that its member read.
+/// `join`, `killed` and `left` are the seconds that the group took to rebalance after that member joined, was killed
+/// and left, or `None` if the rebalance failed.
 #[derive(Default)]
 struct Row {
     join: Option<f64>,

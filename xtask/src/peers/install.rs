@@ -14,7 +14,8 @@ use crate::{
     tools::{print_status, which},
 };
 
-/// The command that starts a program. The caller appends `BOOTSTRAP` and further arguments.
+/// The executable and first arguments that start a client library's test program. The caller appends the bootstrap
+/// servers and any further arguments.
 #[derive(Clone)]
 pub struct Program {
     pub path: PathBuf,
@@ -83,8 +84,8 @@ pub fn python(script: &str) -> Result<Program> {
     Ok(Program { path: python, args: vec![text(sources().join("python").join(script))] })
 }
 
-/// Prepares a script from `node/` or `confluent-js/`. It is copied next to its libraries, so that Node can resolve
-/// them.
+/// Installs the npm dependencies of `xtask/peers/{folder}` (`node` or `confluent-js`), and returns how to run its
+/// `script`. The script is copied next to the installed libraries, so that Node can resolve them.
 pub fn node(folder: &str, script: &str) -> Result<Program> {
     let sh = shell()?;
     ensure!(which("npm").is_some(), "not found: npm");

@@ -19,7 +19,8 @@ use crate::{lab, tools::print_status};
 /// An installed client library.
 pub struct Library {
     pub name: &'static str,
-    /// The command, to which `BOOTSTRAP TOPIC GROUP` is appended.
+    /// The command that starts a group member using this library. The bootstrap servers, topic and group id are
+    /// appended as arguments.
     program: Program,
 }
 

@@ -29,7 +29,8 @@ pub enum StepKind {
     BadName,
 }
 
-/// Producer settings. `None` keeps the library's default.
+/// The producer settings for a test step that writes records. A field that is `None` keeps the client library's
+/// default.
 #[derive(Clone, Copy, Default)]
 pub struct Write {
     pub idempotence: Option<bool>,
@@ -42,7 +43,7 @@ pub enum Records {
     Plain,
     Keyed,
     Headers,
-    /// A null value with a key.
+    /// Test records that include a tombstone: a record with a key and a null value.
     Tombstone,
     /// A record with an empty key and value, a header with an empty value, and a header with an empty name.
     Empty,
@@ -67,8 +68,9 @@ pub struct Stage<'a> {
 }
 
 impl Stage<'_> {
-    /// Runs one test of the client library, and returns its test program's deciding response: success, failure or
-    /// unsupported. Returns an error if setup failed, or if the library reported success with an incorrect result.
+    /// Runs one test `step` with the client library. Returns the test program's last response, which says whether the
+    /// step succeeded, failed or is unsupported. Returns an error if the setup failed, or if the library reported
+    /// success but the result is incorrect.
     pub fn run(&mut self, step: &Step) -> Result<Response> {
         let topic = format!("{}-{}", self.prefix, step.name.replace([' ', '='], "-"));
         match step.what {
@@ -215,9 +217,9 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    /// Consumes records in a group and produces them again twice: first in an aborted transaction, then in one that
-    /// commits together with the group's offsets (KIP-98, KIP-447). Only the records of the second transaction may be
-    /// visible.
+    /// Tests transactions in the client library (KIP-98, KIP-447). The library consumes `topic` in a group and copies
+    /// the records to another topic twice: first in a transaction that it aborts, then in one that it commits together
+    /// with the group's offsets. Only the second copy may be visible.
     fn copy(&mut self, topic: &str) -> Result<Response> {
         let (into, group) = (format!("{topic}-copied"), format!("{topic}-group"));
         for topic in [topic, &into] {
