@@ -51,9 +51,12 @@ fn key_of(variable: &str) -> Option<String> {
     Some(name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_"))
 }
 
-/// Returns the settings of the properties `file` overridden by `variables`, those from the environment. With neither a
-/// file nor `process.roles`, single-node defaults are the base. If `listeners` is unset, it is derived from an
-/// `advertised.listeners` variable.
+/// Merges the settings of a properties `file` with `variables`, the settings from the environment, which take
+/// precedence.
+///
+/// If there is no file and no variable sets `process.roles`, defaults for a single-node cluster take the file's place.
+/// If `listeners` is then still unset, the node binds the ports of the `advertised.listeners` variable on all
+/// interfaces.
 pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pairs {
     let variable = |key: &str| variables.iter().find(|(known, _)| known == key).map(|(_, value)| value);
     let mut pairs = match file {
@@ -72,8 +75,11 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     pairs
 }
 
-/// Returns the default settings for a single node, [`SINGLE_NODE`]. Unless the user has set `listeners`
-/// (`has_listeners`), adds listeners on the ports in `advertised`, the user's `advertised.listeners`, or on port 9092.
+/// Returns the default settings for a single-node cluster: [`SINGLE_NODE`], plus listeners unless the user has set them
+/// (`has_listeners`).
+///
+/// `advertised` is the user's `advertised.listeners`, which defaults to `PLAINTEXT://localhost:9092`. The broker binds
+/// its ports on all interfaces, and the controller binds `localhost:9093`.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = super::parse(SINGLE_NODE);
     if !has_listeners {

@@ -26,7 +26,8 @@ pub(crate) enum SyntaxError {
 pub(super) struct Entry {
     pub(super) key: String,
     pub(super) value: String,
-    /// The line number, if the entry has a malformed `\u` escape. The escape is then kept as it is written.
+    /// The line on which the entry starts if it contains a malformed `\u` escape, and otherwise `None`. Such an escape
+    /// is left undecoded in the key or value.
     malformed: Option<usize>,
     /// Whether the value has unescaped UTF-8, which Java would decode differently.
     pub(super) raw_utf8: bool,

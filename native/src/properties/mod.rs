@@ -39,7 +39,8 @@ pub struct ServerConfig {
     pub broker_listener_names: Vec<String>,
     /// The addresses that the quorum's voters and observers connect to.
     pub controller_listeners: Vec<Endpoint>,
-    /// The address that is registered for the controller's listener.
+    /// The address at which other nodes reach this node's controller: its entry in the list of quorum voters. `None` on
+    /// a node without the controller role.
     pub controller_endpoint: Option<Endpoint>,
     pub data_dir: PathBuf,
     /// Warnings about settings that are unknown or have no effect.
@@ -98,8 +99,9 @@ pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     Ok(reader.warnings.pop())
 }
 
-/// The time settings that can also be given in minutes or hours. Each entry is the key in milliseconds and its
-/// alternative keys, each with its unit in milliseconds.
+/// The millisecond settings that have fallback keys in coarser units, such as `log.retention.hours` for
+/// `log.retention.ms`. Each entry is the millisecond key and its fallbacks in order of precedence. Each fallback comes
+/// with the number of milliseconds in its unit.
 const COARSE: [(&str, &[(&str, i64)]); 2] = [
     ("log.retention.ms", &[("log.retention.minutes", 60_000), ("log.retention.hours", 3_600_000)]),
     ("log.roll.ms", &[("log.roll.hours", 3_600_000)]),
@@ -295,9 +297,10 @@ impl Reader<'_> {
         Ok(voters)
     }
 
-    /// Derives the voter of a single-node quorum when `controller.quorum.voters` is not set. Fails unless
-    /// `controller.quorum.bootstrap.servers` lists only this node, because it would otherwise have to join a dynamic
-    /// quorum (KIP-853).
+    /// Returns this node as the only quorum voter, for a configuration without `controller.quorum.voters`.
+    ///
+    /// Fails unless `controller.quorum.bootstrap.servers` lists only this node's own controller listener. Any other
+    /// value would require a dynamic quorum (KIP-853), which is not supported.
     fn standalone_voter(&self, listeners: &listeners::Listeners) -> Result<Voter, BadValue> {
         let own = || listeners.controller.iter().chain(&listeners.advertised_controller).map(|one| &one.endpoint);
         let is_own = |server: &Endpoint| {
@@ -408,8 +411,8 @@ mod tests {
     const COMBINED: &str = "process.roles=broker,controller\nnode.id=101\ncontroller.listener.names=CONTROLLER\n\
         listeners=PLAINTEXT://h:1,CONTROLLER://h:2\n";
 
-    /// Parses the configuration of a combined broker and controller with additional `settings`, separated by
-    /// semicolons. `MAP` in them stands for `listener.security.protocol.map`.
+    /// Parses a test configuration for a node that is both broker and controller. `settings` adds `key=value` pairs,
+    /// separated by semicolons, in which `MAP` abbreviates `listener.security.protocol.map`.
     fn combined(settings: &str) -> Result<ServerConfig, BadValue> {
         config(&format!("{COMBINED}{}", settings.replace(';', "\n").replace("MAP", PROTOCOL_MAP)))
     }

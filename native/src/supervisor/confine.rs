@@ -20,7 +20,8 @@ use crate::{
     properties::ServerConfig,
 };
 
-/// The name of the file, in a symlinked data directory, that holds the path of the node directory using it.
+/// The name of the marker file that records which node owns a data directory reached through a symbolic link. The file
+/// is stored in the link's target, and contains the path of the owning node's directory.
 const OWNER_FILE: &str = ".kafka-lab-owner";
 
 /// Fails if `path` is a symbolic link. Opening a dangling link would create its target.
@@ -46,8 +47,11 @@ pub(super) fn check_log_dirs(node_dir: &Path, config: &ServerConfig) -> Outcome 
         )))
 }
 
-/// Fails if `node_dir` contains a symbolic link or a hard-linked log file, through which the node could change files
-/// outside it. Its `data` directory may be a link, if the target is empty or holds this node's data for `cluster_id`.
+/// Checks that a node cannot modify files outside its directory, `node_dir`. Fails if the directory contains a
+/// hard-linked log segment or a symbolic link.
+///
+/// Two symbolic links are allowed: `server.properties`, and `data` if its target is used by no other node and is empty
+/// or formatted for `cluster_id`.
 pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
     reject_link(node_dir)?;
     let data = node_dir.join(DATA);
@@ -86,8 +90,8 @@ pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     Ok(())
 }
 
-/// Checks the target of a symlinked data directory. It must be empty or hold this cluster's data, and no other cluster
-/// directory may use it.
+/// Validates the target of the symbolic link `data` in `node_dir`. Fails if another node's directory uses the same
+/// target, or if the target is neither empty nor formatted for `cluster_id`.
 fn check_linked_data(node_dir: &Path, cluster_id: &str) -> Outcome {
     let link = node_dir.join(DATA);
     let target = link.canonicalize().doing(|| format!("cannot follow the symbolic link {}", link.display()))?;

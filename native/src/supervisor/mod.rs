@@ -71,15 +71,16 @@ pub struct Supervisor {
     recording: bool,
     metrics_port: Option<u16>,
     metrics_host: Option<String>,
-    /// The channel to the producers and consumers of the running lesson, if there is one. `classes` counts the lesson
-    /// changes, so that reports from an earlier lesson's clients are ignored.
+    /// The channel for sending actions to the current lesson's producers and consumers, or `None` if no lesson is
+    /// running. `classes` is a generation number that increases whenever the lesson changes, so that late reports from
+    /// an earlier lesson's clients can be ignored.
     class: Option<mpsc::UnboundedSender<clients::Order>>,
     classes: u64,
     clients: Vec<ClientView>,
 }
 
-/// A user's kill, stop or start action, whose reply is sent once the node has exited (`for_end`) or started, or at the
-/// deadline `until`.
+/// A user's request to kill, stop or start a node that has not completed yet. It is answered when the node has exited
+/// (if `for_end` is true) or has started (if false). At the deadline `until`, it is answered with an error.
 struct PendingAction {
     node: NodeId,
     for_end: bool,
