@@ -87,7 +87,8 @@ abstract class Question {
 struct Snippet {
     /// The snippet's location, as `LESSON/FILE: NAME`.
     name: String,
-    /// The class in [`SCOPES`] that the snippet's class extends.
+    /// The name of the Java base class that provides the variables and methods the snippet uses: `Step` or `Question`,
+    /// both defined in [`SCOPES`].
     scope: &'static str,
     code: String,
 }
@@ -97,7 +98,7 @@ struct CompileError {
     /// The index of the failing snippet in the list of all compiled snippets.
     snippet: usize,
     line: usize,
-    /// The message and its details.
+    /// The error message from `javac`, followed by its indented detail lines.
     text: String,
 }
 

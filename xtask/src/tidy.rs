@@ -30,7 +30,8 @@ pub fn without_tests(text: &str) -> &str {
     text.split("\n#[cfg(test)]\nmod tests {").next().unwrap_or_default()
 }
 
-/// Applies the rules to one file and returns the violations.
+/// Checks the source `file`, whose content is `text`, against the tidy rules, such as the length limit and banned
+/// words. Returns a message for each violation.
 fn check(file: &Path, text: &str) -> Vec<String> {
     let mut complaints = Vec::new();
     let name = file.to_string_lossy();

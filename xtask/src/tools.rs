@@ -9,7 +9,8 @@ pub const WASM: &str = "wasm32-unknown-unknown";
 pub const MACOS: &str = "aarch64-apple-darwin";
 /// The accessibility checker that the browser tests run in the page.
 pub const AXE: &str = "axe-core";
-/// Apache Kafka's jars, which Maven fetches on first use (`peer::jars`).
+/// The name under which Apache Kafka's jars are listed among the unavailable tools if Java or Maven is missing. The
+/// jars themselves are fetched on first use, by `peer::jars`.
 pub const KAFKA_JARS: &str = "Kafka's jars";
 
 const AXE_VERSION: &str = "4.14.1";

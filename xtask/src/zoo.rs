@@ -255,8 +255,9 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// Tries to detect the injected `bug` with up to `seeds` fuzzer seeds (fewer if `BY_TEST` lists it), and then with the
-/// test that `BY_TEST` names. Returns the check that detected it, if any.
+/// Injects `bug` and returns the check that detects it, or `None`. The fuzzer runs first, on up to `seeds` seeds. If
+/// `BY_TEST` names a dedicated test for the bug, the fuzzer gets only `SEEDS_BESIDE_TEST` seeds, and that test runs if
+/// they find nothing.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };
