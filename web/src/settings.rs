@@ -7,7 +7,8 @@ use crate::{
     storage::Storage,
 };
 
-/// The local storage key. index.html also reads the theme from it before the first paint.
+/// The local storage key under which the settings are saved. `index.html` also reads it, to apply the theme before the
+/// first paint.
 const KEY: &str = "kafka-lab.settings";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,7 +76,8 @@ impl Settings {
         }
     }
 
-    /// Sets the theme and motion attributes that the stylesheets read.
+    /// Applies the theme and the reduced-motion setting to the page, by setting `data-theme` and `data-motion` on the
+    /// root element.
     pub fn apply(&self) {
         let Some(window) = web_sys::window() else { return };
         let matches = |query: &str| window.match_media(query).ok().flatten().is_some_and(|m| m.matches());

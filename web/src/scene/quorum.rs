@@ -23,7 +23,7 @@ use crate::{
     model::{self, health::runs},
 };
 
-/// The remaining time at which a controller's election countdown is drawn as a full ring. It is the default of
+/// The duration that a full ring represents in a controller's election countdown. It equals the default of
 /// `controller.quorum.fetch.timeout.ms`.
 const FULL_TIMER_MS: u64 = 2000;
 
@@ -85,8 +85,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     height
 }
 
-/// Reconstructs the metadata log from the append events. It supplies the older records that the controllers' views no
-/// longer contain.
+/// Reconstructs the metadata log from the `MetadataAppended` events, with each record's type but no details. This is
+/// needed because the cluster view lists only a controller's newest records.
 fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
     let mut history = Records::new();
     for event in cx.events {

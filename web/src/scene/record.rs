@@ -24,7 +24,7 @@ pub(super) enum Look {
     /// Drawn in grey, because the consumer group has already read the record.
     Read,
     Truncated,
-    /// A transaction marker, or a record of the metadata log.
+    /// Drawn without a key, as a transaction marker or as the placeholder for a batch whose records are unknown.
     Control,
 }
 
@@ -136,13 +136,13 @@ impl Chip {
 /// The layout of the tile that represents a record, which determines how much of its key and value is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
-    /// Shows the key's initial and the full key, with the value below.
+    /// Two lines: the key's initial and the full key, then the value.
     Tile,
-    /// Shows the key's initial, with the value below.
+    /// Two lines: the key's initial, then the value.
     Badge,
-    /// Shows the key's initial, the full key and the value on one line.
+    /// One line: the key's initial, the full key and the value.
     Row,
-    /// Shows the key's initial and the value on one line.
+    /// One line: the key's initial and the value.
     ShortRow,
     Letter,
 }

@@ -132,8 +132,8 @@ pub(super) fn pending<'a>(
     batches
 }
 
-/// Returns a tile for each previewed record of the producer's unacknowledged `batches`. The tiles are drawn as
-/// outlines.
+/// Returns tiles for the records in a producer's unacknowledged `batches`, as far as the cluster view lists them. The
+/// tiles are drawn as outlines.
 pub(super) fn pending_chips(cx: &Cx<'_>, batches: &[&PendingBatch]) -> Vec<Chip> {
     batches
         .iter()
@@ -189,9 +189,9 @@ pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: S
     received_from(cx, records, 0, shape, has_origin)
 }
 
-/// Renders the list of a consumer's received `records`, given as (partition, offset), from index `first` on. Earlier
-/// records are used only to detect repeated deliveries. `has_origin` adds a caption with each record's partition and
-/// offset.
+/// Renders the records that a consumer has received, given as (partition, offset), skipping those before index `first`.
+/// A record that also occurs earlier in `records` is tagged `again`. `shape` is the layout of each tile, and
+/// `has_origin` adds a caption with its partition and offset.
 pub(super) fn received_from(
     cx: &Cx<'_>,
     records: &[(&TopicPartition, i64)],

@@ -3,7 +3,8 @@
 use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
 use yew::prelude::*;
 
-/// A line of the displayed Java code, and the application state in which it is highlighted as the current line, if any.
+/// One line of the displayed Java code, as (text, application state in which the line is highlighted). The state is
+/// `None` for a line that is never highlighted.
 type Line = (&'static str, Option<CodePosition>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -54,8 +55,8 @@ pub(crate) fn java(line: &str) -> Html {
     html! { <>{ for code.split_inclusive([' ', '(', ')']).map(word) }if !comment.is_empty() { <span>{ comment }</span> }</> }
 }
 
-/// Renders the application's code, limited to `fitting` lines around the current one. `is_sending` is true while one of
-/// the application's records is in flight.
+/// Renders the Java equivalent of the application's loop, with the current line highlighted. At most `fitting` lines
+/// around that line are shown. `is_sending` is whether a Produce request of the application is in flight.
 pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: usize) -> Html {
     let lines = if application.exactly_once { TRANSACTIONAL } else { AT_LEAST_ONCE };
     let at = match application.phase {

@@ -210,8 +210,9 @@ fn application(cx: &Cx<'_>, canvas: &mut Canvas, view: &ApplicationView, card: R
     canvas.card(cx, card.named(name, state).of_node(consumer.id), content);
 }
 
-/// Draws the box of the payment gateway, a system outside Kafka that the applications charge once per processed record,
-/// even if its transaction aborts. The line to the box starts at the y coordinate `from_y`.
+/// Draws the payment gateway in the rectangle `card`, with a list of its charges. The gateway stands for a system
+/// outside Kafka: the `applications` charge it for each record that they process, even if the transaction aborts. Its
+/// connecting line starts at the y coordinate `from_y`.
 fn external(cx: &Cx<'_>, canvas: &mut Canvas, applications: &[&ApplicationView], card: Rect, from_y: f64) {
     let own = cx.events.iter().filter(|event| applications.iter().any(|it| it.consumer.id == event.node));
     let charges: Vec<(&TopicPartition, i64)> = own
