@@ -37,13 +37,14 @@ pub(super) struct Active {
     timers: Timers,
 }
 
-/// A response that must not be sent until the high watermark has passed `offset`.
+/// A response that is held until the metadata record at `offset`, and so every earlier one, is committed.
 #[derive(Clone, Debug)]
 struct DeferredResponse {
     offset: i64,
     to: Reply,
     answer: Vec<Part>,
-    /// The response to send instead if leadership is lost first.
+    /// The encoded NOT_CONTROLLER response, which is sent instead if this controller loses leadership before the
+    /// records are committed.
     not_controller: Vec<Part>,
 }
 
@@ -56,7 +57,8 @@ struct Timers {
     unclean: Time,
 }
 
-/// Returns the time of the next no-op record. An interval of 0 disables them (KIP-835).
+/// Returns the time at which to append the next `NoOpRecord` to the metadata log (KIP-835). Returns `Time::MAX` if
+/// `metadata.max.idle.interval.ms` is 0, which disables these records.
 fn next_no_op(now: Time, config: &NodeConfig) -> Time {
     match config.metadata_max_idle_interval_ms {
         0 => Time::MAX,
@@ -166,8 +168,9 @@ impl Controller {
         active.waiting.push_back(DeferredResponse { offset, to, answer, not_controller });
     }
 
-    /// Calls the closure `decide` with the active controller's state and returns its result, or `None` if this
-    /// controller is not active. `asker` is the (principal, API) to authorize, or `None` for an internal task.
+    /// Runs the closure `decide` on the active controller's state and returns its result. Returns `None` if this
+    /// controller is not active or is shutting down. `asker` is the request's (principal, API), used for authorization
+    /// checks, or `None` for an internal task.
     fn decide<T>(
         &mut self,
         ctx: &Ctx<'_>,
@@ -189,11 +192,11 @@ impl Controller {
         }))
     }
 
-    /// Applies the metadata records in `decided` to the active controller's state, appends them to the metadata log and
-    /// traces them. Fails if this node is no longer the quorum leader.
+    /// Appends the records in `decided` to the metadata log, and applies them to the active controller's uncommitted
+    /// state. Fails if this node is no longer the quorum leader.
     ///
-    /// An internal operation may need several batches. If a crash leaves only the first batches, the next leader
-    /// recomputes the rest (Kafka: `QuorumController.appendRecords`, non-atomic results).
+    /// More than `MAX_RECORDS` records are split into several batches, so the write is not atomic. If a crash loses the
+    /// later batches, the next leader recomputes them (Kafka: `QuorumController.appendRecords`, non-atomic results).
     fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
         for batch in decided.split(MAX_RECORDS) {
             let Some(active) = self.active.as_mut() else { break };

@@ -115,9 +115,11 @@ fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(
     error(ErrorCode::InvalidReplicationFactor, format!("The replication factor is changed from {from} to {to}"))
 }
 
-/// Sets up `change` to cancel the partition's reassignment, and returns a description for the event log (Kafka:
-/// `cancelPartitionReassignment`). If no original replica is in sync, the first one becomes the ISR. That can lose
-/// records, so it requires unclean leader election to be enabled.
+/// Updates the builder `change` so that it cancels the partition's reassignment (Kafka: `cancelPartitionReassignment`).
+/// Returns a description for the event log.
+///
+/// If none of the original replicas is in sync, the first of them becomes the only ISR member. That can lose records,
+/// so it fails unless unclean leader election is enabled.
 fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> Result<String, ApiError> {
     if !change.partition.is_reassigning() {
         return Err((ErrorCode::NoReassignmentInProgress, None));
@@ -143,9 +145,9 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Sets up `change` to reassign the partition to the replicas in `target`, and returns a description for the event log
-/// (Kafka: `changePartitionReassignment`). The lists of adding and removing replicas are each replaced only if the new
-/// list is not empty.
+/// Updates the builder `change` so that it reassigns the partition to the replicas in `target` (Kafka:
+/// `changePartitionReassignment`). Returns a description for the event log. If the new reassignment adds no replicas,
+/// the partition keeps its current list of adding replicas, and likewise for removing replicas.
 fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

@@ -53,9 +53,9 @@ impl<T> From<T> for Decision<T> {
 
 /// A request that only the active controller can handle.
 pub(super) trait Command: Request {
-    /// Whether this is a user operation, which must fit in one batch or be rejected (Kafka:
-    /// `QuorumController.MAX_RECORDS_PER_USER_OP`). Requests from brokers have no limit, because the cluster depends on
-    /// them.
+    /// Whether this request comes from a user rather than a broker. A user's request fails with POLICY_VIOLATION if its
+    /// metadata records do not fit in one batch (Kafka: `QuorumController.MAX_RECORDS_PER_USER_OP`). Requests from
+    /// brokers have no such limit, because the cluster depends on them.
     const OF_USERS: bool = true;
 
     /// The resource to authorize for the whole request. `None` if each item is authorized separately with
@@ -68,7 +68,8 @@ pub(super) trait Command: Request {
     /// changes no metadata itself, only in-memory state such as broker sessions.
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response>;
 
-    /// The request's timeout. Requests that only brokers send have none.
+    /// Returns the request's timeout in milliseconds. If it is 0 or less, the request fails immediately with
+    /// REQUEST_TIMED_OUT. The default, `i32::MAX`, means no timeout.
     fn timeout_ms(&self) -> i32 {
         i32::MAX
     }
@@ -84,8 +85,8 @@ pub(super) fn error<T>(code: ErrorCode, message: impl Into<String>) -> Result<T,
     Err((code, Some(message.into())))
 }
 
-/// The message for a request-level error. Only an authorization failure has one (`ApiError.fromThrowable`,
-/// `AuthHelper.authorizeClusterOperation`).
+/// Returns the error message for a response that fails the whole request with `error`. As in Kafka, it is `None` for
+/// every error except CLUSTER_AUTHORIZATION_FAILED (`ApiError.fromThrowable`, `AuthHelper.authorizeClusterOperation`).
 pub(super) fn top_level_message(error: ErrorCode) -> Option<String> {
     (error == Resource::Cluster.denied()).then(|| error.message().to_owned())
 }

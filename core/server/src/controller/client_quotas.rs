@@ -32,8 +32,9 @@ const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
 ];
 const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// A client quota entity as a request gives it: (entity type, name) pairs, where a `None` name means the type's
-/// default. There is one pair per type, in the order in which Kafka's maps iterate.
+/// The entity to which a client quota applies, not yet validated, as (entity type, name) pairs such as `("user",
+/// Some("alice"))`. A `None` name means the default for that type. Each type appears once, in the same order as in
+/// Kafka's responses.
 type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {

@@ -102,9 +102,11 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether `change` fails the whole request by using a config operation other than SET, DELETE, APPEND or SUBTRACT. As
-/// in Kafka, keys are checked in Java `HashMap` order, and an earlier APPEND or SUBTRACT on a non-list key fails only
-/// this resource instead.
+/// Whether `change` uses an unknown config operation (not SET, DELETE, APPEND or SUBTRACT), which fails the whole
+/// request.
+///
+/// Kafka checks the keys in Java `HashMap` order and stops at the first error. This function therefore returns `false`
+/// if an APPEND or SUBTRACT on a non-list key comes first in that order, because that error fails only this resource.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -142,9 +144,11 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
 /// The changes to one resource's configuration, as a map from config key to new value. `None` deletes the key.
 type Changes = BTreeMap<String, Option<String>>;
 
-/// Returns the config keys that `change` modifies, with their new values. If `whole` is set (AlterConfigs), keys that
-/// the request omits are deleted. Unchanged keys are left out, except for a broker, because rewriting a key makes it
-/// reload its files (KAFKA-14136).
+/// Returns the config keys that `change` modifies, with their new values. If `whole` is set (AlterConfigs), the keys
+/// that the request omits are deleted.
+///
+/// A key that is set to its current value is left out, unless the resource is a broker. Rewriting a key is how an
+/// administrator makes a Kafka broker reload the file that the key names (KAFKA-14136).
 fn changed(
     resource: &ConfigResource,
     change: &ResourceChange,
@@ -186,8 +190,9 @@ fn new_value(
     Ok(Some(changed_list(current, key.operation, key.value.as_deref().unwrap_or_default())))
 }
 
-/// Returns the key's definition if its type is a list, or `None` otherwise. The controller's schema covers only topics
-/// and brokers (Kafka: `KafkaRaftServer.configSchema`).
+/// Returns the definition of the config `key` if it has type LIST, which APPEND and SUBTRACT require. Always returns
+/// `None` for resources other than topics and brokers, because Kafka's controller has no schema for them
+/// (`KafkaRaftServer.configSchema`).
 fn list(kind: ResourceType, key: &str) -> Option<&'static ConfigKey> {
     let has_lists = matches!(kind, ResourceType::Topic | ResourceType::Broker);
     table::key(kind.scope(), key).filter(|key| has_lists && key.kind == Kind::List)

@@ -50,8 +50,8 @@ impl Command for CreatePartitionsRequest {
         Decision { batch, response: CreatePartitionsResponse { results, ..Default::default() } }
     }
 
-    /// Returns the request's timeout, or `i32::MAX` if every topic is listed more than once. Kafka rejects such a
-    /// request without calling the controller, so it cannot time out (`ControllerApis.createPartitions`).
+    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic in it is a duplicate. Kafka rejects
+    /// duplicates before it queues the request, so such a request never times out (`ControllerApis.createPartitions`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
@@ -68,10 +68,11 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
     CreatePartitionsTopicResult { name: name.into(), error_code: error.code(), error_message }
 }
 
-/// Adds partitions to one topic. `room` is the number of partitions that the request may still add.
+/// Validates the expansion of one topic, and adds the new partitions' records to `batch`. `room` is the number of
+/// partitions that the request may still create, and is reduced accordingly.
 ///
-/// As in Kafka, the topic that exceeds this limit and all later ones get UNKNOWN_SERVER_ERROR. Kafka keeps the
-/// partitions that it added before reaching the limit, but this controller leaves no topic partly expanded.
+/// As in Kafka, a topic that needs more than `room` gets UNKNOWN_SERVER_ERROR, and so do all later topics. Unlike in
+/// Kafka, that topic gets none of its new partitions.
 fn create_partitions(
     asked: &CreatePartitionsTopic,
     state: &mut State<'_>,

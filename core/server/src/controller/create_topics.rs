@@ -84,8 +84,9 @@ impl Command for CreateTopicsRequest {
         Decision { batch, response }
     }
 
-    /// Returns the request's timeout, or `i32::MAX` if every topic is a duplicate or is the metadata topic. Kafka
-    /// rejects such a request without calling the controller, so it cannot time out (`ControllerApis.createTopics`).
+    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic in it is a duplicate or is
+    /// `__cluster_metadata`. Kafka rejects those topics before it queues the request, so such a request never times out
+    /// (`ControllerApis.createTopics`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);
@@ -109,8 +110,9 @@ fn failed(name: &str, error: ErrorCode, error_message: Option<String>) -> Creata
     }
 }
 
-/// Rejects a CreateTopics request that creates too many partitions in total; `default` is the count for a topic that
-/// gives none. The 32-bit sum can overflow, as in Kafka (`ReplicationControlManager.validateTotalNumberOfPartitions`).
+/// Fails with POLICY_VIOLATION if `topics` have more than `MAX_RECORDS` partitions in total. `default` is the partition
+/// count of a topic that specifies none. The total wraps around at 32 bits, as it does in Kafka
+/// (`ReplicationControlManager.validateTotalNumberOfPartitions`).
 fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i32) -> Result<(), ApiError> {
     let partitions = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
         (0, -1) => default,
@@ -231,9 +233,9 @@ fn assigned(topic: &CreatableTopic, state: &State<'_>) -> Result<Partitions, Api
     Ok(partitions)
 }
 
-/// Returns a new topic's effective configs, for the CreateTopics response. Keys that the request sets keep their text
-/// unparsed, and the others take the broker defaults as this controller sees them (Kafka:
-/// `KafkaConfigSchema.resolveEffectiveTopicConfigs`).
+/// Returns the configs of a new topic, as listed in the CreateTopics response (Kafka:
+/// `KafkaConfigSchema.resolveEffectiveTopicConfigs`). A value that the request sets is returned exactly as given. The
+/// other keys get the broker defaults known to this controller.
 fn effective_configs(topic: &CreatableTopic, state: &State<'_>) -> Vec<CreatableTopicConfigs> {
     let describe = |key: &ConfigKey| {
         let asked = topic.configs.iter().rev().find(|c| c.name == key.name).and_then(|c| c.value.clone());

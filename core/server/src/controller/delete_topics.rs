@@ -104,7 +104,8 @@ fn not_deleted(name: Option<&str>, topic_id: Uuid, code: ErrorCode, message: Opt
     DeletableTopicResult { name, topic_id, error_code: code.code(), error_message }
 }
 
-/// The topic names or IDs of a request, split into those given once and the duplicates, which are rejected.
+/// The topic names, or the topic IDs, in a DeleteTopics request. `once` holds those listed exactly once, and `repeated`
+/// holds the duplicates, which are rejected.
 struct Provided<T> {
     once: BTreeSet<T>,
     repeated: BTreeSet<T>,

@@ -379,8 +379,8 @@ impl Controller {
         Some(())
     }
 
-    /// Decodes and handles a request that a broker sent. `broker_id` extracts the sender's id, which is reported to the
-    /// I/O driver as the connection's peer. Returns `None` if the request is malformed.
+    /// Decodes and handles a request from a broker. Also tells the I/O driver which broker is on this connection, using
+    /// `broker_id` to read the sender's id from the request. Returns `None` if the request is malformed.
     fn read_from_broker<R: Command>(
         &mut self,
         ctx: &mut Ctx<'_>,
