@@ -28,7 +28,8 @@ impl EpochCache {
         Self { path: format!("{dir}/leader-epoch-checkpoint"), ..Self::default() }
     }
 
-    /// Returns a cache that keeps all changes in memory until [`Self::write`] is called.
+    /// Switches this cache to in-memory mode, for a log that has no files yet. Changes are not persisted until
+    /// [`Self::write`] is called.
     pub(super) fn in_memory(self) -> Self {
         Self { in_memory: true, ..self }
     }
@@ -75,9 +76,9 @@ impl EpochCache {
         Some(self.entries[at.checked_sub(1)?].0)
     }
 
-    /// Records that leader epoch `epoch` starts at offset `start`, and removes conflicting entries: those whose epoch
-    /// or start offset is not lower. Does nothing if `epoch` is negative, or is already the latest epoch and starts no
-    /// later.
+    /// Records that leader epoch `epoch` starts at offset `start`. First removes every entry with an equal or higher
+    /// epoch, or an equal or higher start offset. Does nothing if `epoch` is negative, or if it is already the latest
+    /// epoch and begins at or before `start`.
     pub(super) fn assign(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         if epoch < 0 || self.entries.last().is_some_and(|&(last, from)| last == epoch && start >= from) {
             return Ok(());
@@ -88,8 +89,8 @@ impl EpochCache {
         self.store(disk, entries)
     }
 
-    /// Records that `epoch` starts at `start`, before it has any records. Unlike [`Self::assign`], this succeeds on a
-    /// full disk, where a leader must still serve reads.
+    /// Records that a new leader's `epoch` starts at offset `start`, before the leader appends any records. Unlike
+    /// [`Self::assign`], it defers the file write if the disk is full, because the leader must still serve reads.
     pub(super) fn announce(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         self.change_or_defer(|epochs| epochs.assign(disk, epoch, start))
     }
@@ -100,9 +101,11 @@ impl EpochCache {
         if self.deferred { self.store(disk, self.entries.clone()) } else { Ok(()) }
     }
 
-    /// Runs `change`, which must affect only the epochs at the log end. If its write fails with a transient error such
-    /// as a full disk, reruns it in memory and defers the write. The outdated file is safe until the next append,
-    /// because recovery drops the epochs that begin at or after the log end.
+    /// Applies `change` to the cache, tolerating a transient disk error such as a full disk. After such an error,
+    /// applies the change in memory only and writes the file before the next append.
+    ///
+    /// `change` must affect only the epochs at the log end. The stale file is then harmless, because recovery drops
+    /// epochs that begin at or after the log end offset.
     fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
         match change(self) {
             Err(error) if error.is_transient() => {

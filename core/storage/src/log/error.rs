@@ -33,7 +33,8 @@ pub enum AppendError {
     UnpacksTooLarge { limit: usize },
     #[error("{}", describe(.0))]
     BadRecords(BadRecords),
-    /// The batch cannot be decoded. Kafka has no specific error code for this: its reader throws an exception.
+    /// The batch cannot be decoded, for example because its codec is unknown or decompression fails. As in Kafka, the
+    /// client receives `UNKNOWN_SERVER_ERROR`.
     #[error("unreadable batch: {0}")]
     Unreadable(BatchError),
     /// The checksum, length or header is corrupt.
@@ -120,8 +121,8 @@ impl ReadError {
 /// The reason that a lookup by timestamp failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LookupError {
-    /// A batch cannot be decoded. Kafka skips parts of compressed records when it validates them on append, but reads
-    /// them in full in a timestamp lookup.
+    /// A batch cannot be decoded. A stored batch can fail here because, as in Kafka, validation on append skips parts
+    /// of compressed records that a timestamp lookup reads.
     #[error("unreadable batch: {0}")]
     Unreadable(#[from] BatchError),
     #[error(transparent)]

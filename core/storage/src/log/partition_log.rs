@@ -109,8 +109,8 @@ impl Log {
         self.active().next_offset
     }
 
-    /// Returns the latest leader epoch, from a batch or from a leader that has not appended yet, or `None` if there is
-    /// none.
+    /// Returns the latest leader epoch in the log's epoch cache, or `None` if the cache is empty. The epoch may have no
+    /// records yet.
     pub fn last_epoch(&self) -> Option<i32> {
         self.epochs.last_epoch()
     }
@@ -159,10 +159,11 @@ impl Log {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
 
-    /// Records the start of a check with the transaction coordinator that this partition is in the producer's
-    /// transaction (KIP-890). `base_sequence` is the batch's first sequence number, and `epoch_bump` says whether the
-    /// producer bumps its epoch for each transaction. Returns a token to pass to [`Self::is_verified`] before
-    /// appending.
+    /// Starts verifying a transactional write: the broker asks the coordinator whether this partition is in the
+    /// producer's transaction (KIP-890). Returns a token to pass to [`Self::is_verified`] before appending.
+    ///
+    /// `base_sequence` is the batch's first sequence number. `epoch_bump` says whether the producer bumps its epoch for
+    /// each transaction.
     pub fn verify_transaction(
         &mut self,
         producer_id: i64,

@@ -73,10 +73,11 @@ impl ProducerEntry {
         self.batches.back().map_or(NO_SEQUENCE, |batch| batch.last_sequence)
     }
 
-    /// Checks that a transaction marker may be appended for this producer: neither its producer epoch nor its
-    /// coordinator epoch may be stale (`ProducerAppendInfo.appendEndTxnMarker`). From transaction version 2, which
-    /// `origin` carries, its epoch must be higher than the current one, unless it is a retry for a transaction that has
-    /// already ended.
+    /// Checks that a transaction marker may be appended for this producer (`ProducerAppendInfo.appendEndTxnMarker`).
+    /// Rejects a marker whose producer epoch or coordinator epoch is stale.
+    ///
+    /// `origin` carries the transaction version. From version 2, the marker must also bump the producer epoch, unless
+    /// it is a retry for a transaction that has already ended.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
@@ -131,9 +132,11 @@ impl ProducerStates {
         self.entries.is_empty()
     }
 
-    /// Checks whether a leader may append this batch, following `ProducerAppendInfo` and
-    /// `UnifiedLog.analyzeAndValidateProducerState` in Kafka 4.3.1. A batch older than the five cached ones is out of
-    /// order, not `DUPLICATE_SEQUENCE_NUMBER` as in early Kafka versions.
+    /// Checks a batch's producer epoch, sequence number and transaction state before the leader appends it. Follows
+    /// `ProducerAppendInfo` and `UnifiedLog.analyzeAndValidateProducerState` in Kafka 4.3.1.
+    ///
+    /// A retry of a batch older than the producer's last five fails as out of order. Early Kafka versions returned
+    /// `DUPLICATE_SEQUENCE_NUMBER`.
     pub(super) fn check(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         if !header.has_producer_id() {
             return Ok(());
@@ -180,10 +183,12 @@ impl ProducerStates {
         }
     }
 
-    /// Checks the batch's sequence number against a pending transaction verification
-    /// (`ProducerAppendInfo.checkSequence`). Rejects it if a batch with a lower sequence arrived during verification,
-    /// or if a producer that bumps its epoch per transaction does not start at 0. `last` is the producer's last
-    /// sequence number in this partition, or `NO_SEQUENCE`.
+    /// Checks the batch's sequence number while its transaction is being verified with the coordinator
+    /// (`ProducerAppendInfo.checkSequence`). `last` is the producer's last sequence number in this partition, or
+    /// `NO_SEQUENCE`.
+    ///
+    /// Rejects the batch if one with a lower sequence arrived during the verification. If the producer bumps its epoch
+    /// per transaction and has no earlier sequence here, also rejects a batch that does not start at 0.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {
@@ -243,8 +248,8 @@ impl ProducerStates {
         Some(completed)
     }
 
-    /// Returns the transaction index entry for a just completed transaction, if it was aborted
-    /// (`ProducerStateManager.lastStableOffset`).
+    /// Builds the transaction index entry for `completed`, a transaction that has just ended. Returns `None` if it was
+    /// committed. The entry's last stable offset follows `ProducerStateManager.lastStableOffset`.
     pub(super) fn aborted(&self, completed: &CompletedTxn) -> Option<AbortedTxn> {
         let CompletedTxn { producer_id, first_offset, last_offset, is_aborted } = *completed;
         let last_stable_offset = self.transactions.first_ongoing().unwrap_or(last_offset + 1);

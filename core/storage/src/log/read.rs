@@ -42,9 +42,11 @@ pub enum Backlog {
 }
 
 impl Log {
-    /// Returns how much data a delayed fetch at `offset` could read below offset `end`, without reading records
-    /// (`DelayedFetch.tryComplete`). `was_at_end` means that the fetch was at the log end when it began to wait. If the
-    /// log has since rolled at `offset`, such a fetch counts as spanning segments.
+    /// Returns how much data is available to a delayed fetch between `offset` and the exclusive offset `end`, without
+    /// reading records (`DelayedFetch.tryComplete`).
+    ///
+    /// `was_at_end` says whether the fetch was at the log end when it began to wait. If so, and a new segment has since
+    /// started at `offset`, the available data counts as spanning segments.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));

@@ -101,9 +101,9 @@ impl Log {
         Ok((log, recovery))
     }
 
-    /// Opens the segments in `bases`, each given as (base offset, whether its index files exist). Trusts those that the
-    /// checkpoints in `from` show to be durable, and validates every batch of the others. The log is truncated at the
-    /// first invalid batch.
+    /// Opens the log's segments, recovering those that may be damaged, and truncates the log at the first invalid
+    /// batch. `bases` lists each segment as (base offset, whether its index files exist). A segment with valid indexes
+    /// skips recovery if the checkpoints in `from` show that it is durable.
     fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
         // Set once a segment is truncated, because later segments no longer continue it.

@@ -15,7 +15,8 @@ pub(super) struct CleanedTransactions {
     /// The aborted transactions that are open at the cleaner's scan position. Maps each producer id to (the
     /// transaction, whether the scan has seen one of its batches).
     aborted: BTreeMap<i64, (AbortedTxn, bool)>,
-    /// Producers with records seen in an ongoing transaction that was not aborted.
+    /// The ids of the producers whose transaction is open at the cleaner's scan position, is not aborted, and still has
+    /// records. Their commit markers must be retained.
     committed: BTreeSet<i64>,
 }
 
@@ -25,8 +26,9 @@ impl CleanedTransactions {
         Self { ahead: aborted.into(), ..Self::default() }
     }
 
-    /// Returns whether the data batch with this `header` belongs to an aborted transaction. Also notes that its
-    /// transaction still has records, so that the marker is retained. Call it in offset order.
+    /// Returns whether the data batch with this `header` belongs to an aborted transaction. As a side effect, records
+    /// that the batch's transaction still has data, so that the cleaner retains its marker. Batches must be passed in
+    /// offset order.
     pub fn is_aborted(&mut self, header: &BatchHeader) -> bool {
         self.advance_to(header.last_offset());
         if !header.is_transactional() {
@@ -41,8 +43,9 @@ impl CleanedTransactions {
         self.aborted.contains_key(&header.producer_id)
     }
 
-    /// Handles a control batch. Returns (whether the batch can be discarded, entry for the cleaned segment's
-    /// transaction index). The entry is present only if the batch aborts a transaction that still has records.
+    /// Processes a transaction marker during the cleaner's scan. The first value returned says whether the marker may
+    /// be discarded, because its transaction has no records left. The second is the entry for the cleaned segment's
+    /// transaction index, if the marker aborts a transaction that still has records.
     pub fn handle_control_batch(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
         self.advance_to(header.last_offset());
         if header.record_count == 0 {

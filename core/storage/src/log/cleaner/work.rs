@@ -15,8 +15,9 @@ use super::offset_map::{KeyHash, OffsetMap};
 /// superseded records.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Work {
-    /// Hashes the keys of the records at or after offset `from`. Each entry of `batches` is a batch's last offset and
-    /// the batch itself, or `None` in place of a batch to skip.
+    /// Hashes the keys of the records at or after offset `from`, for the cleaner's key-to-offset map. `batches` holds
+    /// (last offset, batch) pairs. The batch is `None` if its keys must be ignored, as for a transaction marker or an
+    /// aborted batch.
     FindKeys { batches: Vec<(i64, Option<Batch>)>, from: i64 },
     /// Removes the records that compaction discards from a chunk of batches.
     FilterRecords(Filter),
