@@ -76,9 +76,9 @@ impl Generator<'_> {
         self.value(field.kind, flexible, field.nullable.contains(version), null, default, out);
     }
 
-    /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding, `nullable` says
-    /// whether the field allows null, and `null` writes null instead of a value. If `not` gives the field's default, as
-    /// text, the value differs from it.
+    /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding. `nullable` says
+    /// whether the field allows null, and `null` writes null instead of a value. `not` is a value to avoid, as text;
+    /// callers pass the field's default to get a non-default value.
     fn value(&mut self, kind: &Kind, flexible: bool, nullable: bool, null: bool, not: Option<&str>, out: &mut Vec<u8>) {
         let different = not.is_some();
         match kind {
@@ -127,8 +127,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Returns a random integer, biased toward small and boundary values. `not` is a value to avoid, in decimal or `0x`
-    /// hexadecimal text; the result's lowest byte differs from it, so the two differ at every integer width.
+    /// Returns a random integer, biased toward small and boundary values. `not` is a value to avoid, written in decimal
+    /// or `0x` hexadecimal. The result differs from it even when truncated to a narrower integer type.
     fn integer(&mut self, not: Option<&str>) -> i64 {
         let not = not.map(|not| {
             let hex = not.strip_prefix("0x").map(|digits| i64::from_str_radix(digits, 16));
@@ -150,8 +150,8 @@ impl Generator<'_> {
         }
     }
 
-    /// With probability 7/8, returns a random value from the list of preferred values that `of` selects. Otherwise, or
-    /// if that list is empty, returns `None`, and the caller generates an arbitrary value.
+    /// Picks a random value from the `Palette` list that `of` selects. Returns `None` one time in eight, or if the list
+    /// is empty; the caller then generates an arbitrary value.
     fn preferred<T: Clone>(&mut self, of: impl Fn(&Palette) -> &Vec<T>) -> Option<T> {
         if self.rng.u8(..8) == 0 { None } else { self.rng.choice(of(self.palette)).cloned() }
     }

@@ -20,8 +20,8 @@ pub struct Rejection {
     pub message: String,
     /// The index in the batch and the error message of each invalid record.
     pub records: Vec<(i32, String)>,
-    /// Whether the response includes the log start offset, as it does when the log itself rejected the batch. False for
-    /// rejections before the append, and for corrupt or oversized batches (`ReplicaManager.appendRecordsToLeader`).
+    /// Whether the Produce response must include the log start offset. As in Kafka, it does only if the log append
+    /// itself rejected the batch, and not for a corrupt or oversized batch (`ReplicaManager.appendRecordsToLeader`).
     #[serde(default)]
     pub by_log: bool,
     /// Whether the whole Produce request failed rather than just this partition. If so, the response includes an error
@@ -41,8 +41,9 @@ impl Rejection {
         Self::new(ErrorCode::UnknownServerError, message)
     }
 
-    /// Marks the rejection as raised by the log append, so that the Produce response includes the log start offset. The
-    /// mark is not set for the error codes with which Kafka omits that offset.
+    /// Marks this rejection as coming from the log append, so that the Produce response includes the log start offset.
+    /// Leaves it unmarked for the errors with which Kafka omits that offset, such as `CORRUPT_MESSAGE` and
+    /// `MESSAGE_TOO_LARGE`.
     #[must_use]
     pub fn by_log(self) -> Self {
         let without = [
@@ -67,7 +68,8 @@ impl From<AppendError> for Rejection {
 
 /// Returns the length of the first batch in `bytes`, or `None` if it is incomplete (`ByteBufferLogInputStream`).
 pub fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Rejection> {
-    /// The minimum size of a record in message format 0, the smallest valid batch length.
+    /// The smallest valid value of a batch's length field. It is the size of an empty record in the oldest message
+    /// format, version 0.
     const MIN_BATCH_LEN: i32 = 14;
     let corrupt = |why: String| Err(Rejection::new(ErrorCode::CorruptMessage, why));
     let Some(len) = bytes.get(8..LOG_OVERHEAD) else { return Ok(None) };
@@ -113,9 +115,11 @@ pub fn is_transactional(records: &Bytes) -> Result<bool, Rejection> {
     Ok(batch_len(records)?.is_some() && records[16] as i8 == MAGIC && attributes(records) & TRANSACTIONAL != 0)
 }
 
-/// Checks one partition's `records` for the defects that make Kafka fail the whole Produce request, and returns that
-/// rejection, if any. They are an unknown codec before request `version` 7 (`ProduceRequest.validateRecords`), and a
-/// batch that ends before its producer id does (`ReplicaManager.handleProduceAppend`).
+/// Returns a rejection if one partition's `records` have a defect that makes Kafka fail the whole Produce request.
+/// `version` is the request's version.
+///
+/// There are two such defects. One is an unknown compression codec before version 7 (`ProduceRequest.validateRecords`).
+/// The other is a batch too short to contain a producer id (`ReplicaManager.handleProduceAppend`).
 pub fn request_level_rejection(records: &Bytes, version: i16) -> Option<Rejection> {
     const PRODUCER_ID_END: usize = 51;
     let is_batch = matches!(batch_len(records), Ok(Some(_))) && records[16] as i8 == MAGIC;

@@ -40,10 +40,11 @@ pub(super) struct Segment {
     bytes_since_index: u64,
     /// Whether the file was preallocated, and so may extend past the last batch.
     is_preallocated: bool,
-    /// Whether this segment's directory changes are durable: its own entry, and the removal of later segments if the
-    /// log was truncated here.
+    /// Whether the log directory has been synced since this segment was created or truncated. Until then, a power loss
+    /// may remove the segment, or restore the later segments that the truncation deleted.
     pub(super) name_synced: bool,
-    /// Whether the indexes were complete when they were last synced.
+    /// Whether the final contents of this segment's offset and time indexes are durable, so that later flushes can skip
+    /// them.
     pub(super) indexes_synced: bool,
 }
 
@@ -127,8 +128,10 @@ impl Segment {
     }
 
     /// Returns the segment's age in milliseconds, for comparison with `segment.ms` (`LogSegment.timeWaitedForRoll`).
-    /// This is the timestamp of `batch` minus that of the first batch or, if the first batch has none, `now_ms` minus
-    /// the segment's creation time. Returns `None` if the segment is empty or a needed time is unknown.
+    /// Returns `None` if the segment is empty or a needed time is unknown.
+    ///
+    /// The age is the time from the segment's first batch to `batch`, by their timestamps. If the first batch has no
+    /// timestamp, it is the time from the segment's creation to `now_ms`.
     fn time_waited_for_roll(&self, batch: &BatchHeader, now_ms: Option<i64>) -> Option<i64> {
         match self.first_timestamp? {
             first @ 0.. => Some(batch.max_timestamp.saturating_sub(first)),
@@ -136,9 +139,11 @@ impl Segment {
         }
     }
 
-    /// Whether the log must roll to a new segment before appending `batch`: because of size, age, a full index, or an
-    /// offset too far from the base offset (`LogSegment.shouldRoll`). `dir`, the log's directory, seeds the roll
-    /// jitter, and `now_ms` is needed only if the segment's first batch has no timestamp.
+    /// Whether the log must roll to a new segment before appending `batch` (`LogSegment.shouldRoll`). It must if the
+    /// segment would be too large, is too old or has a full index, or if the batch's relative offset would overflow.
+    ///
+    /// `dir` is the log's directory, used to seed the roll jitter. `now_ms` is needed only if the segment's first batch
+    /// has no timestamp.
     pub(super) fn should_roll(&self, dir: &str, config: &LogConfig, batch: &BatchHeader, now_ms: Option<i64>) -> bool {
         let too_large = self.size + batch.total_len() as u64 > u64::from(config.segment_bytes);
         // `LogConfig.randomSegmentJitter`, derived deterministically from the segment's name.
@@ -327,17 +332,20 @@ impl Segment {
         Ok(None)
     }
 
-    /// Returns the offset in the first offset index entry that points at or after byte `position` of the segment file,
-    /// or `None` if there is no such entry (`OffsetIndex.fetchUpperBoundOffset`).
+    /// Returns an upper bound for the offsets stored before byte `position` of the segment file
+    /// (`OffsetIndex.fetchUpperBoundOffset`). The bound is the offset of the first index entry at or after that
+    /// position, or `None` if there is no such entry.
     pub(super) fn offset_at(&self, disk: &dyn Disk, position: u64) -> DiskResult<Option<i64>> {
         let before = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         let entry = (before < self.offsets.len()).then(|| self.offsets.get(disk, before)).transpose()?;
         Ok(entry.map(|entry| self.base_offset + i64::from(entry.last_offset)))
     }
 
-    /// Finds where the last complete batch within the byte range `from..=limit` ends. Returns (that byte position, the
-    /// next offset after the batch). A batch must start at `from`; if none fits, the position is `from` and the offset
-    /// is meaningless.
+    /// Finds the end of the last complete batch that a read from byte `from` to byte `limit` would return. A batch must
+    /// start at `from`.
+    ///
+    /// Returns (the byte position after that batch, the offset from which to continue reading). If no batch fits, the
+    /// position is `from` and the offset must be ignored.
     pub(super) fn boundary_before(&self, disk: &dyn Disk, from: u64, limit: u64) -> DiskResult<(u64, i64)> {
         if limit >= self.size {
             return Ok((self.size, self.next_offset));

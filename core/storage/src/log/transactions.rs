@@ -25,8 +25,8 @@ pub(super) struct Verification {
     pub lowest_sequence: i32,
     /// Whether the client bumps its epoch for each transaction, and so starts each at sequence 0.
     pub epoch_bump: bool,
-    /// Whether this verification already existed at the last producer expiration check. If so, the next check removes
-    /// it.
+    /// Whether this verification is marked for expiry. Each periodic expiry check removes the marked verifications and
+    /// marks the rest; a new request from the producer clears the mark.
     is_old: bool,
 }
 
@@ -70,9 +70,11 @@ impl Transactions {
         }
     }
 
-    /// Starts or updates the check with the transaction coordinator that this partition is in the producer's
-    /// transaction. `sequence` is the batch's first sequence number, and `epoch_bump` says whether the producer bumps
-    /// its epoch for each transaction. Returns a token that must be presented when the batch is appended.
+    /// Starts or updates the producer's verification: a pending check with the coordinator that this partition is in
+    /// its transaction. Returns a token that the caller must present when it appends the batch.
+    ///
+    /// `sequence` is the batch's first sequence number. `epoch_bump` says whether the producer bumps its epoch for each
+    /// transaction.
     pub fn verify(&mut self, producer_id: i64, producer_epoch: i16, sequence: i32, epoch_bump: bool) -> u64 {
         let guard = self.last_guard + 1;
         let new = Verification { guard, producer_epoch, lowest_sequence: sequence, epoch_bump, is_old: false };
@@ -88,8 +90,8 @@ impl Transactions {
         known.guard
     }
 
-    /// Removes the pending transaction verifications that have seen no new request or append since the previous call,
-    /// and marks the others for removal by the next one.
+    /// Expires abandoned transaction verifications. Call it periodically: it removes each verification for which the
+    /// producer has sent no request since the previous call.
     pub fn expire_verifications(&mut self) {
         self.verifications.retain(|_, verification| !std::mem::replace(&mut verification.is_old, true));
     }
@@ -98,10 +100,12 @@ impl Transactions {
         self.verifications.get(&producer_id)
     }
 
-    /// Clears the producer's pending transaction verification after one of its batches is appended. `marker_epoch` is
-    /// the producer epoch if that batch is a transaction marker, and `None` otherwise. A verification at the marker's
-    /// epoch is kept if the producer bumps its epoch per transaction, since it belongs to the next one
-    /// (`UnifiedLog.updateProducers`).
+    /// Clears the producer's pending transaction verification after one of its batches is appended
+    /// (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch if it is a transaction marker, and
+    /// `None` otherwise.
+    ///
+    /// If the producer bumps its epoch per transaction, a verification at `marker_epoch` belongs to its next
+    /// transaction and is kept.
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {

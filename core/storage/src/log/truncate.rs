@@ -51,8 +51,8 @@ impl Log {
         if bug!(TruncatedBatchesRemembered) { Ok(()) } else { self.rebuild_producers(disk, end) }
     }
 
-    /// Removes leader epochs that start at the log end, because they have no records or lost them in a power loss.
-    /// Intended for logs in which only a record can start an epoch.
+    /// Removes the leader epochs that start at or after the log end offset, and so have no records, for example after a
+    /// power loss. Use it only on a log whose leaders do not register their epoch before appending a record.
     pub fn forget_epochs_without_records(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         self.epochs.truncate_from_end(disk, self.log_end_offset())
     }
