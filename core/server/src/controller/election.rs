@@ -29,7 +29,8 @@ pub(super) enum Election {
     /// Keep the current leader if it can still lead, or else elect the first live replica that has every committed
     /// record.
     Online,
-    /// Like `Online`, but fall back to the first live replica, even if it is missing records.
+    /// Elect a replica that has every committed record if one is live, as `Online` does. Otherwise elect the first live
+    /// replica, which may lose records.
     Unclean,
 }
 
@@ -48,15 +49,16 @@ pub(super) struct PartitionChange<'a> {
     pub elr_enabled: bool,
     pub election: Election,
     pub target_isr: Vec<NodeId>,
-    /// The target replicas, with those that a reassignment is adding and removing.
+    /// The desired replica assignment: the full replica list, and the replicas that a reassignment is adding and
+    /// removing.
     pub target: Reassignment,
     pub target_recovery: i8,
     /// A broker that restarted after an unclean shutdown, and so may have lost its last writes.
     pub unclean_shutdown: Option<NodeId>,
 }
 
-/// The outcome of a partition leader election: the leader stays, no replica can lead, or the rule by which a new leader
-/// qualified.
+/// The outcome of a partition leader election. `Stays` means that the leader is unchanged, and `Nobody` that no replica
+/// can lead. Each other variant names the rule by which the new leader qualified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionResult {
     Stays,
@@ -80,8 +82,8 @@ impl ElectionResult {
     }
 }
 
-/// The explanation of why an election chose its leader, for the event log. `because` combines it with the trigger of
-/// the election into a `ChangeReason`.
+/// The reason why an election chose its leader, as shown in the event log. Call `because` to add what triggered the
+/// election, which yields the complete `ChangeReason`.
 pub(super) struct ElectionReason {
     text: String,
     claim: Option<ElectionBasis>,
@@ -188,8 +190,9 @@ impl<'a> PartitionChange<'a> {
         true
     }
 
-    /// Sets the replica, directory, adding and removing lists of `record` wherever the target differs from the
-    /// partition's current state (`setAssignmentChanges`). Existing replicas keep their log directories.
+    /// Writes the changes to the replica assignment into `record`: the replicas, their log directories, and the adding
+    /// and removing replicas (`setAssignmentChanges`). Unchanged lists are left unset. Existing replicas keep their log
+    /// directories.
     fn assign(&self, record: &mut PartitionChangeRecord) {
         let (before, target) = (self.partition, &self.target);
         let directory = |id: &NodeId| {
@@ -205,9 +208,9 @@ impl<'a> PartitionChange<'a> {
         record.adding_replicas = (target.adding != before.adding_replicas).then(|| numbers(&target.adding));
     }
 
-    /// Computes the new ELR, which is empty if the ISR has at least `min.insync.replicas` members (KIP-966). With a
-    /// smaller ISR the high watermark cannot advance, so a replica that leaves the ISR has every committed record and
-    /// stays eligible.
+    /// Computes the partition's new eligible leader replicas (ELR, KIP-966). The ELR is empty if the new ISR has at
+    /// least `min.insync.replicas` members. Otherwise it keeps its members and gains those that leave the ISR. They
+    /// have every committed record, because the high watermark cannot advance while the ISR is below the minimum.
     fn target_elr(&self) -> Vec<NodeId> {
         if !self.elr_enabled {
             return self.partition.elr.clone();
@@ -345,9 +348,11 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// Adds records to `batch` that remove `broker`, whose disk is full, from every ISR that has another active member, and
-/// move those leaderships (KIP-858). As the last active member it stays and keeps serving reads, unlike in Kafka's
-/// `ReplicationControlManager.handleDirectoriesOffline`. `why` is the (trigger, description) to show in the event log.
+/// Moves leadership away from `broker`, whose disk is full, and removes it from ISRs, by adding records to `batch`
+/// (KIP-858). `why` is the (trigger, description) to show in the event log.
+///
+/// A partition with no other active ISR member is left unchanged, so that the broker keeps serving its reads. This
+/// differs from Kafka's `ReplicationControlManager.handleDirectoriesOffline`.
 pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -385,9 +390,9 @@ pub(super) fn handle_unclean_shutdown(
     );
 }
 
-/// Adds records to `batch` that remove an unregistered `broker` from every ISR, and re-evaluates the partitions that
-/// have it in their ELR (Kafka: `ReplicationControlManager.handleBrokerUnregistered`). `why` is the (trigger,
-/// description) to show in the event log.
+/// Adds records to `batch` that remove `broker`, which is being unregistered, from every ISR (Kafka:
+/// `ReplicationControlManager.handleBrokerUnregistered`). Also reruns the leader election for partitions that have it
+/// among their eligible leader replicas (ELR). `why` is the (trigger, description) to show in the event log.
 pub(super) fn handle_broker_unregistered(
     broker: NodeId,
     state: &State<'_>,
@@ -421,8 +426,9 @@ pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// Elects preferred leaders where possible, every `leader.imbalance.check.interval.seconds`. KRaft ignores the
-/// imbalance percentage (Kafka: `ReplicationControlManager.maybeBalancePartitionLeaders`).
+/// Moves leadership back to each partition's preferred replica where possible, by adding records to `batch`. Runs every
+/// `leader.imbalance.check.interval.seconds`. As in KRaft, `leader.imbalance.per.broker.percentage` is ignored (Kafka:
+/// `ReplicationControlManager.maybeBalancePartitionLeaders`).
 pub(super) fn balance_leaders(state: &State<'_>, batch: &mut Batch) {
     let acceptable = |r: NodeId| state.image.is_active(r);
     for_partitions(

@@ -46,8 +46,8 @@ struct Opened {
     principal: String,
 }
 
-/// Extracts the header, body and client principal of the request that a broker forwarded in `envelope`. An error is to
-/// be reported on the Envelope response, not on the enclosed request.
+/// Extracts the header, body and client principal of the request that a broker forwarded in `envelope`. On failure,
+/// returns the error code for the Envelope response itself.
 fn open(envelope: &EnvelopeRequest) -> Result<Opened, ErrorCode> {
     let (head, body) = parse_request(&envelope.request_data).map_err(|_| ErrorCode::InvalidRequest)?;
     if !is_forwardable(head.api_key) {

@@ -18,9 +18,9 @@ use crate::metadata::{
     record::MetadataRecord,
 };
 
-/// Checks that a node supports every feature level that the cluster has finalized (Kafka:
-/// `ClusterControlManager.processRegistrationFeature`). `supported` returns the node's range for a feature name; a
-/// feature that it does not list is supported only at level 0.
+/// Checks that a node supports every feature level that the cluster has finalized, and fails with UNSUPPORTED_VERSION
+/// if not (Kafka: `ClusterControlManager.processRegistrationFeature`). `supported` returns the node's range of levels
+/// for a feature name. If it returns `None`, the node supports only level 0 (disabled).
 pub(super) fn check_supported(
     image: &MetadataImage,
     supported: impl Fn(&str) -> Option<RangeInclusive<i16>>,
@@ -51,9 +51,10 @@ pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
     batch
 }
 
-/// Returns a new cluster's first metadata records as one transaction: the bootstrap `records`, plus the config that
-/// eligible leader replicas need if they are enabled (Kafka: `ActivationRecordsGenerator`). Returns an empty batch if
-/// `image` is already initialized.
+/// Returns the records that initialize a new cluster's metadata log, or an empty batch if `image` is already
+/// initialized (Kafka: `ActivationRecordsGenerator`). They form one metadata transaction. It holds the bootstrap
+/// `records` and, if those enable eligible leader replicas, the cluster-wide `min.insync.replicas` that this feature
+/// requires.
 pub(super) fn bootstrap(image: &MetadataImage, records: &[MetadataRecord], config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     if image.feature_level(configs::METADATA_VERSION) > 0 {

@@ -34,8 +34,9 @@ pub(super) struct Session {
     pub last_contact: Option<Time>,
     /// The metadata offset reported in the last heartbeat.
     pub metadata_offset: i64,
-    /// The metadata offset at which the broker's leaderships were moved, set during controlled shutdown. Once all
-    /// active brokers have replayed up to this offset, none directs clients to this broker.
+    /// During a controlled shutdown, the offset of the last metadata record that moved leadership away from this
+    /// broker. The broker may exit only when all active brokers have replayed that offset, so that none still directs
+    /// clients to it.
     pub controlled_shutdown_offset: Option<i64>,
     /// Whether the last heartbeat reported the log directory as offline.
     pub disk_is_full: bool,
@@ -228,9 +229,9 @@ impl NextState for BrokerHeartbeatRequest {
     }
 }
 
-/// Adds records to `batch` that take the broker out of every ISR, move its leaderships, and then fence it (Kafka:
-/// `ReplicationControlManager.handleBrokerFenced`). `how` is the reason for the event log, and follows "broker N", as
-/// in "shut down cleanly".
+/// Fences a broker: adds records to `batch` that remove it from every ISR, move leadership away from it, and mark it as
+/// fenced (Kafka: `ReplicationControlManager.handleBrokerFenced`). `how` completes the event log's sentence "broker N
+/// ...", for example with "shut down cleanly".
 pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch, how: &str) {
     let why = format!("broker {} {how}", broker.id);
     if !bug!(FencedInIsr) {
@@ -246,8 +247,8 @@ fn unfence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch) {
     election::elect_leaderless(broker.id, state, batch, (ElectionTrigger::Unfenced, &why));
 }
 
-/// Moves the broker's leaderships and removes it from every ISR while it is still serving (Kafka:
-/// `handleBrokerInControlledShutdown`).
+/// Starts a broker's controlled shutdown: adds records to `batch` that move leadership away from it and remove it from
+/// every ISR. The broker is not fenced yet, and keeps serving requests (Kafka: `handleBrokerInControlledShutdown`).
 fn begin_controlled_shutdown(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch) {
     if !broker.in_controlled_shutdown {
         batch.push(BrokerRegistrationChangeRecord { in_controlled_shutdown: 1, ..change_of(broker) });

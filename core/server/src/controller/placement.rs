@@ -11,7 +11,8 @@ use lab_protocol::wire::error::ErrorCode;
 
 use super::api::{ApiError, State, error};
 
-/// The partition count above which Kafka runs out of memory while placing one topic, before it can reject the request.
+/// The partition count of one topic above which Kafka's controller runs out of memory during replica placement. To
+/// match Kafka, a request that exceeds it fails as a whole with UNKNOWN_SERVER_ERROR.
 pub(super) const MAX_PLACEABLE_PARTITIONS: usize = 100_000_000;
 
 /// Chooses the brokers for `partitions` new partitions, spread over racks, and returns one replica list for each,
@@ -54,8 +55,9 @@ struct Rack {
     fenced: Ring,
 }
 
-/// The fenced or the unfenced brokers of one rack, as a circular list for round-robin replica placement. Its starting
-/// point advances by one for each new partition (`epoch`) that takes a broker from it.
+/// A round-robin cursor over either the fenced or the unfenced brokers of one rack, used for replica placement. For
+/// each new partition, it starts one broker further on and yields each broker at most once. `epoch` identifies the
+/// partition being placed.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,

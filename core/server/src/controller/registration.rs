@@ -21,7 +21,8 @@ use super::{
 };
 use crate::metadata::{configs, registration::BrokerRegistration};
 
-/// The epoch used when there is no previous registration. It never matches a clean shutdown marker.
+/// The placeholder for the previous broker epoch of a broker that was never registered. It differs from every
+/// `previous_broker_epoch` that a broker sends, so the broker's last shutdown never counts as clean.
 const UNKNOWN_EPOCH: i64 = -2;
 
 impl Command for BrokerRegistrationRequest {
@@ -103,8 +104,9 @@ fn is_reserved(directory: Uuid) -> bool {
     bytes[..15].iter().all(|&b| b == 0) && bytes[15] < 100
 }
 
-/// Removes the broker's previous incarnation from all ISRs, and also from all ELRs if its shutdown was unclean. The
-/// shutdown was clean if the request's `previous_broker_epoch` matches the existing registration (KIP-966).
+/// Handles a broker that registers after a restart, by adding records to `batch` that remove it from every ISR. After
+/// an unclean shutdown, they also remove it from every set of eligible leader replicas (ELR, KIP-966). The shutdown was
+/// clean if the request's `previous_broker_epoch` equals the epoch of the `existing` registration.
 fn handle_previous_incarnation(
     request: &BrokerRegistrationRequest,
     existing: Option<&BrokerRegistration>,

@@ -28,8 +28,9 @@ const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The lowest metadata version that Kafka supports (3.3-IV3). A downgrade to this level or higher fails as an
-/// unsupported downgrade, not as an unsupported level.
+/// The lowest `metadata.version` level that Kafka supports (3.3-IV3). Kafka Lab rejects every downgrade, and uses this
+/// only to give the same error message as Kafka: "unsupported downgrade" from this level up, and "unsupported version"
+/// below it.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
 /// The range of levels assumed for a feature that a node does not list: only level 0, which means disabled.
