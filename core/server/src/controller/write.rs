@@ -83,9 +83,11 @@ impl Batch {
         })
     }
 
-    /// Applies the records, the first of which has `base_offset`, to `image` and `index`, and emits a trace event for
-    /// each change. Broker events come first because they cause the partition events, although the log has the fencing
-    /// record last, as in Kafka. `session_ms` is the broker session timeout to report in a fencing event.
+    /// Applies the records to `image` and `index`, and emits a trace event for each change. `base_offset` is the first
+    /// record's offset in the metadata log. `session_ms` is the broker session timeout, which a fencing event reports.
+    ///
+    /// Broker events are emitted before the partition events that they cause. The log has the opposite order, as in
+    /// Kafka: the fencing record comes last.
     pub(super) fn apply(
         &self,
         image: &mut MetadataImage,

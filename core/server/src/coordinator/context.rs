@@ -90,9 +90,11 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Handles the broker's result for `append`: applies its records to the coordinator's state and waits for them to
-    /// be committed. `end` is the new log end offset or the error. `Ok(None)` means there were no records, so the
-    /// operation only waits for earlier writes.
+    /// Handles the result of the broker's attempt to write `append` to the log. `end` is the new log end offset,
+    /// `Ok(None)` if there were no records, or the error.
+    ///
+    /// On success, applies the records to the coordinator's state, and defers the write's follow-up action until it and
+    /// all earlier writes are committed. On failure, runs that action immediately with the error.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {

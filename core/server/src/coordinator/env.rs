@@ -33,13 +33,14 @@ pub enum Effect<S: CoordinatorShard> {
     Own(S::Effect),
 }
 
-/// The relation of a coordinator write to a producer's transaction: outside any (`Nothing`), part of one, or the marker
-/// that ends one.
+/// Whether a write to the coordinator's log is non-transactional (`Nothing`), belongs to a producer's transaction, or
+/// is the marker that ends one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteKind {
     Nothing,
-    /// The records take effect when this producer's transaction commits. `guard` is the token from verifying the
-    /// partition with the transaction coordinator, if that was done.
+    /// The records belong to this producer's transaction, and take effect when it commits. If the transaction
+    /// coordinator was asked to confirm that the partition is in the transaction, `guard` is the token that lets the
+    /// log accept the append.
     Transaction {
         producer_id: i64,
         producer_epoch: i16,

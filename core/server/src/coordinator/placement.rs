@@ -2,8 +2,9 @@
 
 use lab_common::hash::java_hash;
 
-/// Returns which of an internal topic's `partitions` stores `key`, a group ID or transactional ID. This is the absolute
-/// value of its Java hash code modulo the partition count; as in `Utils.abs`, a hash of `i32::MIN` becomes 0.
+/// Returns the partition of a coordinator's internal topic that stores `key`, a group ID or transactional ID.
+/// `partitions` is the topic's partition count. The formula is Kafka's `Utils.abs(key.hashCode()) % partitions`, where
+/// `Utils.abs` maps `i32::MIN` to 0.
 pub fn partition_for(key: &str, partitions: i32) -> i32 {
     java_hash(key).checked_abs().unwrap_or(0) % partitions.max(1)
 }

@@ -24,18 +24,19 @@ pub trait CoordinatorRecord: Clone + fmt::Debug {
     fn decode(key: &Bytes, value: Option<&Bytes>) -> Result<Self, DecodeError>;
 }
 
-/// The coordinator state for one partition of the topic: a state machine that starts empty and is built from the log.
+/// A coordinator's in-memory state and logic for one partition of its internal topic. It is a state machine that starts
+/// empty and is built by replaying that partition's log.
 ///
-/// The shard advances in steps, each triggered by a request, a timer or a committed write. A step modifies the shard
-/// and uses its [`Env`] for everything else: [`Env::append`] for records, [`Env::set_timer`] for timers, and
-/// `Env::emit` for responses.
+/// The runtime calls the shard for each request, expired timer and completed write. The shard does no I/O, but uses its
+/// [`Env`] to append records ([`Env::append`]), set timers ([`Env::set_timer`]) and send responses (`Env::emit`).
 ///
-/// A write request takes two steps. The first makes the decision and appends records, with a [`Self::Then`] as the
-/// continuation. The second, [`Self::go_on`], responds once all in-sync replicas have the records or the write has
-/// failed. A read-only request appends no records, and gets its response once all earlier writes are committed.
+/// A request that writes is handled in two calls. In the first, the shard appends records and attaches a follow-up
+/// action, a [`Self::Then`]. In the second, [`Self::go_on`], it runs that action to respond, once all in-sync replicas
+/// have the records or the write has failed. A read-only request appends no records, and gets its response once all
+/// earlier writes are committed.
 ///
-/// Records reach the log after the step that appended them, and [`Self::written`] then applies them to the shard.
-/// Timers that are due at the same time all fire before their records are applied.
+/// Appended records reach the log only after the call returns. [`Self::written`] then applies them to the shard. If
+/// several timers are due at once, all of them fire before any of their records are applied.
 pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// The internal topic that stores the coordinator's records.
     const TOPIC: &'static str;
@@ -60,9 +61,9 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// wall-clock time.
     fn replay(&mut self, offset: i64, record: Self::Record, now_ms: i64);
 
-    /// Applies a record that the coordinator has just appended and that is not committed yet. A coordinator that
-    /// updates its state before writing overrides this to skip the records it has already applied
-    /// (`CoordinatorResult.replayRecords`).
+    /// Applies a record that was just appended to the log at `offset` and is not committed yet. The default calls
+    /// `replay`. Override it if the shard applies some changes before appending their records, to avoid applying them
+    /// twice (`CoordinatorResult.replayRecords`).
     fn written(&mut self, env: &mut Env<Self>, offset: i64, record: Self::Record) {
         self.replay(offset, record, env.ctx.now.wall_ms);
     }
@@ -76,26 +77,26 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// Handles the transaction marker at `offset`, which commits or aborts the transaction of `producer_id`.
     fn transaction_ended(&mut self, _offset: i64, _producer_id: i64, _committed: bool) {}
 
-    /// Notifies the coordinator that all records before `high_watermark` are committed. A coordinator that responds
-    /// without waiting for writes uses this to track which of its state is committed.
+    /// Notifies the shard that all records below `high_watermark` are committed. A shard needs this only if it responds
+    /// without waiting for pending writes, and so must know which of its state is committed. The default does nothing.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
     /// Called once the whole log (`records` records) has been replayed, before the first request. The shard sets its
     /// timers and resumes any work that the previous coordinator left unfinished.
     fn loaded(&mut self, env: &mut Env<Self>, records: u64);
 
-    /// Runs a write's follow-up action `then`, such as sending the response, once the write is committed or has failed.
-    /// An error in `result` is suitable for clients.
+    /// Completes a write that is now committed or has failed, by running its follow-up action `then`, such as sending
+    /// the response. An error in `result` can be sent to the client as is.
     ///
-    /// Records that the log rejected were never passed to [`Self::written`]. Records that timed out were passed to it,
-    /// and may still be committed.
+    /// If the log rejected the write, its records were never applied with [`Self::written`]. If the write timed out,
+    /// they were applied, and may still be committed later.
     fn go_on(&mut self, env: &mut Env<Self>, then: Self::Then, result: Result<(), ErrorCode>);
 
     /// Handles the expiry of `timer`. Trace events emitted here get the event that set the timer as their cause.
     fn timer_due(&mut self, env: &mut Env<Self>, timer: Self::Timer);
 
-    /// Called when this broker loses the partition's leadership. The shard must respond with
-    /// [`ErrorCode::NotCoordinator`] to every pending request that is not waiting for a write. The runtime then fails
-    /// the pending writes with that error and drops the shard.
+    /// Called when this broker stops leading the partition, just before the shard is dropped. The shard must respond
+    /// with [`ErrorCode::NotCoordinator`] to the requests that it holds itself, such as a waiting JoinGroup. The
+    /// runtime then fails the requests that are waiting for a write, with the same error.
     fn unload(&mut self, env: &mut Env<Self>);
 }

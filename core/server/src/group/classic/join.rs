@@ -145,8 +145,9 @@ impl ClassicGroup {
         self.fail_join_on_error(env, &request.member_id, begun);
     }
 
-    /// Responds to the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if `begun`, the result of starting the new
-    /// generation, is an error. The member still counts as joined.
+    /// Fails the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if the new generation could not start, which
+    /// `begun` reports as `Err`. The member still counts as having joined the rebalance. Does nothing if `begun` is
+    /// `Ok`.
     fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
@@ -170,9 +171,9 @@ impl ClassicGroup {
         }
     }
 
-    /// Handles a static member that rejoins without a member id, such as after a restart. Replaces its member id `old`
-    /// with `new`, which needs no rebalance if the group is stable and its protocol is unchanged (KIP-345,
-    /// `updateStaticMemberThenRebalanceOrCompleteJoin`).
+    /// Handles a JoinGroup from a known static member that has no member id, for example after a restart (KIP-345,
+    /// `updateStaticMemberThenRebalanceOrCompleteJoin`). Replaces its member id `old` with `new`. If the group is
+    /// stable and would still select the same protocol, this causes no rebalance.
     fn rejoin_static(&mut self, env: &mut Env, caller: Caller, request: &JoinGroupRequest, old: &str, new: &str) {
         let instance_id = request.group_instance_id.clone().expect("a static member has an instance id");
         let rejoin = self.replace_static(env, &instance_id, old, new);
@@ -202,8 +203,9 @@ impl ClassicGroup {
         self.fail_join_on_error(env, new, begun);
     }
 
-    /// Moves a static member to its new id, and fences any requests still pending under the old id. Returns the
-    /// previous state, which is needed for a rollback.
+    /// Changes a static member's id from `old` to `new`. A JoinGroup or SyncGroup still pending under the old id fails
+    /// with FENCED_INSTANCE_ID. Returns the member's previous state, so that the change can be rolled back if
+    /// persisting it fails.
     fn replace_static(&mut self, env: &mut Env, instance_id: &str, old: &str, new: &str) -> StaticRejoin {
         let old_leader = self.leader.clone();
         if let Some(reply) = self.take_join(old) {

@@ -20,13 +20,13 @@ pub struct Member {
     pub assignment: Bytes,
     /// The member's JoinGroup request, held until the join phase ends.
     pub awaiting_join: Option<Reply>,
-    /// Whether the member's JoinGroup failed because the generation could not start. Such a member has received an
-    /// error, but still counts as joined.
+    /// Whether the member's JoinGroup was failed because a malformed subscription kept the new generation from
+    /// starting. The member then has no pending request, but still counts as having joined the rebalance.
     pub joined_in_vain: bool,
     /// The member's SyncGroup request, held until the assignment is stored.
     pub awaiting_sync: Option<Reply>,
-    /// Whether the member has yet to complete its first join phase. A new member is not expected to send heartbeats,
-    /// and its pending JoinGroup does not count as a heartbeat.
+    /// Whether the member is still waiting for its first join phase to complete. Unlike an established member, a new
+    /// one is not kept alive by its pending JoinGroup, and is removed if that request times out.
     pub is_new: bool,
 }
 
@@ -39,7 +39,8 @@ impl Member {
         self.awaiting_join.is_some() || self.joined_in_vain
     }
 
-    /// Whether a pending JoinGroup or SyncGroup exempts the member from sending heartbeats.
+    /// Whether the member counts as alive without sending heartbeats. This holds while it waits for a JoinGroup or
+    /// SyncGroup response, unless it is joining for the first time.
     pub fn has_satisfied_heartbeat(&self) -> bool {
         !self.is_new && (self.is_awaiting_join() || self.awaiting_sync.is_some())
     }

@@ -68,7 +68,8 @@ pub struct ClassicGroup {
     pub id: String,
     pub(super) state: State,
     pub(super) previous_state: State,
-    /// Time of the last state transition, or -1 if the group's record does not have it.
+    /// The time of the group's last state transition, in Unix milliseconds. It is -1 if the group was loaded from a
+    /// record without that timestamp.
     pub(super) state_since_ms: i64,
     pub(super) generation: i32,
     /// The protocol type, such as `consumer`. `None` for a simple group, which only stores offsets.
@@ -172,8 +173,9 @@ impl ClassicGroup {
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Removes a member from the group, and picks another leader if it was the leader. Returns the member, or `None` if
-    /// the id is unknown or belongs to a client that has yet to rejoin with it.
+    /// Removes a member from the group, and picks another leader if it was the leader. Returns the removed member, or
+    /// `None` if the id is unknown. A pending member, which was given an id but has not yet joined with it, is also
+    /// removed but yields `None`.
     pub(super) fn remove(&mut self, member_id: &str) -> Option<Member> {
         let removed = self.members.remove(member_id);
         if let Some(instance_id) = removed.as_ref().and_then(|m| m.instance_id.as_ref()) {
@@ -225,9 +227,9 @@ impl ClassicGroup {
         self.members.values().map(|m| m.rebalance_timeout_ms).max().map_or(0, |ms| u64::try_from(ms).unwrap_or(0))
     }
 
-    /// Returns the number of times that the members list each protocol (`incrementSupportedProtocols`). A protocol
-    /// counts as supported by all if this equals the number of members, so a member that lists it twice disqualifies
-    /// it.
+    /// Counts how often each protocol (assignor) appears in the members' protocol lists
+    /// (`incrementSupportedProtocols`). Callers treat a protocol as supported by all if its count equals the number of
+    /// members. As in Kafka, a member that lists a protocol twice is counted twice.
     fn supported_protocols(&self) -> BTreeMap<&str, usize> {
         let mut times = BTreeMap::new();
         let names = self.members.values().flat_map(|m| &m.protocols).map(|(name, _)| name.as_str());
@@ -235,9 +237,11 @@ impl ClassicGroup {
         times
     }
 
-    /// Returns the protocols (assignors) that every member supports. A protocol that a member lists twice is normally
-    /// left out, as in Kafka. If that leaves none, duplicates are ignored instead, whereas Kafka fails and never
-    /// responds.
+    /// Returns the protocols (assignors) that every member supports.
+    ///
+    /// As in Kafka, a protocol qualifies if it is listed exactly as many times as there are members, so a duplicate
+    /// entry can exclude it. If no protocol qualifies, Kafka fails and never responds. This function instead returns
+    /// those that every member lists at least once.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
@@ -378,8 +382,8 @@ impl ClassicGroup {
     }
 }
 
-/// The error for a member subscription that cannot be parsed. Kafka throws while starting the generation and does not
-/// roll back. The generation is therefore incremented, and the rebalance stays in progress until a member joins or
+/// The error returned when a member's consumer subscription cannot be parsed at the start of a new generation. As in
+/// Kafka, nothing is rolled back: the generation stays incremented, and the rebalance stalls until a member joins or
 /// leaves.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MalformedSubscription;
