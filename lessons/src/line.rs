@@ -79,7 +79,7 @@ pub(crate) fn duration_ms(text: &str) -> Result<u64, String> {
     let number = |text: &str| text.trim().parse::<u64>().ok();
     let ms = match (text.strip_suffix("ms"), text.strip_suffix('s')) {
         (Some(ms), _) => number(ms),
-        (None, Some(s)) => number(s).map(|s| s * 1000),
+        (None, Some(s)) => number(s).map(|s| s.saturating_mul(1000)),
         _ => None,
     };
     ms.ok_or_else(|| format!("{text:?} is not a duration: write 5s or 300ms"))

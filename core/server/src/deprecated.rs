@@ -270,6 +270,7 @@ impl Sessions {
         self.must_respond(answer, planned, data, bytes)
     }
 
+    #[cfg(debug_assertions)]
     #[deprecated(since = "0.3.0", note = "renamed to `was_sent`")]
     pub fn knows(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.was_sent(answer, planned, data)
@@ -280,6 +281,7 @@ impl Sessions {
         self.mark_idle(answer, planned)
     }
 
+    #[cfg(debug_assertions)]
     #[deprecated(since = "0.3.0", note = "renamed to `idle_partitions`")]
     pub fn resting(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
         self.idle_partitions(id)

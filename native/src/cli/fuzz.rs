@@ -184,8 +184,11 @@ fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
 /// Runs the seeds, and prints how often each event, error and invariant branch occurred. Fails if an expected one never
 /// occurred although enough seeds were run.
 fn reach(args: &FuzzArgs) -> Outcome {
-    let (runs, _) =
+    let (runs, panics) =
         each_seed(args, |seed, _| fuzz::reach(seed, &args.scenario).expect("the scenario name was validated"));
+    if panics > 0 {
+        return Err(Failure::new(format!("{panics} seed(s) panicked")));
+    }
     let mut all = Reach::default();
     runs.iter().for_each(|run| all.add(run));
     let table = all.table();

@@ -230,7 +230,7 @@ impl Raft {
 /// Validates a Vote request against this node's current `epoch`. Returns `FENCED_LEADER_EPOCH` if the candidate's epoch
 /// is older, and `INVALID_REQUEST` if its id or last log position is impossible.
 fn check(request: &PartitionData, epoch: i32) -> Result<(), ErrorCode> {
-    let newest_epoch = request.replica_epoch - i32::from(!request.pre_vote);
+    let newest_epoch = request.replica_epoch.saturating_sub(i32::from(!request.pre_vote));
     if request.last_offset < 0 || request.last_offset_epoch < 0 || request.last_offset_epoch > newest_epoch {
         return Err(ErrorCode::InvalidRequest);
     }
