@@ -185,8 +185,11 @@ fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
 /// event, error and branch of an invariant check occurred. With at least `ENOUGH_SEEDS` seeds, fails if an expected
 /// item never occurred.
 fn reach(args: &FuzzArgs) -> Outcome {
-    let (runs, _) =
+    let (runs, panics) =
         each_seed(args, |seed, _| fuzz::reach(seed, &args.scenario).expect("the scenario name was validated"));
+    if panics > 0 {
+        return Err(Failure::new(format!("{panics} seed(s) panicked")));
+    }
     let mut all = Reach::default();
     runs.iter().for_each(|run| all.add(run));
     let table = all.table();
