@@ -9,7 +9,7 @@
 //! - The broker restarted or truncated, and knows only each producer's last batch
 //!   (`ProducerStateManager.readSnapshot`). The retry of an earlier batch is out of order, gets a new epoch, and is
 //!   stored again.
-//! - The leader has lost the producer's state (see [`super::memories`]).
+//! - The leader has lost the producer's state (see [`super::producer_state`]).
 
 use std::collections::BTreeMap;
 

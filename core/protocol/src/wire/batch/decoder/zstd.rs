@@ -244,7 +244,7 @@ fn frame_len(bytes: &[u8]) -> io::Result<FrameLen> {
         u32::from_le_bytes(filled) & mask == magic
     };
     if is_start_of(SKIPPABLE, !0xf) {
-        let end = little_endian(bytes, 4, 4).map(|len| 8 + len as usize);
+        let end = little_endian(bytes, 4, 4).map(|len| (len as usize).saturating_add(8));
         return Ok(end.filter(|&end| end <= bytes.len()).map_or(NO_BLOCK, FrameLen::Skippable));
     }
     if !is_start_of(MAGIC, !0) {
