@@ -41,8 +41,8 @@ pub struct Card {
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether the selected partition is assigned to this broker. If so, an empty card explains that the broker has not
-    /// opened that partition's log yet.
+    /// Whether the partition that the user has selected is assigned to this broker. If it is, and the card shows no
+    /// replica, the card says that the broker has not opened that partition yet.
     awaits_picked: bool,
     foot: AttrValue,
     /// The ids of the groups for which this broker is the group coordinator.
@@ -51,9 +51,9 @@ pub struct Card {
     transactions: Vec<String>,
 }
 
-/// Collects the data for drawing broker `node` in the cluster diagram. `shown` selects which of the cluster's
-/// partitions (`headlines`) appear. `foot` is the footer text; if it is empty, a summary of the broker's activity is
-/// used.
+/// Returns the data for drawing the card of the broker `node`. `headlines` holds a summary of each partition in the
+/// cluster, and `shown` selects the ones to draw. `foot` is the card's footer text; if it is empty, a summary of the
+/// broker's activity is used.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
     let records =
@@ -92,9 +92,11 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// Chooses which of the cluster's partitions (`headlines`) the broker cards show, up to `density.replicas` of them.
-    /// The selected partition (`picked`) has priority, then the rest of its topic, then other topics. Empty internal
-    /// partitions rank last within each of these. `unfolded` is whether the user has expanded the cards.
+    /// Chooses up to `density.replicas` partitions to show on the broker cards. `headlines` holds a summary of each
+    /// partition in the cluster.
+    ///
+    /// The selected partition, `picked`, is chosen first, then the rest of its topic, then other topics. Empty
+    /// partitions of internal topics are the least preferred. `unfolded` is whether the user has expanded the cards.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
             let Headline { partition, log_end_offset, .. } = &headlines[*at];
@@ -298,8 +300,8 @@ fn state_badges(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// Whether to draw the replica on a single line. Ignored for the selected partition's replica (`big`), which is
-    /// always drawn in full.
+    /// Whether to draw the replica compactly, on a single line. Ignored if `big` is set, which marks a replica of the
+    /// selected partition.
     pub flat: bool,
     /// Whether this is the card's first replica, which is the only one that the Tab key stops at.
     pub first: bool,

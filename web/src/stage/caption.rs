@@ -90,7 +90,8 @@ fn without_uuids(text: &str, kind: &EventKind) -> String {
     format!("{}{left}{}", &text[..at], without_uuids(&text[at + UUID.len()..], kind))
 }
 
-/// Renders an event's description, with the part up to the first colon in bold.
+/// Renders the description of a simulation event. The text up to the first colon is bold, or all of it if there is no
+/// colon.
 fn sentence(text: &str) -> Html {
     let (head, rest) = text.split_at(text.find(": ").map_or(text.len(), |colon| colon + 2));
     html! { <span class="words" title={text.to_owned()}><b>{ head }</b>{ rest }</span> }

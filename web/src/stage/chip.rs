@@ -11,7 +11,7 @@ pub struct ChipProps {
     pub api_key: i16,
     pub response: bool,
     pub records: u32,
-    /// Whether to highlight this message as the one that the user is following.
+    /// Whether to draw this message's marker in its highlighted style.
     #[prop_or_default]
     pub hot: bool,
     #[prop_or_default]

@@ -12,7 +12,7 @@ use crate::{context::use_lab, icon::Icon};
 #[derive(Properties, PartialEq)]
 pub struct ConsumersProps {
     pub consumers: Vec<ConsumerView>,
-    /// The bootstrap servers for the user's own clients, if the cluster is real.
+    /// The bootstrap server addresses to which the user can connect Kafka clients. `None` if the cluster is simulated.
     pub bootstrap: Option<String>,
     pub width: f64,
 }
@@ -53,8 +53,9 @@ struct AnotherProps {
     like: NodeId,
 }
 
-/// The button that starts another consumer of the same partitions as the consumer `like`. It is hidden in lessons,
-/// which have a fixed set of consumers, and on real clusters, where users run their own.
+/// The "Add a consumer" button. The new consumer reads the same partitions as the existing consumer whose id is
+/// `props.like`. The button is hidden in lessons, which have a fixed set of consumers, and on real clusters, where
+/// users run their own.
 #[component]
 fn Another(props: &AnotherProps) -> Html {
     let lab = use_lab();

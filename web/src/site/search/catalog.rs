@@ -37,7 +37,8 @@ impl Kind {
         }
     }
 
-    /// Returns the percentage by which an item's score is scaled, so that lessons rank first among equal matches.
+    /// Returns the ranking weight of this kind of search result, in percent. An item's score is multiplied by it.
+    /// Lessons have the highest weight, so they rank first among equal matches.
     pub(super) fn weight(self) -> u32 {
         match self {
             Self::Lesson => 100,

@@ -16,7 +16,8 @@ const SLASH_SCREENS: &str = ".hm-page, .ls-frame, .co-page, .hb-page";
 pub(crate) struct SearchFieldProps {
     #[prop_or_default]
     pub is_large: bool,
-    /// Called when a shortcut needs the field while it is hidden in the phone menu.
+    /// Called when the user presses a search shortcut while the search field is hidden in the collapsed phone menu. The
+    /// parent should open that menu.
     #[prop_or_default]
     pub on_reveal: Callback<()>,
 }

@@ -108,8 +108,8 @@ impl Index {
 }
 
 impl Hit<'_> {
-    /// Returns the line shown under a search result's title, normally the item's description. If the query matched an
-    /// alias, key term or lesson keyword instead of the title, the line names that match.
+    /// Returns the line shown under a search result's title, normally the item's description. If the query matched one
+    /// of the item's aliases or keywords but not its title, the line also shows which one.
     pub(super) fn detail(&self) -> String {
         let Item { kind, detail, phrases, .. } = self.item;
         let matched = phrases.iter().find(|phrase| self.tokens.iter().all(|token| similarity(token, phrase) > 0));
