@@ -22,8 +22,8 @@ use crate::{
     site::SiteHeader,
 };
 
-/// The scenario text of the cluster on the home page. It is the Sandbox's cluster with slower traffic. The first
-/// producer's four keys all hash to the partition that the page shows.
+/// The scenario text that defines the home page's cluster: the Sandbox's cluster, with slower traffic. All four record
+/// keys of producer P1 hash to `orders-0`, the partition that the page shows.
 pub(crate) const SCENARIO: &str = "sandbox,quiet,opens=8000,\
     traffic orders every=900 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\
     traffic orders every=1800 by=P2 keys=\"ana,eve\" from=4400";
@@ -72,8 +72,8 @@ struct InvitationProps {
     partition: TopicPartition,
 }
 
-/// The home page's call to action: first "Kill the leader", then a link to the lesson. Both use the same button
-/// element, so that it keeps the focus.
+/// Renders the home page's main button. It kills the partition leader if a leader is running and no broker is down, and
+/// otherwise opens the failover lesson. One element serves both purposes, so that it keeps the keyboard focus.
 #[component]
 fn Invitation(props: &InvitationProps) -> Html {
     let (lab, view) = (use_lab(), &props.snapshot.view);

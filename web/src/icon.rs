@@ -22,7 +22,7 @@ pub(crate) fn Glyph(props: &IconProps) -> Html {
     html! { <svg class={classes!("ui-glyph", props.class.clone())} aria-hidden="true"><use href={format!("#g-{}", props.name)} /></svg> }
 }
 
-/// Renders the crown icon that marks a leader. If `was` is set, it is styled for a former leader.
+/// Renders the crown icon that marks a leader. If `props.was` is true, the crown is styled to mark a former leader.
 #[component]
 pub fn Crown(props: &CrownProps) -> Html {
     let class = classes!("crown", props.was.then_some("was"));
@@ -40,7 +40,8 @@ pub struct HotkeyProps {
     pub name: &'static str,
 }
 
-/// A shortcut hint next to a control's label. CSS generates the text, so it is not part of the accessible name.
+/// Renders the keyboard shortcut `props.name` as a hint next to a control's label. CSS generates the text, so that
+/// screen readers do not read it as part of the label.
 #[component]
 pub fn Hotkey(props: &HotkeyProps) -> Html {
     html! { <kbd aria-hidden="true" data-key={props.name} /> }

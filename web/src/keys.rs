@@ -124,8 +124,9 @@ fn toggle(ui: &UiHandle, dock: Dock) {
     ui.dispatch(UiAction::Dock(if ui.dock == Some(dock) { None } else { Some(dock) }));
 }
 
-/// Performs an action on the broker, controller or consumer that has the keyboard focus (`target`). `action` chooses it
-/// from the node's id and process state. Shows an error if no node is focused.
+/// Performs an action on the broker, controller or consumer that has the keyboard focus. `target` is the focused
+/// element. The `action` callback maps the node's id and process state to the action to perform. Shows an error if no
+/// node is focused.
 fn on_node(target: Option<&Element>, snapshot: &Snapshot, lab: &Lab, action: fn(NodeId, ProcessState) -> Action) {
     let group = target.and_then(|target| target.closest("[data-node]").ok().flatten());
     let id = group.and_then(|group| group.get_attribute("data-node")).and_then(|id| id.parse().ok()).map(NodeId);

@@ -82,8 +82,8 @@ fn holders(snapshot: &Snapshot, id: &RecordId) -> Html {
     }
 }
 
-/// Returns the key facts about a record as name-value rows. If no log in the view has the record's content, the rows
-/// give only its offset and the reason.
+/// Returns a record's offset, key, value and other details as (name, value) rows. If `view` does not include the
+/// record's content, returns only its offset and a row that says why the content is missing.
 pub fn facts(view: &ClusterView, id: &RecordId) -> Vec<(&'static str, Html)> {
     let mut rows = vec![("offset", html! { id.offset })];
     let Some(found) = id.find(view) else {

@@ -27,8 +27,9 @@ impl SettingChange {
     }
 }
 
-/// Returns the config changes that explain the events in the causal `chain`. For each config key that affects one of
-/// those events, it finds the latest change up to that event. Keys that were never changed are omitted.
+/// Returns the config changes that explain the events in `chain`, a list of events and their causes. There is one entry
+/// for each config key that affects any of those events: its latest change up to that event. Keys that were never
+/// changed are omitted.
 pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
     let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {

@@ -77,8 +77,8 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// The label of the step in a record's lifecycle that this event represents, such as `appended`. `None` outside the
-    /// lifecycle list. If it is set, clicking the event keeps the record selected instead of selecting the event.
+    /// The record lifecycle step that this event represents, such as `appended`, or `None` if the event is not listed
+    /// as part of a record's lifecycle. When this is set, clicking the event leaves the record selected.
     #[prop_or_default]
     pub what: Option<&'static str>,
     /// Whether the event is later than the current playback position.
@@ -160,9 +160,9 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
     Some((question, decided))
 }
 
-/// Returns the causal chain of `start`, newest first: the event itself, its cause, that event's cause, and so on. If
-/// `partition` is given, the cause of a metadata log commit is taken to be the controller's latest change to that
-/// partition.
+/// Returns the causal chain of the event `start`, newest first: the event itself, its cause, that event's cause, and so
+/// on. A metadata log commit has no single cause, so if `partition` is given, the chain continues from such a commit to
+/// the controller's latest change to that partition.
 pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
     let mut chain = vec![start];
     while let Some(event) = chain.last()

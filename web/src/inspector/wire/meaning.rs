@@ -1,7 +1,7 @@
 //! One-sentence descriptions of the most important protocol fields.
 
-/// (field name, description) pairs for the most important protocol fields, in order of importance. Names are Kafka's,
-/// in snake case; each description continues a sentence that starts with the field.
+/// The most important protocol fields as (name, description) pairs, most important first. Names are Kafka's, in snake
+/// case. A description has no subject, because the page shows it after the field's name and value.
 const MEANINGS: [(&str, &str); 20] = [
     ("fetch_offset", "is also an acknowledgement: a follower that fetches from this offset has every record below it."),
     ("high_watermark", "updates the follower's own high watermark when this response arrives."),
@@ -43,7 +43,8 @@ pub fn leaf(path: &str) -> &str {
     path.rsplit('.').next().unwrap_or(path)
 }
 
-/// Returns a path without its last component, or `message` for a top-level field.
+/// Returns a protocol field's path without its last component: `topics[0]` for `topics[0].name`. Returns the string
+/// `"message"` for a top-level field.
 pub fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("message", |(parent, _)| parent)
 }
