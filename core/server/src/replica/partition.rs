@@ -158,7 +158,8 @@ impl Partition {
         self.leadership().ok_or(ErrorCode::NotLeaderOrFollower)
     }
 
-    /// Checks that this replica is online and in the requested epoch, for requests that followers may also serve.
+    /// Checks that this replica is online and that the request's `current_leader_epoch` is valid (see `check_epoch`).
+    /// The replica need not be the leader, so this suits requests that followers also serve.
     pub fn check_local(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
         if self.offline.is_some() {
             return Err(ErrorCode::KafkaStorageError);
@@ -245,8 +246,8 @@ impl Partition {
         true
     }
 
-    /// Records a follower's fetch. Returns whether its log end offset moved, or `None` if the fetcher is not a current
-    /// follower.
+    /// Records a follower's progress from its fetch request. Returns whether that follower's log end offset changed, or
+    /// `None` if this replica is not the leader or the sender is not one of its current followers.
     pub fn note_follower_fetch(&mut self, ctx: &mut Ctx, fetch: FollowerFetch) -> Option<bool> {
         let leader_end = self.log.log_end_offset();
         let leadership = self.leadership_mut()?;

@@ -60,7 +60,7 @@ pub struct PlannedAppend {
     pub index: i32,
     pub key: Option<PartitionKey>,
     pub batch: Result<PlannedBatch, Rejection>,
-    /// An error to return regardless of the outcome of the append.
+    /// An error that replaces this partition's result in the response. The batch is still appended if it is valid.
     pub answer_instead: Option<Rejection>,
 }
 
@@ -283,8 +283,9 @@ impl ReplicaManager {
         Ok(partition)
     }
 
-    /// Builds a partition's error response. NOT_LEADER_OR_FOLLOWER includes the current leader, which saves the client
-    /// a Metadata request (KIP-951).
+    /// Builds the Produce response entry for partition `index`, whose records were rejected with the error `refusal`.
+    /// From request `version` 10, `NOT_LEADER_OR_FOLLOWER` includes the current leader, which saves the client a
+    /// Metadata request (KIP-951).
     fn reject(
         &self,
         image: &MetadataImage,
@@ -307,7 +308,9 @@ impl ReplicaManager {
         part
     }
 
-    /// Completes the delayed produce requests on this partition that are ready (`DelayedProduce.tryComplete`).
+    /// Completes partition `key` in the delayed Produce requests whose records the high watermark now covers, or fails
+    /// it in all of them if this broker no longer leads it. Queues the response of each request that has no partition
+    /// left waiting (`DelayedProduce.tryComplete`).
     pub(super) fn try_complete_produces(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_produces(key) {
             return;
@@ -345,8 +348,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Fails an expired produce with REQUEST_TIMED_OUT. Its records stay in the leader's log and may still be
-    /// replicated.
+    /// Queues the response to a delayed Produce request that has timed out. The partitions still waiting for
+    /// replication get `REQUEST_TIMED_OUT`. Their records stay in the leader's log and may still be replicated.
     pub(super) fn time_out(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedProduce) {
         ctx.out.because(parked.reply.cause);
         for waiting in &parked.waiting {

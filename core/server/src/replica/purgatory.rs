@@ -153,7 +153,7 @@ impl Purgatory {
         reached
     }
 
-    /// Whether any produce waits for this partition.
+    /// Whether any delayed Produce request is waiting for the high watermark of partition `key` to advance.
     pub fn has_produces(&self, key: PartitionKey) -> bool {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }

@@ -39,8 +39,8 @@ pub struct SecurityContext<'a> {
 }
 
 impl SecurityContext<'_> {
-    /// The error for an ACL request: an authorization failure if the principal is not allowed, otherwise
-    /// SECURITY_DISABLED.
+    /// Returns the error code for an ACL request: a cluster authorization failure if the sender may not use this API,
+    /// and otherwise `SECURITY_DISABLED`.
     fn acl_error(&self) -> ErrorCode {
         let cluster = Resource::Cluster;
         let may = authorize::may(self.config.acls.as_deref(), &self.reply.principal, self.reply.api_key, cluster);

@@ -41,8 +41,8 @@ use crate::coordinator;
 /// The internal topic that stores the coordinators' state.
 pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 
-/// The highest level of the `transaction.version` feature, which bumps the producer epoch after every transaction
-/// (KIP-890).
+/// The `transaction.version` level from which the producer epoch is bumped after every transaction (KIP-890). It is the
+/// highest supported level.
 pub const EPOCH_BUMP: i16 = 2;
 
 /// A producer ID and epoch, as sent by a client.
@@ -56,7 +56,7 @@ impl Producer {
     pub const NONE: Self = Self { id: -1, epoch: -1 };
 }
 
-/// The recipient of a request's result.
+/// The party that is waiting for the result of a transaction coordinator operation.
 #[derive(Clone, Debug)]
 pub enum Requester {
     Client(Reply),
@@ -73,7 +73,7 @@ pub enum Requester {
 /// An action that the coordinator needs its broker to perform.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// Respond with the producer ID and epoch to use next, or with an error.
+    /// Send the requester the result of its request: the producer ID and epoch to use next, or an error.
     Answer(Requester, Result<Producer, ErrorCode>),
     /// Send transaction markers to the leaders of these partitions.
     Mark(Markers),

@@ -30,7 +30,8 @@ pub(super) struct Session {
     pub(super) by_id: bool,
     pub(super) last_used: Time,
     asker: Requester,
-    /// The partitions in response order. A partition that returned data moves to the end, for fairness.
+    /// The session's partitions, keyed by a counter that gives their order in the response. A partition that returned
+    /// data moves to the end, so that the others get their turn.
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
     last_order: u64,
@@ -135,9 +136,9 @@ impl Session {
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Updates the sender and request version that this session last saw to `asker`. If they changed, the client may
-    /// now be allowed to read more, so all idle partitions are read again. Returns the partitions that stopped being
-    /// idle.
+    /// Records the sender and API version of the latest fetch, given in `asker`. If either has changed, the client may
+    /// be allowed to read more, so the session stops skipping its idle partitions. Returns those partitions, or nothing
+    /// if there was no change.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();

@@ -28,7 +28,7 @@ use crate::metadata::image::MetadataImage;
 const SLOTS: usize = 1000;
 /// The time after which an unused session may be evicted (`min.incremental.fetch.session.eviction.ms`).
 const EVICTION_MS: u64 = 120_000;
-/// The session epoch that requests a new session. `FINAL_EPOCH` closes a session or fetches without one.
+/// The fetch session epoch with which a client requests a new session.
 const INITIAL_EPOCH: i32 = 0;
 const FINAL_EPOCH: i32 = -1;
 /// The first Fetch version that identifies topics by id.
@@ -42,7 +42,7 @@ pub fn has_shard(session_id: i32) -> bool {
     (0..SHARDS).contains(&(session_id / RANGE))
 }
 
-/// The session parameters of a fetch response.
+/// The fetch session that a request belongs to, and whether its response is incremental.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SessionContext {
     /// The session id, or 0 if the fetch has no session.
@@ -51,7 +51,7 @@ pub struct SessionContext {
     pub incremental: bool,
 }
 
-/// The sender and version of a fetch request, which together determine what it may read.
+/// The sender and API version of a Fetch request. Together they determine which records the request may read.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Requester {
     /// Set if the request comes from a follower.
@@ -90,8 +90,9 @@ impl Sessions {
         }
     }
 
-    /// Resolves a request's session and returns the partitions to read (Kafka: `FetchManager.newContext`). Idle
-    /// partitions are skipped, because the response would omit them.
+    /// Creates, updates or closes the fetch session that `request` refers to (Kafka: `FetchManager.newContext`).
+    /// Returns the session for the response and the partitions to read. An incremental fetch leaves out idle
+    /// partitions, on which the fetcher is already up to date.
     pub fn new_context(
         &mut self,
         request: FetchRequest,
@@ -164,8 +165,8 @@ impl Sessions {
         session.maybe_update_response_data(planned, data, bytes) || !answer.incremental
     }
 
-    /// Marks a partition as idle in the fetch session `answer`. The fetcher is up to date on it, so later fetches skip
-    /// it until [`Self::wake`] is called.
+    /// Marks a partition as idle, meaning that the fetcher is up to date on it. Later fetches skip it until
+    /// [`Self::wake`] is called. The `answer` argument identifies the fetch session.
     pub fn mark_idle(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
             && session.mark_idle(planned, key)
@@ -205,7 +206,7 @@ impl Sessions {
         }
     }
 
-    /// All partitions of a session.
+    /// Returns all partitions of the fetch session `id`, including those that fetches currently skip as idle.
     pub fn partitions(&self, id: i32) -> impl Iterator<Item = &PlannedPartition> {
         self.sessions.get(&id).into_iter().flat_map(Session::partitions)
     }
@@ -216,8 +217,8 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
-    /// Whether the high watermark and log start offset in `data` are the ones last sent for the partition `planned`.
-    /// `answer` identifies the fetch session.
+    /// Whether a fetch session has already sent its client the high watermark and log start offset in `data`, as the
+    /// latest values for a partition. `answer` identifies the session, and `planned` the partition.
     #[cfg(debug_assertions)]
     pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
