@@ -102,8 +102,8 @@ fn response_entry(asked: RequestedEntity, result: Result<(), ApiError>) -> Respo
     ResponseEntryData { error_code: error.code(), error_message, entity: asked.into_iter().map(part).collect() }
 }
 
-/// Validates the quota changes `ops` for the entity `asked`, and returns the metadata records that apply them. One
-/// invalid change rejects them all.
+/// Validates the changes `ops` to the quotas of one entity, such as a user, and returns the metadata records that apply
+/// them. Fails if the entity or any one of the changes is invalid.
 fn alter(asked: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<Batch, ApiError> {
     let entity = entity(asked)?;
     let keys = keys_of(&entity)?;

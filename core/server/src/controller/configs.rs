@@ -39,7 +39,8 @@ const LOGGER: i8 = 8;
 const MAX_VALUE_SIZE: usize = i16::MAX as usize;
 
 impl Command for IncrementalAlterConfigsRequest {
-    /// Returns `None`, because each config resource in the request is authorized separately.
+    /// Returns `None`: the request as a whole needs no permission, because each of its config resources is authorized
+    /// separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -54,7 +55,8 @@ impl Command for IncrementalAlterConfigsRequest {
 }
 
 impl Command for AlterConfigsRequest {
-    /// Returns `None`, because each config resource in the request is authorized separately.
+    /// Returns `None`: the request as a whole needs no permission, because each of its config resources is authorized
+    /// separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -102,11 +104,10 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether `change` uses an unknown config operation (not SET, DELETE, APPEND or SUBTRACT), which fails the whole
-/// request.
+/// Whether `change` fails the whole request by using a config operation other than SET, DELETE, APPEND or SUBTRACT.
 ///
-/// Kafka checks the keys in Java `HashMap` order and stops at the first error. This function therefore returns `false`
-/// if an APPEND or SUBTRACT on a non-list key comes first in that order, because that error fails only this resource.
+/// Kafka checks the keys in Java `HashMap` order and stops at the first error. If that error is an APPEND or SUBTRACT
+/// on a non-list key, only this resource fails, and the result is `false`.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -278,8 +279,9 @@ fn check_broker_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Returns the effective value of every config key in `scope` (such as topic or group), or an error if one is invalid.
-/// `all` holds the explicitly set values, and `inherited` supplies the broker's value for the other keys.
+/// Returns the effective value of each config key of one resource, such as a topic. `scope` is the kind of resource,
+/// and `all` holds the values set on it. For any other key, `inherited` returns the broker's default. Fails if a value
+/// in `all` is invalid.
 fn values_of(
     scope: Scope,
     all: &BTreeMap<String, String>,

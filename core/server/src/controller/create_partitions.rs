@@ -20,7 +20,7 @@ use super::{
 use crate::metadata::registration::PartitionRegistration;
 
 impl Command for CreatePartitionsRequest {
-    /// Returns `None`, because each topic in the request is authorized separately.
+    /// Returns `None`: the request as a whole needs no permission, because each of its topics is authorized separately.
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -68,11 +68,11 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
     CreatePartitionsTopicResult { name: name.into(), error_code: error.code(), error_message }
 }
 
-/// Validates the expansion of one topic, and adds the new partitions' records to `batch`. `room` is the number of
-/// partitions that the request may still create, and is reduced accordingly.
+/// Validates a request to add partitions to one topic, and adds the new partitions' records to `batch`.
 ///
-/// As in Kafka, a topic that needs more than `room` gets UNKNOWN_SERVER_ERROR, and so do all later topics. Unlike in
-/// Kafka, that topic gets none of its new partitions.
+/// `room` counts down how many more partitions the whole request may create. A topic that exceeds it fails with
+/// UNKNOWN_SERVER_ERROR, and so do all later topics, as in Kafka. Unlike in Kafka, none of that topic's new partitions
+/// are created.
 fn create_partitions(
     asked: &CreatePartitionsTopic,
     state: &mut State<'_>,

@@ -33,8 +33,8 @@ use crate::metadata::{
 const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Command for CreateTopicsRequest {
-    /// Returns `None`, so that topics are authorized one by one. A principal without the Create permission on the
-    /// cluster may still have it on individual topics (`ControllerApis.createTopics`).
+    /// Returns `None`: the request as a whole needs no permission, because each of its topics is authorized separately.
+    /// The Create permission on either the cluster or the topic is enough (`ControllerApis.createTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }

@@ -20,8 +20,8 @@ use super::{
 use crate::metadata::image::TopicImage;
 
 impl Command for DeleteTopicsRequest {
-    /// Returns `None`, so that topics are authorized one by one. A principal without the Delete permission on the
-    /// cluster may still have it on individual topics (`ControllerApis.deleteTopics`).
+    /// Returns `None`: the request as a whole needs no permission, because each of its topics is authorized separately.
+    /// The Delete permission on either the cluster or the topic is enough (`ControllerApis.deleteTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -125,8 +125,8 @@ impl<T: Ord + Copy> Provided<T> {
 }
 
 impl Provided<Uuid> {
-    /// Returns the request's topic names and topic IDs. Adds an error to `responses` for each duplicate, and for each
-    /// entry that has both a name and an ID, or neither.
+    /// Collects the topics to delete from `request`, and returns those given by name and those given by ID. Adds an
+    /// error to `responses` for each duplicate, and for each entry that has both a name and an ID, or neither.
     fn from_request<'a>(
         request: &'a DeleteTopicsRequest,
         responses: &mut Vec<DeletableTopicResult>,

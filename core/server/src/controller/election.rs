@@ -82,8 +82,8 @@ impl ElectionResult {
     }
 }
 
-/// The reason why an election chose its leader, as shown in the event log. Call `because` to add what triggered the
-/// election, which yields the complete `ChangeReason`.
+/// The explanation of why an election chose a particular leader, for the event log. Its `because` method combines it
+/// with the trigger of the election, such as a fenced broker, into a `ChangeReason`.
 pub(super) struct ElectionReason {
     text: String,
     claim: Option<ElectionBasis>,
@@ -208,9 +208,12 @@ impl<'a> PartitionChange<'a> {
         record.adding_replicas = (target.adding != before.adding_replicas).then(|| numbers(&target.adding));
     }
 
-    /// Computes the partition's new eligible leader replicas (ELR, KIP-966). The ELR is empty if the new ISR has at
-    /// least `min.insync.replicas` members. Otherwise it keeps its members and gains those that leave the ISR. They
-    /// have every committed record, because the high watermark cannot advance while the ISR is below the minimum.
+    /// Returns the partition's new eligible leader replicas (ELR, KIP-966): replicas outside the ISR that can safely
+    /// become leader.
+    ///
+    /// The ELR is empty if the new ISR has at least `min.insync.replicas` members. Otherwise, replicas that leave the
+    /// ISR join the ELR, unless they shut down uncleanly. They have every committed record, because the high watermark
+    /// cannot advance while the ISR is below the minimum.
     fn target_elr(&self) -> Vec<NodeId> {
         if !self.elr_enabled {
             return self.partition.elr.clone();
@@ -282,7 +285,8 @@ impl<'a> PartitionChange<'a> {
         (NO_LEADER, ElectionResult::Nobody)
     }
 
-    /// Records the last known leader when the ISR becomes empty, and clears it once there is a leader again.
+    /// Updates the partition's last known leader in `record`: sets it to the current leader when the ISR becomes empty,
+    /// and clears it once there is a leader again. Does nothing unless eligible leader replicas (ELR) are enabled.
     fn remember_last_leader(&self, record: &mut PartitionChangeRecord) {
         let before = self.partition;
         if !self.elr_enabled {
@@ -465,8 +469,8 @@ pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
 /// `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`).
 const MAX_ELECTIONS: usize = 1000;
 
-/// Calls `act` with (topic, partition index, partition state) for each partition in `candidates` that satisfies the
-/// predicate `concerned`. Partitions are visited in order of topic name and index.
+/// Visits each partition in `candidates` for which the filter `concerned` returns true, in order of topic name and
+/// partition index. The callback `act` receives the topic, the partition index and the partition's state.
 fn for_partitions(
     state: &State<'_>,
     candidates: impl Iterator<Item = index::Key>,

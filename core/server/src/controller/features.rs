@@ -52,9 +52,10 @@ pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
 }
 
 /// Returns the records that initialize a new cluster's metadata log, or an empty batch if `image` is already
-/// initialized (Kafka: `ActivationRecordsGenerator`). They form one metadata transaction. It holds the bootstrap
-/// `records` and, if those enable eligible leader replicas, the cluster-wide `min.insync.replicas` that this feature
-/// requires.
+/// initialized (Kafka: `ActivationRecordsGenerator`).
+///
+/// The result is the bootstrap `records`, wrapped in one metadata transaction. If they enable eligible leader replicas,
+/// it also sets the cluster-wide `min.insync.replicas` that this feature requires.
 pub(super) fn bootstrap(image: &MetadataImage, records: &[MetadataRecord], config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     if image.feature_level(configs::METADATA_VERSION) > 0 {
