@@ -61,7 +61,8 @@ impl BatchBuilder {
         self
     }
 
-    /// Marks the batch idempotent (KIP-98): `base_sequence` numbers its first record.
+    /// Sets the producer ID, the producer epoch and the sequence number of the batch's first record. Brokers use them
+    /// to detect duplicates from an idempotent producer (KIP-98).
     #[must_use]
     pub fn producer(mut self, producer_id: i64, producer_epoch: i16, base_sequence: i32) -> Self {
         self.set_producer(producer_id, producer_epoch, base_sequence);
@@ -110,7 +111,8 @@ impl BatchBuilder {
         self.count += 1;
     }
 
-    /// Adds a record from another batch.
+    /// Adds a copy of the key, value and headers of `record`, which was parsed from another batch. The copy gets the
+    /// given `timestamp` and the next offset in this batch.
     pub fn push_borrowed(&mut self, timestamp: i64, record: &BorrowedRecord<'_>) {
         let headers: Vec<_> = record.headers().map(|(key, value)| (String::from_utf8_lossy(key), value)).collect();
         let headers: Vec<_> = headers.iter().map(|(key, value)| (key.as_ref(), *value)).collect();
@@ -172,7 +174,8 @@ impl BatchBuilder {
     }
 }
 
-/// The `type` in a control record's key (`ControlRecordType`).
+/// The type of a control record, such as a transaction marker or a leader change (`ControlRecordType`). The
+/// discriminant is stored in the record's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ControlType {
     Abort = 0,

@@ -47,8 +47,8 @@ impl Codec {
         Self::ALL.into_iter().find(|codec| codec.name() == name)
     }
 
-    /// Compresses records. zstd uses the pure-Rust encoder's fastest level, which is compatible but compresses less
-    /// than Kafka's.
+    /// Returns the encoded `records` of a batch, compressed with this codec. For zstd it uses the fastest level of a
+    /// pure-Rust encoder, whose output Kafka can read but is larger than Kafka's own.
     pub fn compress(self, records: &[u8]) -> Vec<u8> {
         match self {
             Self::None => records.to_vec(),

@@ -157,7 +157,8 @@ impl BatchHeader {
         self.producer_id >= 0
     }
 
-    /// Sequence of the last record; sequences wrap from `i32::MAX` to 0.
+    /// Returns the sequence number of the batch's last record, or `NO_SEQUENCE` if the batch has no sequence numbers.
+    /// Sequence numbers wrap from `i32::MAX` to 0.
     pub fn last_sequence(&self) -> i32 {
         if self.base_sequence == NO_SEQUENCE {
             return NO_SEQUENCE;

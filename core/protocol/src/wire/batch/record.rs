@@ -143,7 +143,7 @@ impl<'a> BorrowedRecord<'a> {
         Ok(Self { len, timestamp_delta, offset_delta, key, value, header_count, headers })
     }
 
-    /// Keys and values of the headers.
+    /// Returns the record's headers as (key, value) pairs, in the order in which they were written.
     pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> {
         let mut rest = self.headers;
         (0..self.header_count).map(move |_| {

@@ -50,7 +50,8 @@ pub fn emptied(header: &BatchHeader) -> Bytes {
     assemble(BatchHeader { attributes, base_timestamp: NO_TIMESTAMP, record_count: 0, ..*header }, &[])
 }
 
-/// The bits of a batch's `attributes` field that are always copied when compaction rewrites the batch.
+/// The mask of the batch attributes that compaction copies when it rewrites a batch: the timestamp type and the
+/// transactional and control flags.
 const PRESERVED_ATTRIBUTES: i16 = LOG_APPEND_TIME | TRANSACTIONAL | CONTROL;
 
 fn assemble(mut header: BatchHeader, records: &[u8]) -> Bytes {

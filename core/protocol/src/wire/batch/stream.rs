@@ -27,7 +27,7 @@ pub struct RecordStream<'a> {
     chunk: Vec<u8>,
     position: usize,
     filled: usize,
-    /// The number of bytes that may still be decompressed.
+    /// The number of decompressed bytes that can still be read before the stream exceeds its size limit and fails.
     left: usize,
     limit: usize,
 }
@@ -56,7 +56,8 @@ impl<'a> RecordStream<'a> {
         Ok(Self { codec, source: Decoder::new(codec, packed)?, chunk, position: 0, filled: 0, left: limit, limit })
     }
 
-    /// Reads the next record, skipping its key, value and headers. The length prefix is not validated.
+    /// Reads the next record and returns its timestamp delta, its offset delta and whether it has a key. The key, value
+    /// and headers are skipped, and the record's length prefix is not checked against its actual size.
     pub fn next_partial(&mut self) -> Result<PartialRecord, BatchError> {
         self.partial().map_err(|fault| match fault {
             // This corresponds to a `BufferUnderflowException`, which Java's `readPartiallyFrom` catches.
@@ -150,7 +151,8 @@ impl<'a> RecordStream<'a> {
         Ok(((raw >> 1) as i64) ^ -((raw & 1) as i64))
     }
 
-    /// Skips `bytes` bytes, or none if the length is negative.
+    /// Discards the given number of decompressed bytes, and fails if the stream ends first. A negative number, which is
+    /// the length of a null key or value, skips nothing.
     fn skip(&mut self, bytes: i32) -> Result<(), Fault> {
         let mut missing = usize::try_from(bytes).unwrap_or(0);
         while missing > 0 {

@@ -40,7 +40,8 @@ impl<'a> GzipDecoder<'a> {
         })
     }
 
-    /// Verifies a member's trailer and advances to the next member. Returns `Ok(false)` if there is none.
+    /// Verifies the checksum and length at the end of the current gzip member (one of possibly several concatenated
+    /// gzip streams), and advances to the next. Returns `Ok(false)` if no other member follows.
     fn next_member(&mut self) -> io::Result<bool> {
         let behind = self.rest.len();
         let (trailer, rest) = self.rest.split_first_chunk::<8>().ok_or_else(|| invalid("the trailer is cut short"))?;

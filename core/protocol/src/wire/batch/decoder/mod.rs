@@ -28,8 +28,8 @@ pub(super) enum Decoder<'a> {
 
 impl<'a> Decoder<'a> {
     /// Creates a decompressor for `packed`, a batch's records compressed with `codec`. Fails if the start of the data,
-    /// such as the gzip header, is invalid. It checks as much at this point as Kafka's `Compression.wrapForInput` does,
-    /// so that both report an error at the same step.
+    /// such as the gzip header, is invalid. Other errors appear only on reading, as with Kafka's
+    /// `Compression.wrapForInput`.
     pub(super) fn new(codec: Codec, packed: &'a [u8]) -> Result<Self, BatchError> {
         let decoder = match codec {
             Codec::None => Ok(Self::None(packed)),

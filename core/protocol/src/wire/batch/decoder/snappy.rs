@@ -46,7 +46,8 @@ impl<'a> SnappyDecoder<'a> {
         if written == len { Ok(()) } else { Err(invalid("the announced size is wrong")) }
     }
 
-    /// Decompresses the next chunk. Returns `Ok(false)` if there is none (`hasNextChunk`).
+    /// Decompresses the next length-prefixed Snappy block into `self.block`, like snappy-java's `hasNextChunk`. Returns
+    /// `Ok(false)` if there is no further block.
     fn next_chunk(&mut self) -> io::Result<bool> {
         while !self.done {
             let Some((len, after)) = self.rest.split_first_chunk::<4>() else {

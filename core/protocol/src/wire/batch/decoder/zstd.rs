@@ -142,8 +142,8 @@ impl<'a> Frame<'a> {
         Ok(Box::new(Self { decoder, source, given: 0, content_size, last_block: None, fault: None }))
     }
 
-    /// Fills `buf`, unless the frame ends first. Reports an invalid block as soon as all earlier output has been
-    /// returned.
+    /// Decompresses into `buf` until it is full or the zstd frame ends, and returns the number of bytes written. If the
+    /// frame has an invalid block, the call that reaches the end of the valid output fails.
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {
@@ -171,10 +171,12 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Recovers the output that precedes an invalid zstd block, and saves `fault` to be returned after it. The decoder
-    /// holds back recent output until a frame ends, so this decodes the frame again, cut off after its last valid
-    /// block. Output that was already returned is skipped, including the `filled` bytes of the current read. Returns
-    /// `fault` immediately if no block was valid.
+    /// Handles an invalid zstd block so that the data before it can still be read, followed by the error `fault`. Fails
+    /// with `fault` immediately if no earlier block was valid.
+    ///
+    /// The decoder holds back recent output until a frame ends, so this restarts it on a copy of the frame that ends at
+    /// the last valid block. It then skips the output already delivered, including the `filled` bytes that the current
+    /// `read` call has written.
     fn end_before(&mut self, fault: io::Error, filled: usize) -> io::Result<()> {
         let Some((header, end)) = self.last_block else { return Err(fault) };
         let whole = finish(&self.source.get_ref()[..end as usize], header as usize);
@@ -219,8 +221,9 @@ impl Read for ZstdDecoder<'_> {
 }
 
 enum FrameLen {
-    /// The frame is truncated or has an invalid block. `last_whole_block` is the (start, end) position of the last
-    /// usable block, if any. `why` describes the invalid block, and is `None` if the frame is only truncated.
+    /// The frame is truncated or has an invalid block. `last_whole_block` is the start and end position, in bytes, of
+    /// the last usable block before that point, if any. The field `why` holds the error message for an invalid block,
+    /// and is `None` if the frame is only truncated.
     Cut {
         last_whole_block: Option<(usize, usize)>,
         why: Option<&'static str>,
@@ -262,7 +265,8 @@ struct FrameHeader {
 }
 
 impl FrameHeader {
-    /// Parses a frame header. Returns `None` if it is truncated.
+    /// Parses the header of the zstd frame at the start of `bytes`. Returns `Ok(None)` if the header is truncated, and
+    /// an error if its reserved bit is set.
     fn read(bytes: &[u8]) -> io::Result<Option<Self>> {
         let Some(&descriptor) = bytes.get(4) else { return Ok(None) };
         if descriptor & 0x08 != 0 {
