@@ -14,15 +14,15 @@ use crate::{
     },
 };
 
-/// Injects a fault, such as kill or pause, into one node of a running cluster. `one` holds the command-line arguments
-/// that select the cluster and the node. `action` builds the fault from the node's ID.
+/// Applies an action, such as kill, pause or resume, to one node of a running cluster. The command-line arguments in
+/// `one` select the cluster and the node. The `action` closure builds the action from the node's ID.
 pub(super) fn node(one: &OneNode, action: impl FnOnce(NodeId) -> Action) -> Outcome {
     let node = NodeId(one.id);
     act(&one.on, action(node), |status| json!(status.nodes.iter().find(|known| known.id == node)))
 }
 
-/// Cuts, slows or restores network links in a running cluster, as `action` specifies. `on` holds the command-line
-/// arguments that select the cluster.
+/// Cuts, slows or restores network links in a running cluster, as `action` specifies. The command-line arguments in
+/// `on` select the cluster.
 pub(super) fn links(on: &Running, action: Action) -> Outcome {
     act(on, action, |status| json!(status.links))
 }

@@ -26,8 +26,8 @@ use crate::failure::{Failure, Outcome};
 /// The time limit for reducing a failing simulation to a smaller one that violates the same invariant.
 const SHRINK_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The number of seeds from which `fuzz --reach` fails if an expected event, error or invariant branch was never
-/// covered. With fewer seeds, missing coverage is only reported.
+/// The minimum number of seeds at which missing coverage makes `fuzz --reach` fail. Coverage is missing if an expected
+/// event, error or branch of an invariant check never occurred. With fewer seeds, it is only reported.
 const ENOUGH_SEEDS: u64 = 1000;
 
 #[derive(Debug, Args)]
@@ -181,9 +181,10 @@ fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
     println!("  open it one second before the failure: {link}");
 }
 
-/// Implements `fuzz --reach`: simulates the selected seeds and prints a coverage table. The table counts how often each
-/// event, error and branch of an invariant check occurred. With at least `ENOUGH_SEEDS` seeds, fails if an expected
-/// item never occurred.
+/// Runs `fuzz --reach`, which measures what the fuzzer covers. Simulates the selected seeds, and prints how often each
+/// event, error and branch of an invariant check occurred.
+///
+/// Fails if a seed panics, or if an expected item never occurred although at least `ENOUGH_SEEDS` seeds ran.
 fn reach(args: &FuzzArgs) -> Outcome {
     let (runs, panics) =
         each_seed(args, |seed, _| fuzz::reach(seed, &args.scenario).expect("the scenario name was validated"));

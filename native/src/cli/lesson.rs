@@ -158,8 +158,9 @@ struct NativeReport {
     commands: usize,
 }
 
-/// Runs a lesson's solution scripts and its hands-on exercise on real clusters, and reports the result. Returns `None`
-/// if the lesson has nothing to run there.
+/// Tests a lesson on real clusters instead of in the simulator: runs its solution scripts and its hands-on exercise.
+/// Prints the results unless `--json` is set, and returns them. Returns `None` if the lesson has neither scripts nor an
+/// exercise to run on a real cluster.
 fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<NativeReport>> {
     let exercise = read_exercise(args.name.as_deref(), lesson);
     let has_scripts = lesson.native && !args.exercises;
@@ -217,10 +218,10 @@ fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
     }
 }
 
-/// Returns the files of the lessons that `lesson check` should validate. `name` is a built-in lesson's name or a lesson
-/// directory, and `None` selects all built-in lessons.
+/// Returns the files of the lessons that `lesson check` should validate. `name` is a built-in lesson's name or the path
+/// of a lesson directory. `None` selects all built-in lessons.
 ///
-/// For a directory, this also loads the course defined by `course.toml` in its parent directory, if that file exists.
+/// A lesson directory may belong to a course. If its parent directory has a `course.toml`, that course is loaded too.
 fn chosen(name: Option<&str>) -> Result<Vec<LessonFiles>, Failure> {
     let Some(name) = name else { return Ok(FOLDERS.to_vec()) };
     if let Some(folder) = FOLDERS.iter().find(|folder| folder.name == name) {

@@ -26,7 +26,8 @@ const PROGRESS: Duration = Duration::from_secs(1);
 /// The number of records that the benchmark sends before it yields, so that the network tasks on the same thread can
 /// run.
 const RECORDS_PER_YIELD: u64 = 256;
-/// The command fails if no record arrives for this long.
+/// The time that `perf consume` and `perf e2e` wait for a record before they fail. It also limits the initial lookup of
+/// end offsets in `perf e2e`.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Subcommand)]
@@ -231,7 +232,8 @@ fn producer_config(acks: Acks) -> ProducerConfig {
     }
 }
 
-/// Returns a function that builds the nth record.
+/// Returns a closure that builds a benchmark record from its sequence number, with the topic, value size and number of
+/// keys given in `args`.
 fn records(args: &ProduceArgs) -> impl Fn(u64) -> Record {
     let values: Vec<Bytes> = (0..16).map(|n| value(args.size, n)).collect();
     move |n| Record {

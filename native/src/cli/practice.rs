@@ -19,9 +19,11 @@ use crate::{
     supervisor::{practice, status::Status},
 };
 
-/// The subcommands that `practice` points at its cluster by adding `--dir`: `status` and the fault injection commands.
+/// The subcommands that select their cluster with `--dir`: `status` and the fault injection commands. `kafka-lab
+/// practice` adds that option when it runs one of them.
 const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "resume", "cut", "slow", "heal"];
-/// The subcommands that act as Kafka clients, which `practice` points at its cluster by adding `--bootstrap`.
+/// The subcommands that are Kafka clients and select their cluster with `--bootstrap`. `kafka-lab practice` adds that
+/// option when it runs one of them.
 const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];
 const UNTIL_TIMEOUT: Duration = Duration::from_secs(90);
 /// The time limit for each run of a command that `--until` repeats. A client that picked a dead broker can block for a
@@ -111,8 +113,11 @@ fn status(dir: &Path) -> Outcome<Status> {
     faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
 }
 
-/// Returns `words`, a subcommand and its arguments, with the option added that points it at the practice cluster in
-/// `dir`. `broker` restricts a client's bootstrap list to that broker.
+/// Builds the command line that runs a subcommand against the practice cluster in `dir`. `words` holds the subcommand
+/// and its arguments, to which `--bootstrap` or `--dir` is added. For `log`, the process changes its working directory
+/// to `dir` instead.
+///
+/// If `broker` is set, a client bootstraps from only the broker with that ID.
 fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
     let name = words[0].to_string_lossy();
     let mut line = words.to_vec();
@@ -133,8 +138,9 @@ fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<
     Ok(line)
 }
 
-/// Returns the comma-separated addresses of the running brokers, or just that of the broker `only`. Paused brokers are
-/// left out, because they would accept the connection and never respond.
+/// Returns a comma-separated bootstrap list of the running brokers. If `only` is set, lists just the broker with that
+/// ID. Paused brokers are left out, because they would accept the connection and never respond. Fails if the list would
+/// be empty.
 fn bootstrap(status: &Status, only: Option<i32>) -> Outcome<String> {
     let brokers = status.nodes.iter().filter(|node| node.roles == "broker" && only.is_none_or(|id| id == node.id.0));
     let running = brokers.filter(|node| ["alive", "fenced"].contains(&node.state.as_str()));
@@ -154,8 +160,9 @@ fn parse(line: &[OsString]) -> Outcome<super::Command> {
     })
 }
 
-/// Runs `kafka-lab` repeatedly until its output contains `pattern`, then prints that output and the time it took.
-/// `line` supplies the arguments for each run. Fails after 90 seconds.
+/// Runs a `kafka-lab` command repeatedly until its output contains `pattern`, then prints that output and the elapsed
+/// time. The `line` closure returns the command-line arguments for each run. Fails if there is no match within 90
+/// seconds.
 fn repeat(line: impl Fn() -> Outcome<Vec<OsString>>, pattern: &str) -> Outcome {
     let (program, began) = (std::env::current_exe().doing(|| "cannot find this program".into())?, Instant::now());
     loop {

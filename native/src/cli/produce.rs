@@ -112,8 +112,9 @@ struct Session<'a> {
     lines: u64,
     /// Numbers of the skipped lines, in ascending order.
     skipped: Vec<u64>,
-    /// The line number of the first blank input line that was held back because it has no `--key-separator`. Blank
-    /// lines at the end of the input are ignored, but this one is reported as an error if a non-blank line follows.
+    /// The line number of the first blank input line, if `--key-separator` is set and the line lacks the separator. The
+    /// error for that line is deferred: it is reported only if a non-blank line follows, so that blank lines at the end
+    /// of the input are ignored.
     blank_line: Option<u64>,
     stored: u64,
     failed: u64,
@@ -152,8 +153,10 @@ impl<'a> Session<'a> {
         })
     }
 
-    /// Sends each input line as a record, until the input ends, a record fails, or shortly after a signal sets
-    /// `interrupt`. Returns an error only for invalid or unreadable input.
+    /// Sends each line of standard input as a record, or just the `--value` argument if it is given.
+    ///
+    /// Stops when the input ends or a record cannot be delivered. Also stops shortly after a termination signal, which
+    /// the caller stores in `interrupt`. Returns an error only for invalid or unreadable input.
     async fn send_input(&mut self, interrupt: &Cell<Option<Interrupt>>) -> Outcome {
         if let Some(value) = &self.args.value {
             let record = record(self.args, bytes(value)).doing(|| "--value".into())?;
@@ -213,8 +216,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Builds the error for invalid input: `error` on line `number`. If an earlier blank line lacked the key separator,
-    /// that line is the first invalid one and is reported instead.
+    /// Returns the failure for an invalid input line, given its line `number` and the `error` message. If an earlier
+    /// blank line lacked the key separator, the failure names that line instead, because it was the first invalid one.
     fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
         let cause = match self.blank_line {
             Some(blank) => format!("line {blank}: {BLANK_LINE}"),
