@@ -195,7 +195,7 @@ mod tests {
         Session { scenario: "three-brokers,linger=100".into(), seed: u64::MAX, actions, cursor: Time(12_500_000) }
     }
 
-    /// Appends valid check digits, so that any error comes from the link's content.
+    /// Returns `text` with a valid link checksum appended, so that a parse error can come only from the link's content.
     fn sealed(text: &str) -> String {
         format!("{text}~{}", check_digits(text))
     }

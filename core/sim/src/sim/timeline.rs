@@ -23,8 +23,8 @@ const KEYFRAME_MS: u64 = 5000;
 /// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Beyond it, snapshots far from the
 /// playback position are dropped first, which makes seeking there slower.
 const MAX_KEYFRAMES: usize = 24;
-/// The minimum simulated time that a rewind replays if the events before its target were evicted. The replay
-/// regenerates those events.
+/// The minimum simulated time by which a rewind starts before its target when the events there have been evicted from
+/// memory. Running that stretch again records the events again, so that they can be displayed.
 const REPLAY_MS: u64 = 30_000;
 
 /// One alternative history of a simulation run. Branch 0 is the original; another is created when the user rewinds and
@@ -36,7 +36,7 @@ pub struct Branch {
     /// The number of simulation events that had occurred when this branch forked from its parent.
     pub seen: u64,
     pub actions: Vec<(Time, Action)>,
-    /// The furthest time to which the branch has run.
+    /// The furthest simulated time that this branch of history has reached.
     pub head: Time,
     /// A description of what changed, if this branch reruns its parent from the start with a different configuration.
     /// It is either one setting, such as `P1.acks=0`, or the summary from [`Scenario::unlike`]. `None` for other
@@ -67,8 +67,9 @@ impl Timeline {
         Ok(timeline)
     }
 
-    /// Opens a session without running it. Returns the timeline at its start, and the time to which [`Self::new`] would
-    /// run it.
+    /// Creates a timeline from `session`, but does not run the simulation. Also returns the playback position to which
+    /// the caller should run it: the session's own, or the scenario's opening time if that is zero. Fails if the
+    /// scenario does not parse.
     pub fn at_start(session: &Session) -> Result<(Self, Time), String> {
         let scenario = Scenario::parse(&session.scenario)?;
         let cursor = if session.cursor == Time::ZERO { scenario.opens_at } else { session.cursor };
@@ -114,8 +115,8 @@ impl Timeline {
         self.run(to, &mut usize::MAX.clone(), None);
     }
 
-    /// Saves the simulation's recent events for the current branch, if they go further than those already saved. Called
-    /// before a rewind or a change of branch, which would lose them.
+    /// Saves the simulation's retained events and frames for the current branch, unless the saved copy is at least as
+    /// recent. Call it before a rewind or a change of branch, because both replace the simulation's state.
     fn save_history(&mut self) {
         let known = &mut self.memories[self.current];
         if known.events.len() < self.world.events.len() {
@@ -216,8 +217,9 @@ impl Timeline {
         now
     }
 
-    /// Returns the index of the baseline branch for a rerun with changed settings: the branch that was rerun. Returns
-    /// `None` if neither the current branch nor any of its ancestors is such a rerun.
+    /// Returns the index of the branch to compare the current one with, after the user has rerun the simulation with
+    /// changed settings. This is the branch from which the latest rerun was started. Returns `None` if the current
+    /// branch is not a rerun and does not descend from one.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {

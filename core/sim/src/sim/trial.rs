@@ -20,15 +20,17 @@ const DEADLINE: Time = Time::from_ms(40_000);
 const CHECK_INTERVAL_MS: u64 = 500;
 /// The simulated time that a trial run waits for the CreateTopics response that explains why a topic is missing.
 const RESPONSE_TIMEOUT_MS: u64 = 5000;
-/// The maximum number of simulator steps in a scenario's trial run, which is a few seconds of work in a browser.
+/// The maximum number of simulator steps that a trial run may take to show that a scenario's cluster works. This many
+/// steps take a few seconds in a browser.
 const MOST_STEPS: usize = 400_000;
 
 /// The hint shown when a scenario from the cluster builder does not give a working cluster, and no single setting is
 /// found to be the cause. The fuzzer has never triggered it.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
-/// Tests that the scenario `text` gives a working cluster, by running it once without its scheduled faults. Returns a
-/// session that opens once the cluster serves every client. The error is a sentence that tells the user what to change.
+/// Checks that the scenario in `text` gives a working cluster, by running it once without its scheduled faults. Returns
+/// a session whose playback starts at a time when the cluster serves every client. On failure, returns a message that
+/// tells the user what to change.
 pub fn begin(text: &str, seed: u64) -> Result<Session, String> {
     if let Some(wrong) = Draft::new(text).wrong() {
         return Err(wrong.into());
@@ -48,7 +50,8 @@ enum Unserved {
     /// The cluster did not start working. The text says which node, topic or client failed, or which limit was
     /// exceeded.
     Somebody(String),
-    /// The cluster's error message for a topic that it rejected.
+    /// The cluster rejected the creation of one of the scenario's topics. The text names the topic and gives the
+    /// CreateTopics error message.
     Refused(String),
 }
 

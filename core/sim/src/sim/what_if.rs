@@ -77,7 +77,8 @@ pub(super) fn override_in_actions(actions: &[(Time, Action)], setting: &str) -> 
     actions.iter().map(|(at, action)| (*at, overrule(action))).collect()
 }
 
-/// Returns the scenario with one additional setting.
+/// Returns a copy of the scenario `before` with `setting` applied. The setting is in scenario syntax, such as
+/// `min.insync.replicas=1`.
 ///
 /// # Errors
 /// Fails if the setting does not exist or changes nothing.

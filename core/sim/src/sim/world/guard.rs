@@ -15,9 +15,9 @@ use crate::{
     sim::{network::Item, node::Node},
 };
 
-/// The highest sustained number of simulator steps per simulated millisecond; a run that exceeds it by more than
-/// `BURST_STEPS` in total is halted. A cluster handling 1,000 records per second takes about five steps per
-/// millisecond.
+/// The highest sustained rate of simulator steps per simulated millisecond. Steps above this rate accumulate, and the
+/// simulation is halted once the excess passes `BURST_STEPS`. For comparison, a cluster handling 1,000 records per
+/// second takes about five steps per millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
 /// The number of network bytes that take about as much real time to simulate as one step. When a caller limits the
@@ -63,19 +63,21 @@ pub(super) struct Guard {
     /// Whether a timeline has saved snapshots of this world. They keep deleted log segments alive, so retention frees
     /// no memory.
     pub has_keyframes: bool,
-    /// The number of steps by which the simulation exceeds the rate limit [`STEPS_PER_MS`], as of the simulated
-    /// millisecond `counted_ms`. The simulation halts when this passes `BURST_STEPS`.
+    /// The accumulated number of simulator steps above the allowed rate. Each step adds one, and each simulated
+    /// millisecond subtracts [`STEPS_PER_MS`], down to zero. The simulation halts when this passes `BURST_STEPS`.
     excess_steps: u64,
     counted_ms: u64,
-    /// The metadata offset at which replicas were last counted.
+    /// The metadata log offset at which the cluster's replicas were last counted against their limit. The count is
+    /// skipped while the offset is unchanged.
     counted_offset: i64,
     unmeasured_steps: u64,
     unmeasured_bytes: u64,
-    /// Bytes of all frames so far.
+    /// The total size in bytes of all requests and responses sent on the simulated network so far.
     sent_bytes: u64,
     /// Bytes of all Produce requests so far.
     produced_bytes: u64,
-    /// The size of all disks at the last deduplication.
+    /// The total bytes on all simulated disks when the replicas' identical files were last deduplicated, or the lowest
+    /// total measured since. The next deduplication is due after `SHARE_BYTES` of growth.
     shared_at_bytes: u64,
 }
 

@@ -59,8 +59,8 @@ use super::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// The estimated memory in bytes of one retained event. A timeline retains one event fewer for each such amount stored
-/// on the simulated disks.
+/// The estimated memory of one retained event, in bytes. To bound total memory, a timeline keeps fewer events as the
+/// simulated disks fill: it divides the bytes on disk by this value, and lowers its event limit by the result.
 ///
 /// The estimate includes the event's share of frames, checker state and snapshots. It was measured in WASM, where an
 /// event is smaller than in a native build (`cargo xtask bench chromium`).
@@ -80,7 +80,7 @@ pub struct World {
     /// The scenario's nodes in ID order, followed by nodes added later. Indexes are stable.
     pub(in crate::sim) nodes: Vec<Node>,
     pub(in crate::sim) net: Network,
-    /// The source of network jitter, sampled once per frame.
+    /// The random number generator for the jitter that is added to network latency.
     rng: fastrand::Rng,
     pub(in crate::sim) fault_rng: fastrand::Rng,
     traffic_rng: fastrand::Rng,
@@ -92,7 +92,7 @@ pub struct World {
     /// Whether each process records its inputs and outputs for later replay. The `recordings` method returns the
     /// results.
     recording: bool,
-    /// The recordings of processes that have exited.
+    /// The recorded inputs and outputs of each process that has exited, in order of exit. Empty unless recording is on.
     recordings: Vec<Bytes>,
     pub(in crate::sim) actions: Vec<(Time, Action)>,
     /// The command lines entered for Kafka's CLI tools.
@@ -101,8 +101,8 @@ pub struct World {
     /// The time at which each violation was found.
     violated_at: Vec<Time>,
     frames_delivered: u64,
-    /// The number of requests injected so far from outside the simulated network. It gives each one a unique connection
-    /// id.
+    /// The number of requests so far that were sent directly to a server, without a simulated client. Each such request
+    /// derives its connection id from this counter.
     asked: u64,
     outside: Option<external::ExternalRequest>,
     pub(in crate::sim) topic_names: TopicNames,
@@ -115,8 +115,8 @@ pub struct World {
     /// Counts of the situations that this run reached (event kinds, API error codes and invariant cases), or `None` if
     /// fuzzer coverage is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
-    /// The number of times the invariant checkers have run on a node. The expensive `check_drained` runs only when this
-    /// is a multiple of `DRAIN_CHECK_INTERVAL`.
+    /// The number of node inputs that have been checked for invariant violations so far. It paces the expensive check
+    /// for unfinished work (`check_drained`), which runs once every `DRAIN_CHECK_INTERVAL` inputs.
     checked: u64,
     guard: guard::Guard,
     /// The active streams of generated records. Maps (producer's node index, topic) to (records per second, bytes per
@@ -170,8 +170,8 @@ impl World {
         Self { events: self.events.forgotten(), frames: self.frames.forgotten(), ..self.clone() }
     }
 
-    /// Refills this world's evicted events and frames from `later`, the history of the same run at a later time.
-    /// Anything that happened after this world's current state is left out.
+    /// Restores the past events and frames that this world no longer holds, by copying them from `later`. That is the
+    /// history of the same run, saved at a later time. Entries newer than this world's current state are not copied.
     pub(in crate::sim) fn restore_history(&mut self, later: &RetainedHistory) {
         if later.events.first() < self.events.first() {
             self.events = later.events.until(self.events.len());
@@ -305,7 +305,8 @@ impl World {
         &self.events
     }
 
-    /// Returns the events from `index` onward.
+    /// Returns the retained events from position `index` onward, oldest first. Positions count from the first event of
+    /// the run.
     pub fn events_since(&self, index: usize) -> impl DoubleEndedIterator<Item = &Event> {
         self.events.since(index)
     }
