@@ -12,7 +12,8 @@ use super::producer::Record;
 
 /// An upper bound on a record's size excluding its key, value and headers, as in Kafka.
 const RECORD_OVERHEAD: usize = 21;
-/// The largest open batch that is copied to build a preview. A larger one has no preview.
+/// The size limit, in bytes, for previewing a batch that is still open. A preview has to copy such a batch, so a larger
+/// one gets none.
 const MAX_PREVIEWED_BYTES: usize = 32 << 10;
 
 #[derive(Clone, Debug)]
@@ -31,8 +32,8 @@ pub(super) struct Batch {
     pub(super) not_before_ms: u64,
     /// The producer ID, producer epoch and base sequence, assigned when the batch is first sent.
     pub(super) numbered: Option<(i64, i16, i32)>,
-    /// The trace event to report as the cause of this batch's next event. It is the event of the batch's first record,
-    /// or of its latest state change.
+    /// The latest trace event about this batch: its first record being added, or its latest state change. The batch's
+    /// next trace event names it as its cause.
     pub(super) cause: Option<EventId>,
 }
 
@@ -131,8 +132,8 @@ pub(super) struct Queue {
     /// Whether a batch expired with an unknown outcome. No new sequence numbers are assigned until the earlier ones are
     /// resolved.
     pub(super) unresolved: bool,
-    /// Whether sequence numbers must restart at 0 in the next producer epoch, because they have a gap that the broker
-    /// would reject.
+    /// Whether the partition's sequence numbers must restart at 0 under a new producer epoch. Set when they have a gap,
+    /// which the broker would reject.
     pub(super) renumber: bool,
     pub(super) acked_offset: Option<i64>,
 }
@@ -144,9 +145,9 @@ impl Queue {
         self.pending.back().is_none_or(|last| !matches!(last.content, Content::Filling(_)) || last.size() >= limit)
     }
 
-    /// Appends a record to the last pending batch, and returns the number of bytes added. Starts a new batch,
-    /// identified by `serial`, if the last was already sent or would exceed `limit` bytes. `handle` identifies the
-    /// record in its delivery report.
+    /// Appends `record` to the last pending batch, and returns the number of bytes added. If that batch was already
+    /// sent or would exceed `limit` bytes, starts a new one with the ID `serial`. `handle` identifies the record in its
+    /// delivery report.
     pub(super) fn push(
         &mut self,
         record: &Record,
@@ -207,8 +208,9 @@ impl Queue {
         }
     }
 
-    /// Returns (producer ID, epoch, base sequence) for `batch`, allocating the next sequence numbers if it has none
-    /// yet. Returns `None` if it has none and the producer is not idempotent or has no ID.
+    /// Returns the (producer ID, epoch, base sequence) with which to send `batch`. A retried batch keeps its earlier
+    /// values. A new batch takes the next sequence numbers, or gets `None` if the producer is not idempotent or has no
+    /// ID yet.
     pub(super) fn assign_sequence(&mut self, batch: &Batch, idempotent: bool) -> Option<(i64, i16, i32)> {
         let producer = self.producer.filter(|_| idempotent);
         batch.numbered.or_else(|| {
@@ -224,13 +226,13 @@ impl Queue {
         !self.in_flight.is_empty() || self.pending.front().is_some_and(|b| b.numbered.is_some())
     }
 
-    /// Whether `sequence` is the next one that the broker expects, judging by the acknowledgements.
+    /// Whether `sequence` directly follows the last acknowledged sequence number, or is 0 if none was acknowledged.
     pub(super) fn is_next(&self, sequence: i32) -> bool {
         sequence == self.acked_sequence.map_or(0, |acked| advance(acked, 1))
     }
 
-    /// Whether the first pending batch can be sent without reordering. Retries are sent one at a time, and new batches
-    /// wait for them.
+    /// Whether the first pending batch can be sent now without reordering records. A retried batch waits until nothing
+    /// is in flight. A new batch waits while a retry is in flight or the outcome of an expired batch is unknown.
     pub(super) fn in_order(&self) -> bool {
         let Some(first) = self.pending.front() else { return false };
         if self.renumber {

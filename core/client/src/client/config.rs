@@ -22,7 +22,7 @@ pub enum Acks {
 }
 
 impl Acks {
-    /// The value in a Produce request.
+    /// Returns the value of the `acks` field in a Produce request: 0, 1 or -1.
     pub const fn code(self) -> i16 {
         match self {
             Self::None => 0,
@@ -31,7 +31,7 @@ impl Acks {
         }
     }
 
-    /// The value of the producer's `acks` setting.
+    /// Returns the value as written in the producer's `acks` setting: `0`, `1` or `all`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::None => "0",
@@ -40,7 +40,7 @@ impl Acks {
         }
     }
 
-    /// Reads `0`, `1`, `all` or `-1`.
+    /// Parses a value of the `acks` setting: `0`, `1`, `all` or `-1`. Returns `None` for any other text.
     pub fn parse(text: &str) -> Option<Self> {
         match text {
             "0" => Some(Self::None),
@@ -68,9 +68,9 @@ pub struct ProducerConfig {
     pub transaction_timeout_ms: i32,
     /// How long a simulated transactional producer keeps each transaction open, measured from its first record.
     pub transaction_ms: u64,
-    /// Aborts one in this many transactions. 0 aborts none.
+    /// Makes a simulated producer abort one in every `aborts` transactions. 0 disables this.
     pub aborts: u64,
-    /// Makes one in this many generated records a tombstone. 0 makes none.
+    /// Makes a simulated producer send a tombstone as one in every `deletes` generated records. 0 disables this.
     pub deletes: u64,
     /// Whether records without a timestamp are sent with -1 instead of the current time, as some older clients do.
     #[serde(default)]

@@ -45,8 +45,8 @@ pub struct ApplicationConfig {
 }
 
 impl ApplicationConfig {
-    /// Creates a config that uses the consumer's name as both group ID and transactional ID, so that a restart fences
-    /// the previous instance.
+    /// Creates a config for exactly-once processing with the output topic `payments`. The consumer's name is both the
+    /// group ID and the transactional ID, so a restarted application fences its previous instance.
     pub fn new(consumer: ConsumerConfig, producer: ProducerConfig) -> Self {
         let name = consumer.name.clone();
         Self {

@@ -34,17 +34,19 @@ pub struct Application {
     doing: State,
     /// Records that were polled but not yet processed.
     given: VecDeque<FetchedRecord>,
-    /// The first offset of the last poll, by partition.
+    /// The offset of the first record that the last poll returned for each partition. The consumer seeks back to it if
+    /// processing has to be repeated.
     given_from: BTreeMap<TopicPartition, i64>,
     /// The consumer offsets that were added to the current transaction. They become the group's committed offsets if it
     /// commits.
     read_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
-    /// The number of records that the producer had failed to deliver when the application last polled. If the number is
-    /// higher after a flush, some output of that poll was not delivered.
+    /// The producer's count of failed records at the time of the last poll. A higher count after a flush means that
+    /// some output of that poll was not delivered.
     failed_before: u64,
-    /// The number of simulated side effects outside Kafka. Processing a record counts as one, like charging a payment.
+    /// The number of times that a record was processed, including reprocessing. Each time stands for a side effect
+    /// outside Kafka, such as charging a payment.
     effects: u64,
-    /// The number of side effects repeated for reprocessed records.
+    /// The number of times that a record was processed again, which repeats its side effect outside Kafka.
     effects_again: u64,
     /// The offset after the highest record ever processed, by partition.
     worked_to: BTreeMap<TopicPartition, i64>,

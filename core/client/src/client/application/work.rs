@@ -94,9 +94,9 @@ impl Application {
         true
     }
 
-    /// Processes the next polled record, whose processing time ended at `done_ms`: produces its output and counts a
-    /// side effect outside Kafka. Starts the commit if no record is left. Returns `false` if the send failed or has to
-    /// wait.
+    /// Produces the output for the next polled record, and counts the record as processed. `done_ms` is the time at
+    /// which its processing ended. If no record is left, starts the commit instead. Returns `false` if the send failed
+    /// or the producer's buffer is full.
     fn work(&mut self, ctx: &mut Ctx<'_>, done_ms: u64) -> bool {
         let Some(record) = self.given.front() else { return self.finish(ctx) };
         match self.producer.send(ctx, self.transformed(record)) {
@@ -132,8 +132,9 @@ impl Application {
         }
     }
 
-    /// Ends the processing of one poll's records. With exactly-once, starts committing the transaction with the
-    /// consumed offsets. Otherwise flushes the producer. Always returns `true`, so that the loop continues.
+    /// Starts the commit once all records of a poll are processed. With exactly-once, adds the consumed offsets to the
+    /// transaction and commits it. Otherwise flushes the producer first. Always returns `true`, which tells the
+    /// processing loop to continue.
     fn finish(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if self.exactly_once {
             if let Some(offsets) = self.consumer.group_offsets() {
@@ -165,8 +166,8 @@ impl Application {
         true
     }
 
-    /// Seeks the consumer back to where the last poll started, so that its records are processed again. The offsets are
-    /// remembered locally instead of fetched from the group, because a former coordinator could return stale ones.
+    /// Seeks back to the first records of the last poll, so that they are processed again. Uses locally stored offsets,
+    /// because a former group coordinator could return stale committed offsets.
     fn rewind(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
             // The seek fails for a revoked partition, which another member will process.

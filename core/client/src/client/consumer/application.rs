@@ -41,10 +41,11 @@ pub enum OffsetCommits {
     Async,
     /// Commit only in the rebalance listener, when partitions are revoked.
     OnRevoke,
-    /// Whenever a record finishes, `commitAsync` the offset after the highest finished record. With several workers, a
-    /// crash loses records.
+    /// After each record, commit the highest processed offset plus one with `commitAsync`. With several workers,
+    /// earlier records may still be in progress, and a crash loses them.
     Highest,
-    /// Whenever a record finishes, `commitAsync` the lowest unfinished offset.
+    /// After each record, commit the lowest offset that is not processed yet with `commitAsync`. A crash can cause
+    /// reprocessing, but loses no records.
     Lowest,
 }
 
@@ -116,7 +117,8 @@ impl Application {
         if self.doing == State::Polling { Poll::Inside } else { Poll::Outside { since_ms: self.polled_ms } }
     }
 
-    /// Returns the partition and offset of the first record in progress, and the number of unfinished records.
+    /// Returns the partition and offset of the first polled record that is not processed yet, and the total number of
+    /// such records.
     pub(super) fn work(&self) -> (Option<&(TopicPartition, i64)>, u64) {
         (self.pool.unfinished().next(), self.pool.unfinished().len() as u64)
     }
@@ -180,8 +182,8 @@ impl Consumer {
         }
     }
 
-    /// Passes buffered records to the simulated application if it is polling. Returns `true` if the application can
-    /// make progress, because it received records or its `commitSync` completed.
+    /// Passes buffered records to the simulated application if it is waiting in `poll()`. Returns `true` if the
+    /// application now has work to do: it received records, or its `commitSync` completed.
     pub(super) fn deliver_to_application(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let waits = self.waits_for_commit();
         match &self.application {

@@ -12,9 +12,8 @@ use crate::client::{
 };
 
 impl Consumer {
-    /// Returns `Poll::Inside` if the application is in a call to `poll()`, and otherwise `Poll::Outside` with the time
-    /// of its last poll. A closing consumer without a simulated application counts as inside, because its caller has
-    /// finished processing.
+    /// Returns whether the application is inside `poll()` and, if not, when it last polled. A closing consumer whose
+    /// caller runs the poll loop counts as inside, because that caller has finished processing.
     pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),

@@ -41,8 +41,8 @@ impl Consumer {
         self.membership.as_ref().map(|membership| membership.offsets_for_transaction(positions))
     }
 
-    /// Records `offsets`, taken from [`Self::group_offsets`], as the group's committed offsets. Call this after the
-    /// transaction that contained them has committed.
+    /// Updates this consumer's cache of committed offsets with `offsets`, which came from [`Self::group_offsets`].
+    /// Sends no request. Call this after the transaction that contained the offsets has committed.
     pub(in crate::client) fn committed_in_transaction(&mut self, offsets: BTreeMap<TopicPartition, OffsetAndEpoch>) {
         if let Some(membership) = &mut self.membership {
             membership.committed_in_transaction(offsets);

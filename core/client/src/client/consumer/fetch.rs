@@ -246,8 +246,8 @@ impl Aborted {
         Self { ahead, producers: BTreeSet::new() }
     }
 
-    /// Whether `batch` belongs to an aborted transaction. Batches must be passed in offset order, because a producer's
-    /// marker ends its transaction.
+    /// Whether `batch` is a data batch of an aborted transaction. Call this for every batch in offset order, because it
+    /// tracks where each aborted transaction starts and ends.
     fn has(&mut self, batch: &Batch) -> bool {
         let header = &batch.header;
         while let Some((_, producer_id)) = self.ahead.pop_if(|(first, _)| *first <= header.last_offset()) {
@@ -261,8 +261,8 @@ impl Aborted {
     }
 }
 
-/// Adds the records of `batch` from the fetch offset on to the buffer of `position`, and advances the fetch offset past
-/// the batch. At a corrupt record, stops there and returns the error.
+/// Adds the records of `batch` to `position.records`, skipping those before the fetch offset, and moves the fetch
+/// offset past the batch. If a record is corrupt, leaves the fetch offset at that record and returns the error.
 fn take_batch(partition: &TopicPartition, position: &mut Position, batch: &Batch) -> Result<(), BatchError> {
     let header = &batch.header;
     let mut next = position.fetch_offset.expect("it was fetched");

@@ -69,10 +69,11 @@ pub struct Consumer {
     /// Partitions with buffered records, in order of arrival.
     ready: VecDeque<TopicPartition>,
     application: Option<Application>,
-    /// Whether a call to `Consumer::poll` is in progress. Used only if there is no simulated application.
+    /// Whether a call to `Consumer::poll` is in progress. Ignored if the consumer runs its built-in, simulated `poll()`
+    /// loop.
     polling: bool,
     polled_ms: u64,
-    /// Records that the simulated application has polled, kept until `take_records` collects them.
+    /// The records that the built-in, simulated `poll()` loop has consumed since the last call to `take_records`.
     given: Vec<FetchedRecord>,
     rng: fastrand::Rng,
     wake_ms: Option<u64>,
@@ -125,8 +126,9 @@ impl Consumer {
         self.config.read_committed
     }
 
-    /// Returns up to `max.poll.records` fetched records, in offset order within each partition. Unless a simulated
-    /// application is configured, the caller must call this at least once every `max.poll.interval.ms`.
+    /// Returns up to `max.poll.records` fetched records, in offset order within each partition. A group member must
+    /// call this at least once every `max.poll.interval.ms`, unless `ConsumerConfig::application` enables the built-in
+    /// poll loop.
     pub fn poll(&mut self, ctx: &mut Ctx<'_>) -> Vec<FetchedRecord> {
         self.polled_ms = ctx.ms();
         self.polling = true;
@@ -255,8 +257,9 @@ impl Consumer {
         }
     }
 
-    /// Returns the assigned partitions whose position satisfies `wanted`, grouped by leader. Skips those that have a
-    /// request in flight or are backing off. An unknown leader triggers a metadata refresh.
+    /// Returns the assigned partitions whose `Position` passes the filter `wanted`, grouped by leader. Skips partitions
+    /// that have a request in flight or are backing off. Also skips those with an unknown leader, and requests a
+    /// metadata refresh for them.
     fn by_leader(&mut self, now_ms: u64, wanted: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
         let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, position) in &self.positions {

@@ -19,7 +19,7 @@ pub(super) struct Pool {
     /// The polled records that are not finished yet, in the order that `poll()` returned them. Those that a worker is
     /// processing are at the front.
     tasks: VecDeque<Task>,
-    /// For each partition, one more than the highest offset that a worker has finished since the last poll.
+    /// The highest processed offset plus one, for each partition. Covers only the records of the last poll.
     finished: Offsets,
 }
 
@@ -75,7 +75,8 @@ impl Pool {
         self.finished.clone()
     }
 
-    /// Returns the lowest unfinished offset of each partition, or the offset after its last record if all are finished.
+    /// Returns the offsets that are safe to commit for the partitions of the last poll. Each is the partition's lowest
+    /// unprocessed offset or, if all its records are processed, the offset after the last one.
     pub(super) fn lowest_unfinished(&self) -> Offsets {
         let mut offsets = self.finished.clone();
         for Task { place: (partition, offset), leader_epoch, .. } in self.tasks.iter().rev() {
