@@ -5,8 +5,8 @@ use std::io::{self, Read};
 
 use super::invalid;
 
-/// The magic bytes of the xerial framing, which the Java client puts around snappy blocks. librdkafka writes this
-/// framing too, and also reads raw blocks.
+/// The magic bytes that start a stream in snappy-java's "xerial" framing, which the Java client puts around Snappy
+/// blocks. librdkafka reads this framing too, but writes raw blocks without it.
 pub(in super::super) const XERIAL_MAGIC: &[u8; 8] = b"\x82SNAPPY\0";
 /// The length in bytes of the header that snappy-java (xerial) writes before a stream: the magic bytes and two version
 /// numbers. The decoder does not check the versions in the first header.
