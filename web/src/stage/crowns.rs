@@ -71,9 +71,9 @@ pub fn Crowns(props: &CrownsProps) -> Html {
     }
 }
 
-/// Returns the animation that moves the crown icon to a partition's new leader, or `None` unless `event` is a leader
-/// change and both replicas are drawn. `world` is the cluster diagram's element, and `before` holds the earlier events,
-/// which identify the previous leader.
+/// Returns the animation that moves the leader's crown icon from the old leader's replica to the new one's. Returns
+/// `None` if `event` is not a leader change, or if either replica is not drawn. `world` is the DOM element of the
+/// cluster diagram. `before` holds the events that precede `event`, and is searched for the old leader.
 fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     let EventKind::BecameLeader { partition, .. } = &event.kind else { return None };
     let previous = before.iter().rev().find_map(|earlier| match &earlier.kind {

@@ -16,7 +16,7 @@ use crate::{
     ui::{Dialog, Layout, UiAction},
 };
 
-/// The most brokers that the Brokers layout shows without scrolling on a 1440 px screen.
+/// The maximum number of broker cards that fit side by side in the cluster diagram on a screen 1440 pixels wide.
 pub(crate) const MAX_BROKER_CARDS: usize = 5;
 
 /// The changes that the user may make to the cluster from its diagram. None are allowed in a lesson, or when the page

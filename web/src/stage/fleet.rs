@@ -46,7 +46,8 @@ pub struct FleetProps {
 enum Cell {
     Leader,
     InSync,
-    /// The replica is in the ISR, but its log end offset is lower than that of another replica of the partition.
+    /// The replica is in the ISR, but has not yet fetched the newest records: another replica has a higher log end
+    /// offset.
     Behind,
     Out,
     /// The broker's process is down.
@@ -301,8 +302,8 @@ fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html 
     }
 }
 
-/// Renders the number of records that producers have sent or buffered and that are not acknowledged yet. It grows
-/// during an outage.
+/// Renders the number of unacknowledged records, whether buffered or in flight, summed over the lab's own producers.
+/// Renders nothing if there is no such producer.
 fn waiting(view: &ClusterView) -> Html {
     // Only the lab's own producers report their buffers.
     let waiting = view.writers().filter(|it| !it.foreign).map(|it| it.waiting as usize).reduce(|a, b| a + b);

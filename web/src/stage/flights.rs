@@ -36,8 +36,7 @@ pub struct FlightsProps {
     pub geometry: Rc<Geometry>,
     pub background: bool,
     pub picked: Option<EventId>,
-    /// Extra SVG content, such as latency labels. It is drawn on top of the lines that in-flight messages travel along,
-    /// and underneath the messages themselves.
+    /// Extra SVG content, such as latency labels. It is drawn in front of the messages' paths and behind their markers.
     pub children: Html,
 }
 
@@ -118,8 +117,8 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     (all, surplus)
 }
 
-/// Chooses the in-flight message markers that show their API label, so that no two labels overlap. `places` holds the
-/// centre of every marker, and the result holds indices into it. The marker at index `first` is always chosen.
+/// Returns the indices of the message markers that can show their label without overlapping each other. `places` holds
+/// the centre of each marker. The marker at index `first`, if given, is always included.
 fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     let mut seen: Vec<usize> = first.into_iter().collect();
     for (at, (x, y)) in places.iter().enumerate() {
@@ -158,9 +157,11 @@ fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Returns whether a message's text label goes to the right of its marker (`Some(true)`) or to the left
-/// (`Some(false)`), or `None` if it fits on neither side. The marker is at (`x`, `y`), and `words` is the label. The
-/// label must stay within the diagram's `width` and clear of the marker centres in `chips`.
+/// Chooses the side on which to draw the label `words` of the message marker at (`x`, `y`). Returns `Some(true)` for
+/// right, `Some(false)` for left, and `None` if neither side has space.
+///
+/// The label must stay within the diagram's `width`, and must not overlap any of the markers whose centres are listed
+/// in `chips`.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {

@@ -73,8 +73,8 @@ pub struct Density {
 /// The number of replicas drawn on a broker's card when there is enough space and the user has not expanded the cards.
 const DEFAULT_REPLICAS: usize = 3;
 
-/// Returns the cluster diagram's possible levels of detail, from the most detailed to the most compact. Each has space
-/// for at least `wanted` replicas on a broker's card.
+/// Returns the candidate layouts of the cluster diagram, from the most detailed to the most compact. `wanted` is the
+/// minimum number of replicas that must fit on each broker's card.
 fn densities(wanted: usize) -> [Density; 6] {
     let (replicas, lanes) = (wanted.max(DEFAULT_REPLICAS), 94.0);
     [
@@ -176,8 +176,8 @@ impl Geometry {
         })
     }
 
-    /// Returns the x position of the vertical line that joins a broker's card to the controllers and represents its
-    /// broker session. On a narrow card, the line is further left to leave space for its label.
+    /// Returns the x position of the vertical line from `broker`'s card to the controllers, which represents the broker
+    /// session. The line is centred on the card, or moved left on a narrow card so that its label fits.
     pub(super) fn session_x(&self, broker: NodeId) -> f64 {
         self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
@@ -233,9 +233,9 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position at which a connection line attaches to the bottom of a broker's card. `broker` is the
-    /// card's index, and `slot` is the attachment point's index, both counted from the left. Lines to other brokers use
-    /// the outer points, and lines to clients the middle ones.
+    /// Returns the x position at which a connection line meets the bottom edge of a broker's card. That edge has evenly
+    /// spaced attachment points: the outer ones for other brokers, and the middle ones for clients. `broker` is the
+    /// index of the card and `slot` the index of the point, both from the left.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;

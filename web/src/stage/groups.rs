@@ -51,8 +51,8 @@ pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
 #[derive(Properties, PartialEq)]
 pub struct GroupProps {
     pub group: Group,
-    /// Whether this is the first consumer group shown. Its button is then labelled "Add consumer", without the group
-    /// id, and shows the keyboard shortcut.
+    /// Whether this is the first consumer group shown. Only the first group's "Add consumer" button shows the keyboard
+    /// shortcut, and its accessible label omits the group id.
     pub first: bool,
     /// Whether to draw the group compactly, with one line per member instead of one per assigned partition. Used in the
     /// Partitions and Fleet layouts, on phones, and for groups with many members.

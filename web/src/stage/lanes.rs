@@ -29,9 +29,11 @@ pub enum State {
     Slow(u64),
 }
 
-/// Returns the connections to draw, as (initiator, target, state). Followers and clients connect to the broker that
-/// they believe is the leader, or to the actual leader if they have no metadata yet. Connections to group coordinators,
-/// and cut or slow links, are included too.
+/// Returns the network connections to draw, as (initiator, target, state). These are the connections from followers and
+/// clients to partition leaders, those from group members to their coordinator, and all cut or slow links.
+///
+/// Each follower or client is joined to the leader in its own metadata, which may be stale. If it has no metadata yet,
+/// it is joined to the actual leader.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
@@ -86,9 +88,9 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns the label of each broker's line to the controllers, as (broker id, text, whether the text reports a fault).
-/// The text normally shows the broker's metadata offset. It reports a fault if the broker session is expiring or has
-/// expired, or if the broker is fenced.
+/// Returns a status label for each broker's session with the controller, as (broker id, text, is a fault). For a
+/// healthy broker, the text is its metadata offset. For a broker that is fenced, or whose session is expiring or has
+/// expired, the text says so and the flag is true.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -158,9 +160,11 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Places the "+N ms" label of a link with `ms` of added latency at (`x`, `y`), by appending it to `said`, the list of
-/// (x, y, latency) labels placed so far. The label is omitted if a nearby one shows the same latency, and moved down if
-/// a nearby one shows a different latency.
+/// Adds a label for `ms` milliseconds of added link latency at (`x`, `y`). `said` holds the labels placed so far, as
+/// (x, y, latency), and receives the new one.
+///
+/// If the new label would overlap one with the same latency, it is omitted. If it would overlap one with a different
+/// latency, it is moved down.
 fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

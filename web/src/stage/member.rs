@@ -83,8 +83,9 @@ pub fn member_description(member: &Member) -> String {
     [reads, words, leads].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// Renders the table cells for a group's progress in one partition: name, committed offset, position, gauge and lag.
-/// `reader` is the assigned member's name, or "none" to flag an unassigned partition.
+/// Renders the table cells that show a consumer group's progress in one partition: partition name, committed offset,
+/// position, lag gauge and lag. `reader` is the name of the member that owns the partition. Pass `"none"` for an
+/// unassigned partition, which adds a warning cell.
 pub fn cells(share: &PartitionProgress, reader: &str) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {
