@@ -70,7 +70,8 @@ pub struct ProducerConfig {
     pub transaction_ms: u64,
     /// Makes a simulated producer abort one in every `aborts` transactions. 0 disables this.
     pub aborts: u64,
-    /// Makes a simulated producer send a tombstone as one in every `deletes` generated records. 0 disables this.
+    /// Makes a simulated producer send one in every `deletes` generated records as a tombstone, if the record has a
+    /// key. 0 disables this.
     pub deletes: u64,
     /// Whether records without a timestamp are sent with -1 instead of the current time, as some older clients do.
     #[serde(default)]
