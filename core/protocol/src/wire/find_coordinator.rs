@@ -2,8 +2,8 @@
 
 use lab_derive::Message;
 
-/// The `key_type` that looks up a group's coordinator. This and the next two constants are Kafka's
-/// `FindCoordinatorRequest.CoordinatorType`.
+/// The `key_type` with which a FindCoordinator request looks up a group coordinator
+/// (`FindCoordinatorRequest.CoordinatorType`).
 pub const GROUP: i8 = 0;
 pub const TRANSACTION: i8 = 1;
 pub const SHARE: i8 = 2;
@@ -67,7 +67,8 @@ impl FindCoordinatorRequest {
 }
 
 impl FindCoordinatorResponse {
-    /// Returns the coordinator from a single-key response of any version.
+    /// Returns the result of a lookup of one key: the coordinator's node ID and address, or an error code. Works for
+    /// both the unbatched and the batched (version 4 and later) layout of the response.
     pub fn into_coordinator(self) -> Coordinator {
         let Self { error_code, error_message, node_id, host, port, coordinators, .. } = self;
         let unbatched = Coordinator { key: String::new(), node_id, host, port, error_code, error_message };

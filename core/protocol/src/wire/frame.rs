@@ -49,8 +49,8 @@ pub fn decode_body<M: Message>(version: i16, body: &Bytes) -> Result<M, DecodeEr
     M::decode(version, &mut Reader::new(body))
 }
 
-/// Encodes a request frame as pieces to send in order. Panics if the request cannot be encoded in `version`. Use
-/// `try_request_parts` to get an error instead.
+/// Encodes a request header and `request` as a frame without its length prefix, and returns the frame as pieces to send
+/// in order. Panics if the request cannot be encoded in `version`. Use `try_request_parts` to get an error instead.
 pub fn request_parts<R: Request>(version: i16, correlation_id: i32, client_id: &str, request: &R) -> Vec<Part> {
     let parts = try_request_parts(version, correlation_id, client_id, request);
     parts.unwrap_or_else(|error| panic!("version {version}: {error} in {request:?}"))
@@ -73,7 +73,8 @@ pub fn try_request_parts<R: Request>(
     parts(Writer::new(), R::KEY.request_header_version(version), &header, version, request)
 }
 
-/// Explains an error of [`try_request_parts`] to a user.
+/// Returns a user-facing message for an encoding error from [`try_request_parts`]. The message names the API, the
+/// version and the cause.
 pub fn encode_error_text<R: Request>(version: i16, error: &EncodeError) -> String {
     let cause = match error {
         EncodeError::TooLong { len } if i32::try_from(*len).is_ok() => {

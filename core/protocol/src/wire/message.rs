@@ -9,7 +9,9 @@ use super::{
     schema::Schema,
 };
 
-/// A request, response, header or record value; derived by `lab_derive::Message` for structs with `#[message(..)]`.
+/// A top-level Kafka protocol structure that can be encoded and decoded in each of its versions: a request, a response,
+/// a header, or the key or value of an internal record. Implement it by deriving `lab_derive::Message` on a struct with
+/// a `#[message(..)]` attribute.
 pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
     const SCHEMA: &'static Schema;
 
@@ -35,7 +37,7 @@ pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
         self.write(writer, Self::format(version))
     }
 
-    /// Encodes the message without a header, as stored in record values.
+    /// Returns the message encoded in `version`, without a request or response header or a version prefix.
     fn to_bytes(&self, version: i16) -> Result<Bytes, EncodeError> {
         let mut writer = Writer::new();
         self.encode(version, &mut writer)?;
