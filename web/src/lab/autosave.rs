@@ -21,8 +21,9 @@ impl Autosave {
         Self { address: address.into(), session, checked_at: Time::ZERO }
     }
 
-    /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. Saves nothing unless
-    /// `is_sandbox` is set; it is false during a lesson, an interview or the "Find the fault" exercise.
+    /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. Does nothing if
+    /// `is_sandbox` is false, as it is during a lesson, an interview or the "Find the fault" exercise. During playback,
+    /// saves at most once per `INTERVAL_MS`.
     pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
         let now = backend.now();
         if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {

@@ -117,7 +117,9 @@ impl Lab {
         });
     }
 
-    /// Starts fast-forwarding as `line` specifies (`until EXPRESSION` or `wait 5s`), and pauses at the target.
+    /// Starts fast-forwarding the simulation as the console command `line` specifies: `until EXPRESSION`, or a duration
+    /// such as `wait 5s`. Playback pauses at that target. Returns an error if the command is invalid, the simulation
+    /// has halted or the cluster is live.
     pub fn run_on(&self, line: &str) -> Result<(), String> {
         if self.is_live() {
             return Err("a real cluster runs in real time, so the page cannot advance its clock".into());
@@ -173,9 +175,9 @@ impl Lab {
         Ok(())
     }
 
-    /// Checks that the simulation can be rerun with one changed `setting`, given as `KEY=VALUE`. On success, returns
-    /// the unchanged scenario, seed and actions, encoded as in a share link. The error says why a rerun is not
-    /// possible.
+    /// Checks whether the simulation can be rerun with a changed setting, which `setting` gives as `KEY=VALUE`. If so,
+    /// returns the original run's scenario, seed and actions, encoded as in a share link. Otherwise returns the reason
+    /// as an error.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         check_setting(setting)?;
         self.0.state.borrow().backend.can_vary(setting)
@@ -225,8 +227,8 @@ impl Lab {
         });
     }
 
-    /// Handles one of a lesson step's action buttons: runs its script, `lines`, whose commands are separated by
-    /// semicolons. Also resumes playback.
+    /// Runs the script of a lesson step's action button, and resumes playback. `lines` is the script, with its commands
+    /// separated by semicolons.
     pub(crate) fn take_offer(&self, lines: &str) {
         self.change_course(|course| course.queue_offer(lines));
         self.start_step(|_| false);
@@ -355,8 +357,8 @@ impl Lab {
 
     // Interviews.
 
-    /// Downloads the questions of the course modules chosen in `wish`, then starts a practice interview. `has_clock`
-    /// enables its countdown.
+    /// Starts a practice interview in the background, after downloading the questions of the course modules that the
+    /// options in `wish` select. If `has_clock` is true, the interview has a countdown timer.
     pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
         let lab = self.clone();
         spawn_local(async move {

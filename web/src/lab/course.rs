@@ -33,8 +33,9 @@ pub struct Course {
     /// The (branch index, time) of the learner's own run to return to. Set only while a quiz answer is being
     /// demonstrated on a separate branch.
     pub(super) back_to: Option<(usize, Time)>,
-    /// The timeline branch on which a quiz answer is being demonstrated, as (branch index, facts observed on it). These
-    /// facts are kept separately, so that they do not count towards the lesson's goals. `None` outside a demonstration.
+    /// The index of the timeline branch on which a quiz answer is being demonstrated, and the cluster history observed
+    /// on that branch. This history is kept apart from the learner's, so that it does not count towards the lesson's
+    /// goals. `None` outside a demonstration.
     aside: Option<(usize, Evidence)>,
     /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question gets a
     /// different one.
@@ -59,7 +60,8 @@ pub struct CourseView {
     pub steps: usize,
     pub goals: Vec<GoalState>,
     pub passed: bool,
-    /// (actions that the learner took to pass, minimum actions needed), or `None` until the lesson is passed.
+    /// The number of actions that the learner took to pass the lesson, and the minimum number needed. `None` until the
+    /// lesson is passed.
     pub acts: Option<(usize, usize)>,
     pub asked: Option<ActiveQuestion>,
     /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
@@ -298,8 +300,8 @@ impl PendingLesson {
         Self(lesson)
     }
 
-    /// Starts and returns the lesson once the live cluster has the topics and clients that it needs. Returns `None`
-    /// until then.
+    /// Starts and returns the pending lesson if the live cluster has the topics and clients that the lesson needs.
+    /// Returns `None` if the cluster is not ready or no lesson is pending, and an error if the lesson's setup failed.
     pub fn try_begin(&mut self, backend: &Backend) -> Result<Option<Course>, String> {
         let Backend::Live(live) = backend else { return Ok(None) };
         let Some(begun) = self.0.as_ref().and(live.lesson_setup_result()) else { return Ok(None) };
@@ -315,9 +317,9 @@ impl PendingLesson {
     }
 }
 
-/// Returns how many initial events the current timeline branch shares with all its ancestors, or `u64::MAX` if it has
-/// none. This can be fewer than the events before the lesson's start, if the learner rewound past the start and acted
-/// there.
+/// Returns the number of events before the earliest fork in the current timeline branch's ancestry, or `u64::MAX` if
+/// the branch has no parent. That fork precedes the lesson's start if the learner rewound past the start and then
+/// acted.
 fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));

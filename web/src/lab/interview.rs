@@ -48,8 +48,8 @@ pub enum Place {
         /// The name of the lesson's module. It is shown instead of the question's concept, which would give the answer
         /// away.
         topic: String,
-        /// For a follow-up question, the text that says which setting differs from the first question. `None`
-        /// otherwise.
+        /// For a follow-up question, a sentence that tells the learner which setting has changed since the original
+        /// question. `None` for any other question.
         says: Option<String>,
         asked: Box<ActiveQuestion>,
         sure: Option<bool>,
@@ -65,8 +65,8 @@ pub enum Place {
 }
 
 impl Interview {
-    /// Creates an interview by downloading the questions of the modules chosen in `wish` and selecting from them.
-    /// `has_clock` starts a countdown. Returns `None` if there are no questions.
+    /// Creates an interview. Downloads the questions of the course modules that the options in `wish` select, and picks
+    /// some of them. If `has_clock` is true, starts a countdown timer. Returns `None` if no questions are available.
     pub async fn select(wish: InterviewOptions, has_clock: bool) -> Option<Self> {
         let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
         library::fetch(wanted.map(|entry| entry.name)).await;
@@ -122,8 +122,9 @@ impl Interview {
         opened.map_err(|why| self.trouble = Some(why)).ok()
     }
 
-    /// Moves to the current question's follow-up if it has one and `wants_follow_up` is set, and otherwise to the next
-    /// question. An unanswered question scores zero, and an unanswered follow-up is not counted.
+    /// Moves to the next question, or to the current question's follow-up if there is one and `wants_follow_up` is
+    /// true. An unanswered question is recorded as skipped and scores zero; an unanswered follow-up is not recorded.
+    /// `course` holds the current question if it is computed from a simulation.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
         if self.sitting.outcome().is_none() && !self.sitting.second {
             let computed = || computed_outcome(&self.sitting, course?);

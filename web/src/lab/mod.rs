@@ -67,16 +67,16 @@ pub struct Snapshot {
     pub view: Rc<ClusterView>,
     pub now: Time,
     pub head: Time,
-    /// The time at the left end of the timeline: when the cluster finished starting up, or earlier if the user has
-    /// stepped back further.
+    /// The time at the left end of the timeline. It is around the end of the cluster's startup, or earlier if the user
+    /// has stepped back further.
     pub from: Time,
     /// The time before which the page hides actions. In an incident (a troubleshooting lesson), those actions inject
     /// the fault that the learner has to diagnose. Zero otherwise.
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// The ratio of simulated time to real time while the lesson's diagram shows no message in flight. Playback slows
-    /// down when it shows one.
+    /// The playback speed, as simulated time divided by real time, that applies while the lesson's diagram shows no
+    /// message in flight. Playback is slower while the diagram shows one.
     pub waiting_speed: f64,
     /// The index of the what-if run (a rerun of the lesson for comparison) that is shown instead of the learner's
     /// cluster, if any.
@@ -238,7 +238,9 @@ impl State {
         Ok(())
     }
 
-    /// Performs the lesson's actions that are due, then advances playback by one animation frame.
+    /// Performs the lesson's scripted actions that are due, then advances playback by one animation frame. `elapsed_ms`
+    /// is the wall-clock time since the previous frame. Returns an error if a scripted action failed; playback advances
+    /// even then.
     fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
@@ -270,8 +272,9 @@ impl State {
         Ok(())
     }
 
-    /// Feeds new events to the current lesson, and pauses playback when the step's goal is met. While paused, also
-    /// saves the learner's position.
+    /// Updates the current lesson's progress from the cluster's new events and its state, `view`. Pauses playback when
+    /// the current step is completed, unless fast-forwarding. While paused, also saves the learner's position in the
+    /// lesson.
     fn follow_lesson(&mut self, view: &ClusterView) {
         let is_flying = self.playback.scene_flight(&mut self.backend).is_some();
         let Some(course) = self.course.as_mut().filter(|_| self.what_if.is_none()) else { return };

@@ -20,8 +20,8 @@ use crate::{
 pub(super) const SEED: u64 = 0x7F3A;
 
 impl Lab {
-    /// Opens the cluster for a URL fragment. Returns it with an error message if the link is invalid, in which case the
-    /// cluster is the Sandbox's.
+    /// Creates a `Lab` for the page that the URL `fragment` names, such as a lesson or a shared run. Also returns an
+    /// error or warning to show to the user, if any. An unknown fragment opens the Sandbox.
     pub fn open(fragment: &str) -> (Self, Option<String>) {
         let fragment = fragment.trim_start_matches('#');
         let sandbox = || Backend::Sim(Box::new(Sim::sandbox(SEED).expect("the sandbox is a scenario that exists")));

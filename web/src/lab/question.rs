@@ -26,8 +26,8 @@ pub struct ActiveQuestion {
     /// The follow-up question after a correct answer, which asks which event decided the outcome. `None` until it has
     /// been computed, or if there is none.
     pub cause: Option<Question>,
-    /// A note for the learner that the question was computed on a simulated cluster, because the cluster on screen is
-    /// live. `None` if the cluster on screen is simulated.
+    /// A note that tells the learner that the question was computed on a simulated substitute for the live cluster on
+    /// screen. `None` if the cluster on screen is itself simulated.
     pub instead: Option<StandInNote>,
     /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
@@ -37,20 +37,22 @@ pub struct ActiveQuestion {
     pub has_premise: bool,
 }
 
-/// The reason why a question cannot be asked now.
+/// The reason why a quiz question cannot be shown now: its precondition is unmet, it has no clear answer, playback is
+/// running, or the cluster has changed since it was asked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuestionDelay {
     pub why: String,
-    /// Whether the delay is over, so that the learner can request the question again.
+    /// Whether the learner can now request the question again, because nothing prevents asking it any longer.
     pub over: bool,
-    /// The learner's unfinished answer, saved while playback hides the question: (question text, texts of the chosen
-    /// options, draft answer). It is restored when playback pauses, if the question is still the same.
+    /// The learner's unfinished answer, saved while the question is hidden during playback. It holds the question's
+    /// text, the texts of the chosen options, and the draft. The draft is restored when playback pauses, if the
+    /// question's text is unchanged.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl QuestionDelay {
-    /// Whether the question is only waiting for its precondition, which running the cluster may be enough to meet.
-    /// False if it can be asked again now, or if playback has merely hidden it.
+    /// Whether the question is blocked only by an unmet precondition, so that letting the cluster run may unblock it.
+    /// Returns `false` if the question can be asked again now, or is only hidden during playback.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }
@@ -65,7 +67,7 @@ pub struct Offered {
     pub not_now: Option<String>,
 }
 
-/// A point in history: a branch, a time, and the number of events by then.
+/// A position in the cluster's history: the timeline branch, the time, and the number of events up to that time.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct HistoryPoint {
     branch: usize,
@@ -87,7 +89,8 @@ impl ActiveQuestion {
 }
 
 impl Course {
-    /// The random seed for the question on screen.
+    /// Returns the random seed used to generate the current quiz question. It is derived from the simulation's seed and
+    /// the number of questions asked so far.
     fn seed(&self, backend: &Backend) -> u64 {
         backend.seed().unwrap_or_default().wrapping_mul(31).wrapping_add(self.count)
     }
@@ -134,8 +137,9 @@ impl Course {
         Ok(())
     }
 
-    /// Checks that the unanswered question on screen still applies. Withdraws it if the cluster has changed, suspends
-    /// it while `playing`, and recomputes it when playback pauses.
+    /// Keeps the unanswered quiz question consistent with the cluster. While `playing` is true, the question is hidden;
+    /// it is recomputed when playback pauses. If the cluster changes while paused, the question is replaced by a
+    /// notice, and the learner can request it again.
     pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
         let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
         match &mut asked.question {
