@@ -65,11 +65,12 @@ impl Shard {
         Ok(())
     }
 
-    /// Aborts the open transaction of the transactional ID `id`, and fences its producer by bumping the epoch
+    /// Starts aborting the open transaction of the transactional ID `id`, and fences its producer by bumping the epoch
     /// (`prepareFenceProducerEpoch`).
     ///
-    /// `asker` gets a response once the decision to abort is replicated. If `refusal` is set, that response is this
-    /// error. `ids` supplies a new producer ID if the epoch cannot be bumped further.
+    /// The requester, `asker`, gets a response once the decision to abort is replicated. If `refusal` holds an error
+    /// code, the response carries that error instead of success. The `ids` callback allocates a new producer ID if the
+    /// epoch cannot be bumped further.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,
@@ -98,8 +99,9 @@ impl Shard {
     }
 }
 
-/// Returns the producer ID to use after the `current` transaction ends, or -1 to keep the same one. A new ID is
-/// allocated from `ids` only under transaction `version` 2 or later, when the producer epoch has reached its limit.
+/// Returns the producer ID to switch to when the `current` transaction ends, or -1 to keep the same one. The ID changes
+/// only if the producer epoch has reached its limit and the transaction version is at least 2. The `ids` callback then
+/// allocates the new ID, and the call fails if none is available.
 fn next_producer_id(current: &Transaction, version: i16, ids: ProducerIds) -> Result<i64, ErrorCode> {
     if version >= EPOCH_BUMP && Transaction::is_epoch_exhausted(current.producer.epoch) {
         ids().ok_or(ErrorCode::CoordinatorLoadInProgress)

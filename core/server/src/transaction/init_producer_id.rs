@@ -71,8 +71,9 @@ fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
         || (expected.id == current.previous_producer_id && Transaction::is_epoch_exhausted(expected.epoch))
 }
 
-/// Returns the transaction's state with a bumped producer epoch, or with a new producer ID if the epochs are exhausted
-/// (`prepareIncrementProducerEpoch`, `prepareProducerIdRotation`).
+/// Returns the transactional ID's metadata as it will be after the InitProducerId request `init`. The producer epoch is
+/// bumped, unless the request is a retry. If the epoch is at its limit, the `ids` callback allocates a new producer ID
+/// instead (`prepareIncrementProducerEpoch`, `prepareProducerIdRotation`).
 fn next_producer(current: &Transaction, init: &Init, now_ms: i64, ids: ProducerIds) -> Result<Transaction, ErrorCode> {
     let Producer { id, epoch } = current.producer;
     let expected = init.expected.map(|expected| expected.epoch);

@@ -44,7 +44,9 @@ impl TransactionCoordinator {
         served.flat_map(|(_, context)| context.shard.transactions().map(view).collect::<Vec<_>>()).collect()
     }
 
-    /// Lists this broker's transactions that pass the request's filters. `matches` filters by transactional ID.
+    /// Returns the transactions that this broker coordinates and that pass the filters of a ListTransactions request.
+    /// The `matches` callback must also accept the transactional ID. Fails if any `__transaction_state` partition is
+    /// still loading.
     pub fn list(
         &self,
         request: &ListTransactionsRequest,

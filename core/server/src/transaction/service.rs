@@ -54,8 +54,9 @@ impl TransactionCoordinator {
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
-    /// Records that a transaction's commit or abort marker has been written to the partitions in `known`. `of`
-    /// identifies the transaction. It completes once all its partitions have the marker.
+    /// Records progress in writing a transaction's commit or abort markers, and completes the transaction once all its
+    /// partitions have one. The `of` argument identifies the transaction, and `known` lists the partitions that no
+    /// longer need a marker.
     pub fn handle_markers_written(
         &mut self,
         ctx: &mut Ctx,
@@ -71,8 +72,9 @@ impl TransactionCoordinator {
         let _ = self.runtime.serve(ctx, image, partition, marked);
     }
 
-    /// Returns the coordinator epoch, if this broker coordinates the ID. Markers carry the epoch so that leaders can
-    /// reject a stale coordinator.
+    /// Returns the coordinator epoch for `transactional_id`, which is the leader epoch of its `__transaction_state`
+    /// partition. Returns `None` unless this broker is the active coordinator for that ID. Transaction markers carry
+    /// the epoch so that partition leaders can reject a stale coordinator.
     pub fn epoch(&self, image: &MetadataImage, transactional_id: &str) -> Option<i32> {
         let partition = self.runtime.partition_for(image, transactional_id);
         let mut contexts = self.contexts().filter(|(_, context)| context.is_active());

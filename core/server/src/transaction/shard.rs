@@ -120,9 +120,10 @@ impl Shard {
         }));
     }
 
-    /// Records that `partitions` have written the commit or abort marker of the transactional ID `id`, or no longer
-    /// exist. Completes the transaction once no partition remains. Ignored if `producer` shows that the marker belongs
-    /// to an earlier transaction.
+    /// Records that `partitions` no longer need the commit or abort marker of the transactional ID `id`, because they
+    /// have written it or no longer exist. Completes the transaction once no partition remains. Does nothing unless the
+    /// transaction is prepared and has the producer ID and epoch in `producer`, since the marker then belongs to an
+    /// earlier one.
     pub fn handle_markers_written(
         &mut self,
         env: &mut Env,

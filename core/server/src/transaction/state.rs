@@ -53,7 +53,8 @@ impl TransactionState {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
     pub producer: Producer,
-    /// The producer ID before the last transition, used to recognize an EndTxn retry after an ID rotation.
+    /// The producer ID before the last state change. It lets the coordinator recognize a retried request that still
+    /// carries the old ID, after the ID was replaced because its epoch reached the limit.
     pub previous_producer_id: i64,
     /// The producer ID that replaces the current one when this transaction completes, or -1. Set when the epochs are
     /// exhausted.
@@ -88,15 +89,17 @@ impl Transaction {
         }
     }
 
-    /// Whether `epoch` is too high to bump for a client. The maximum epoch is reserved so that every producer can be
-    /// fenced.
+    /// Whether the producer epoch has reached its limit, so that the producer needs a new ID instead of another bump.
+    /// The limit is one below `i16::MAX`, which leaves the coordinator one last bump with which to fence the producer.
     pub fn is_epoch_exhausted(epoch: i16) -> bool {
         epoch >= i16::MAX - 1
     }
 
     /// Returns a copy of this transaction in the state `PrepareCommit` if `committed` is set, and otherwise
-    /// `PrepareAbort` (`prepareAbortOrCommit`). From transaction `version` 2 the epoch is also bumped, which fences
-    /// late writes. `next_producer_id` is the ID to switch to on completion, or -1.
+    /// `PrepareAbort` (`prepareAbortOrCommit`).
+    ///
+    /// `version` is the transaction version. If it is at least 2, the producer epoch is also bumped, which fences late
+    /// writes. `next_producer_id` is the ID to switch to on completion, or -1 to keep the current one.
     pub fn ended(&self, committed: bool, version: i16, next_producer_id: i64, now_ms: i64) -> Self {
         let mut next = self.clone();
         next.state = if committed { TransactionState::PrepareCommit } else { TransactionState::PrepareAbort };

@@ -96,7 +96,8 @@ impl Op {
 }
 
 impl Expr {
-    /// Splits `a && b && c` into its clauses, each of which is shown as its own checkbox.
+    /// Returns the clauses of a conjunction, such as `a`, `b` and `c` for `a && b && c`. Any other expression is a
+    /// single clause. A lesson shows each clause of a goal as its own checkbox.
     pub fn clauses(&self) -> Vec<&Self> {
         match &self.node {
             Node::Binary(Op::And, a, b) => [a.clauses(), b.clauses()].concat(),

@@ -40,8 +40,8 @@ pub(super) struct FactType {
     /// The names of this event's fields. `at_ms` and `at_us` are not listed, because every event has them. Topic fields
     /// hold strings; partition, node and offset fields hold numbers.
     pub fields: &'static [&'static str],
-    /// Derives events of this type from a trace event, and returns the fields of each. The result is empty if the trace
-    /// event does not match. The `Evidence` argument is the history observed before it.
+    /// A function that converts a trace event into zero or more goal events of this type, and returns the fields of
+    /// each. Its `Evidence` argument is the cluster history observed before the trace event.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
@@ -338,7 +338,8 @@ fn is_fetch(frame: &FrameFacts, known: &Evidence) -> bool {
     frame.api_key == 1 && !frame.background && !is_controller(frame.from) && !is_controller(frame.to)
 }
 
-/// Returns the name of the event's client as views show it, such as `P1` or `A`.
+/// Returns the display name of the client on which `event` happened, such as `P1` for a producer. The name is looked up
+/// in the latest cluster state in `known`.
 fn client(event: &Event, known: &Evidence) -> String {
     known.view.known(event.node).map_or_else(|| known.view.name(event.node), |(_, name)| name.into())
 }
