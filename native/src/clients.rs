@@ -32,13 +32,14 @@ use crate::{
     node::random_u64,
 };
 
-/// The longest time that `wait_for_activity` waits before the caller checks the client for results again.
+/// The longest time that a client's `wait_for_activity` method waits if nothing happens. Callers therefore check the
+/// client for results at least this often.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The time that a closing consumer waits for its coordinator.
+/// The time limit for closing a consumer cleanly, which includes committing its offsets and leaving its group.
 pub const CLOSE_WITHIN: Duration = Duration::from_secs(5);
 
-/// Runs `body` on a new single-threaded event loop.
+/// Runs the future `body` to completion on a new single-threaded tokio runtime, and returns its result.
 pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     let runtime = Builder::new_current_thread().enable_all().build().doing(|| "cannot start an event loop".into())?;
     let result = LocalSet::new().block_on(&runtime, body);
@@ -47,9 +48,10 @@ pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     result
 }
 
-/// A client state machine running on real sockets, which is killed when this handle is dropped. Otherwise its
-/// background tasks would keep it running: a dropped producer would continue its transaction and reclaim its
-/// transactional ID from its successor.
+/// A handle to a client state machine that runs on real sockets. Dropping the handle kills the client.
+///
+/// Without that, the client's background tasks would keep running. A dropped transactional producer would then continue
+/// its transaction and fence the producer that replaced it.
 pub(crate) struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
 
 impl<M: Machine + 'static> Deref for Running<M> {
@@ -146,7 +148,8 @@ impl RunningProducer {
         self.0.with(|producer, _| producer.take_deliveries())
     }
 
-    /// Sends the buffered records and waits until each is acknowledged or has failed.
+    /// Sends the buffered records and waits until each is acknowledged or has failed. Returns all send results that
+    /// have not been collected yet.
     pub async fn flush(&self) -> Vec<Delivery> {
         self.begin_flush();
         let mut deliveries = self.deliveries();
@@ -351,8 +354,11 @@ impl RunningConsumer {
 pub struct RunningClient(Running<Process>);
 
 impl RunningClient {
-    /// Starts a client that records trace events, which [`Self::take_events`] returns; `clock` supplies their
-    /// timestamps. Event IDs continue from the counters in `numbering`, so that a restarted client does not reuse them.
+    /// Starts a client with tracing enabled. [`Self::take_events`] returns its trace events, whose timestamps come from
+    /// `clock`.
+    ///
+    /// `numbering` holds the counters from which event IDs are allocated. When restarting a client, pass the value that
+    /// `kill` returned, so that no ID is reused.
     pub fn traced(bootstrap: &str, mut config: ClientConfig, clock: Clock, numbering: Numbering) -> Outcome<Self> {
         config.set_bootstrap(admin::endpoints(bootstrap)?);
         let (id, program) = (config.id(), Program::from(config.with_seed(random_u64())));
@@ -376,7 +382,7 @@ impl RunningClient {
         self.0.with(|process, _| _ = process.take_results());
     }
 
-    /// Sends a command to the client's application.
+    /// Sends a consumer command to the simulated application code that drives this client.
     pub fn send_command(&self, command: ConsumerCommand) {
         self.0.step(Input::Command(Command::Consumer(command)));
     }
@@ -391,8 +397,9 @@ impl RunningClient {
         self.0.has_exited()
     }
 
-    /// Stops the client as SIGKILL would: its sockets close, and it does not leave its consumer group. Returns its ID
-    /// counters, which a restarted client takes over so that it does not reuse event IDs.
+    /// Stops the client as SIGKILL would: its sockets close, and it does not leave its consumer group. Returns the
+    /// counters from which it allocated event IDs. Pass them to `traced` when restarting the client, so that no ID is
+    /// reused.
     pub fn kill(self) -> Numbering {
         self.0.numbering()
     }

@@ -25,8 +25,8 @@ impl Clock {
         Self { origin_us: monotonic_us() }
     }
 
-    /// Creates a clock whose origin is `origin_us` on the monotonic clock. The supervisor passes this value to its
-    /// nodes.
+    /// Creates a clock that measures time from `origin_us`, a reading of the host's monotonic clock in microseconds.
+    /// The supervisor gives all its nodes the same origin, so that their times are comparable.
     pub fn with_origin(origin_us: u64) -> Self {
         Self { origin_us: origin_us.min(monotonic_us()) }
     }

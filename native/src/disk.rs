@@ -37,8 +37,8 @@ pub struct FileDisk {
     /// The LRU cache of open file descriptors. It maps each file's `last_used` value to its index in `files`, so the
     /// first entry is the next to be closed. Deleted files are excluded, because they could not be reopened by name.
     idle: RefCell<BTreeMap<u64, usize>>,
-    /// The maximum number of descriptors in the LRU cache, `idle`. When it is exceeded, the least recently used file is
-    /// closed, and later reopened on demand.
+    /// The capacity of the LRU cache of file descriptors. When it is exceeded, the least recently used file is closed,
+    /// and later reopened on demand.
     open_files: Cell<usize>,
     clock: Cell<u64>,
 }
@@ -134,8 +134,8 @@ impl FileDisk {
         Ok(image)
     }
 
-    /// Returns a handle that makes `target` durable when it is run on another thread. This implements a state machine's
-    /// [`lab_core::seam::Output::Sync`] request.
+    /// Prepares an fsync of `target` without performing it. Run the returned handle on another thread, because it
+    /// blocks. This implements a state machine's [`lab_core::seam::Output::Sync`] request.
     pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
         let work = match target {
             SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),
@@ -173,7 +173,8 @@ impl FileDisk {
         Ok(&self.files[self.number(id)?])
     }
 
-    /// Returns the file and its descriptor, reopening it if the descriptor was evicted.
+    /// Returns the state and the operating system handle of the file with this `id`. Reopens the file if the LRU cache
+    /// of descriptors had closed it.
     fn opened(&self, id: FileId) -> DiskResult<(&OpenFile, Arc<File>)> {
         let number = self.number(id)?;
         let open = &self.files[number];
@@ -194,8 +195,8 @@ impl FileDisk {
         Ok((open, file))
     }
 
-    /// Moves the file `open`, whose index in `files` is `number`, to the most recently used end of the descriptor
-    /// cache.
+    /// Marks a file as the most recently used in the LRU cache of descriptors. `open` is the file's entry in `files`,
+    /// and `number` is that entry's index.
     fn mark_used(&self, number: usize, open: &OpenFile) {
         self.clock.set(self.clock.get() + 1);
         let mut idle = self.idle.borrow_mut();
@@ -549,7 +550,8 @@ fn open_with_retry(path: &Path) -> io::Result<File> {
     File::open(path)
 }
 
-/// Returns the descriptor cache's size: half the process limit, which leaves the rest for sockets and the disk threads.
+/// Returns the number of file descriptors that a disk may keep open. It is half the process limit, clamped between
+/// `MIN_OPEN_FILES` and `MAX_OPEN_FILES`. The other half is left for sockets and the disk threads.
 fn open_files() -> usize {
     let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
     let half = limit.map_or(usize::MAX, |limit| usize::try_from(limit).unwrap_or(usize::MAX) / 2);

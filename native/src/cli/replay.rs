@@ -72,10 +72,10 @@ fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
     Ok(hash)
 }
 
-/// Converts `error`, from replaying a node's `recording`, into a CLI failure.
+/// Returns the CLI failure to report when replaying a node's `recording` ended with `error`.
 ///
-/// If the replay diverged from the recording, the message also says how many inputs the whole recording has, or that a
-/// later part is damaged. In that case `as_json` also prints the details as JSON.
+/// If the replay diverged from the recording, the message also gives the total number of recorded inputs, or says that
+/// a later part of the file is damaged. If `as_json` is set, the details of a divergence are also printed as JSON.
 fn stopped(recording: &Recording, error: &ReplayError, as_json: bool) -> Failure {
     let ReplayError::Differs { input, inputs, made_by, .. } = error else { return Failure::new(error.to_string()) };
     let recorded = recording.count_inputs();

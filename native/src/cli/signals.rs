@@ -14,7 +14,8 @@ pub(super) struct Signals {
 }
 
 impl Signals {
-    /// Replaces the default action of these signals. Must be called on an event loop.
+    /// Installs handlers for SIGINT, SIGTERM and, on Linux, SIGHUP, so that they no longer terminate the process. An
+    /// ignored SIGHUP stays ignored. Must be called inside a tokio runtime.
     pub(super) fn install() -> Outcome<Self> {
         let listen = |kind| signal(kind).doing(|| "cannot listen for signals".into());
         let hangup = handles_hangup().then(|| listen(SignalKind::hangup())).transpose()?;

@@ -135,7 +135,8 @@ impl UpArgs {
         Ok(layout)
     }
 
-    /// Checks the node's ports up front, so that a conflict is reported here instead of in the node's log.
+    /// Checks that the ports of the node with this `config` are free, including its metrics port. This reports a
+    /// conflict before the node starts, instead of in the node's log.
     fn check_ports(&self, config: &ServerConfig) -> Outcome {
         node::check_ports(config)?;
         let Some(first) = self.metrics_port else { return Ok(()) };
@@ -197,7 +198,7 @@ pub(super) fn run(args: UpArgs, page: Files) -> Outcome {
     result
 }
 
-/// Prints a line and flushes it, because scripts wait for it.
+/// Prints `line` to standard output and flushes it immediately, so that a script that is waiting for the line sees it.
 pub(super) fn print_flushed(line: &str) {
     let mut out = std::io::stdout();
     let _ = writeln!(out, "{line}").and_then(|()| out.flush());

@@ -56,8 +56,10 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
     Ok(())
 }
 
-/// Simulates `scenario` with `seed`, and returns the first violated invariant and its details, separated by a tab, or
-/// `None` if there is none. A panic in the simulation is printed as a violation and exits the process.
+/// Simulates `scenario` with `seed`, and returns the first invariant violation, or `None` if there is none. The result
+/// is the invariant's name and the details, separated by a tab. A run that times out also counts as a violation.
+///
+/// If the simulation panics, this prints the panic as a violation and exits the process.
 fn first_violation(seed: u64, scenario: &'static str) -> Option<String> {
     panic::set_hook(Box::new(move |why| {
         let what = why.payload_as_str().unwrap_or_default().lines().next().unwrap_or_default();

@@ -29,11 +29,11 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
-    /// Returns the tool's bootstrap addresses. `named` holds the addresses given in the tool's own arguments; if it is
-    /// empty, those of the cluster that `kafka-lab` selects are used.
+    /// Returns the addresses that the tool bootstraps from. These are the addresses in `named`, which come from the
+    /// tool's own arguments. If `named` is empty, they are the addresses of the cluster that `kafka-lab` selects.
     ///
-    /// Fails if an address in `named` is not among those selected by an explicit `--bootstrap` or `--dir`, because the
-    /// command then names two clusters.
+    /// Fails if `--bootstrap` or `--dir` was also passed to `kafka-lab`, and an address in `named` is not in that
+    /// cluster's bootstrap list.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());

@@ -38,8 +38,8 @@ const READ_BYTES: usize = 64 << 10;
 const RETRY_AFTER: Duration = Duration::from_millis(1);
 /// How often time limits are checked.
 const TICK: Duration = Duration::from_millis(100);
-/// The time that a blocked write to standard output or error may take after a termination signal, before the stream is
-/// abandoned.
+/// The time limit for a write to standard output or error after a termination signal. If a write blocks for longer, all
+/// further output to that stream is discarded.
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
 /// The time that a producer tool has to flush its records after a termination signal.
 const FLUSH_WITHIN: Duration = Duration::from_secs(30);
@@ -52,7 +52,8 @@ struct Program {
     writing: Option<JoinHandle<io::Result<()>>>,
     /// The stream (standard output or error) that was written to last, and the time at which that write started.
     last_write: (Stream, Instant),
-    /// Streams that cannot be written any more.
+    /// The output streams (standard output or error) that can no longer be written, for example after a broken pipe.
+    /// Output to them is discarded.
     closed: Vec<Stream>,
     /// This program's own warnings and errors, as opposed to the Kafka tool's output, that are waiting to be written to
     /// standard error.
