@@ -52,8 +52,9 @@ pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(),
     Ok(())
 }
 
-/// Builds the initial state of partition `id` from the replica list `brokers` that a client chose. Fails if the list is
-/// invalid, has no live broker, or does not have the replication `factor` of the topic's other partitions.
+/// Returns the initial state of partition `id`, whose replicas a client assigned manually to `brokers`. `factor` is the
+/// replication factor of the topic's other partitions, if it has any. Fails if the list is invalid, has no live broker,
+/// or has a length other than `factor`.
 pub(super) fn assigned_partition(
     id: i32,
     brokers: &[i32],

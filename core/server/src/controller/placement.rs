@@ -55,9 +55,9 @@ struct Rack {
     fenced: Ring,
 }
 
-/// A round-robin cursor over either the fenced or the unfenced brokers of one rack, used for replica placement. For
-/// each new partition, it starts one broker further on and yields each broker at most once. `epoch` identifies the
-/// partition being placed.
+/// A round-robin iterator over some of a rack's brokers (either the fenced or the unfenced ones), used to place
+/// replicas. It yields each broker at most once per partition. A change of `epoch` signals the next partition, which
+/// starts one broker further on.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,

@@ -59,7 +59,8 @@ pub(super) fn remove_voter_error_response(
 }
 
 impl Controller {
-    /// Handles a voter change request. Returns `None` if it is malformed.
+    /// Handles an AddRaftVoter, RemoveRaftVoter or UpdateRaftVoter request, and responds to it. The quorum is static,
+    /// so the voters never change. Returns `None` if `body` cannot be decoded.
     pub(super) fn change_voters(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         let denied = Resource::Cluster.denied();
         let allowed =
@@ -97,8 +98,9 @@ impl Controller {
         Some(())
     }
 
-    /// Sends the `response` to an AddRaftVoter or RemoveRaftVoter request whose result is `error`. If this node is not
-    /// the quorum leader, a forwarding broker gets NOT_CONTROLLER instead, so that it retries with the leader.
+    /// Sends the response to an AddRaftVoter or RemoveRaftVoter request. `error` is the error code in that response. If
+    /// it is NOT_LEADER_OR_FOLLOWER and a broker forwarded the request, the broker gets NOT_CONTROLLER instead, so that
+    /// it retries with the quorum leader.
     fn respond_voter_change<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,

@@ -21,8 +21,9 @@ use super::{
 };
 use crate::metadata::{configs, registration::BrokerRegistration};
 
-/// The placeholder for the previous broker epoch of a broker that was never registered. It differs from every
-/// `previous_broker_epoch` that a broker sends, so the broker's last shutdown never counts as clean.
+/// The broker epoch assumed for a broker that has no earlier registration. A shutdown counts as clean only if the
+/// broker reports the epoch of its earlier registration. No broker reports this value, so a first registration is
+/// treated as following an unclean shutdown.
 const UNKNOWN_EPOCH: i64 = -2;
 
 impl Command for BrokerRegistrationRequest {

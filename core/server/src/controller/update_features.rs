@@ -29,8 +29,8 @@ const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
 /// The lowest `metadata.version` level that Kafka supports (3.3-IV3). Kafka Lab rejects every downgrade of that
-/// feature, and uses this constant only to choose the same error message as Kafka. For a lower target, the message
-/// blames the level itself rather than the downgrade.
+/// feature, so this only selects the error message. As in Kafka, a level below this one is reported as an unsupported
+/// version, and any other as an unsupported downgrade.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
 /// The range of levels assumed for a feature that a node does not list: only level 0, which means disabled.

@@ -136,8 +136,8 @@ fn mac<M: Mac + KeyInit>(key: &[u8], text: &[u8]) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    /// Tests the derivation of SCRAM keys against those that Kafka 4.3.1 wrote to its log for the salted password
-    /// `password`.
+    /// Checks that `keys` derives the same SCRAM keys as Kafka. The expected values come from the metadata log of Kafka
+    /// 4.3.1, with the literal bytes "password" as the salted password.
     #[test]
     fn keys_are_those_that_kafka_keeps() {
         let hex = |bytes: &Bytes| bytes.iter().map(|b| format!("{b:02x}")).collect::<String>();

@@ -114,8 +114,8 @@ impl Batch {
         self.trace_others(&changes, image, out);
     }
 
-    /// Emits trace events for the `changes` other than broker registration and fencing, such as those to topics,
-    /// partitions and configs. All of them get the current trace event as their cause.
+    /// Emits trace events for the changes to topics, partitions, configs, features and quotas, and for unregistered
+    /// brokers. Other broker changes are left to `trace_broker`. The cause of each event is the current cause in `out`.
     fn trace_others(&self, changes: &[Change], image: &MetadataImage, out: &mut Outbox) {
         let mut new_partitions: BTreeMap<Uuid, i32> = BTreeMap::new();
         for change in changes {

@@ -25,7 +25,7 @@ pub struct CoordinatorContext<S: CoordinatorShard> {
     high_watermark: i64,
 }
 
-/// The progress of replaying the log.
+/// The progress of a coordinator that is loading its state by replaying one partition's log.
 #[derive(Clone, Copy, Debug)]
 pub struct Loading {
     pub next_offset: i64,
@@ -33,8 +33,8 @@ pub struct Loading {
     pub since: Time,
 }
 
-/// A coordinator write that was appended but is not yet committed. Its follow-up action `then`, such as sending a
-/// response, runs when the high watermark reaches `required_offset`.
+/// A coordinator write that is in the log but not yet committed. It completes when the high watermark reaches
+/// `required_offset`, or fails at `deadline`. `then` is the action to run in either case, such as sending a response.
 #[derive(Clone, Debug)]
 struct Write<Then> {
     required_offset: i64,
@@ -90,11 +90,12 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Handles the result of the broker's attempt to write `append` to the log. `end` is the new log end offset,
-    /// `Ok(None)` if there were no records, or the error.
+    /// Handles the result of writing the records in `append` to the log. `end` holds the new log end offset (`None` if
+    /// there were no records) or the error.
     ///
-    /// On success, applies the records to the coordinator's state, and defers the write's follow-up action until it and
-    /// all earlier writes are committed. On failure, runs that action immediately with the error.
+    /// On success, applies the records to the coordinator's state. The write's follow-up action, such as sending a
+    /// response, then waits until this write and all earlier ones are committed. On failure, that action runs
+    /// immediately with the error.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {

@@ -33,20 +33,19 @@ pub enum Effect<S: CoordinatorShard> {
     Own(S::Effect),
 }
 
-/// Whether a write to the coordinator's log is non-transactional (`Nothing`), belongs to a producer's transaction, or
-/// is the marker that ends one.
+/// The role of a coordinator's write in a producer transaction. `Nothing` is an ordinary write outside any transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteKind {
     Nothing,
-    /// The records belong to this producer's transaction, and take effect when it commits. If the transaction
-    /// coordinator was asked to confirm that the partition is in the transaction, `guard` is the token that lets the
-    /// log accept the append.
+    /// A write whose records belong to a producer's transaction, and take effect when it commits. `guard` is the
+    /// verification guard, if any: a token that shows the log that the transaction coordinator has confirmed that this
+    /// partition is part of the transaction.
     Transaction {
         producer_id: i64,
         producer_epoch: i16,
         guard: Option<u64>,
     },
-    /// A transaction marker, with no records.
+    /// A write of the commit or abort marker that ends a producer's transaction. It has no coordinator records.
     End {
         marker: EndMarker,
         transaction_version: i8,
@@ -76,8 +75,9 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.append_within(WriteKind::Nothing, records, then);
     }
 
-    /// Like `append`, but `within` can make the records part of a producer's transaction, or make the write the marker
-    /// that ends it (`scheduleTransactionalWriteOperation`, `scheduleTransactionCompletion`).
+    /// Appends `records` to the coordinator's log as `append` does, but can also write transactionally. `within`
+    /// selects an ordinary write, a write inside a producer's transaction (`scheduleTransactionalWriteOperation`), or
+    /// the marker that ends a transaction (`scheduleTransactionCompletion`).
     pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
         let (partition, cause) = (self.partition, self.ctx.out.cause());
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));
@@ -105,8 +105,8 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
 }
 
 impl<S: CoordinatorShard> Append<S> {
-    /// Builds one batch as Kafka's coordinators do: uncompressed, and timestamped with the time of the write. Returns
-    /// `None` if there are no records.
+    /// Returns the record batch to write to the log for this append: uncompressed and timestamped `now_ms`, as in
+    /// Kafka's coordinators. Returns `None` if there are neither records nor a transaction marker.
     pub fn batch(&self, now_ms: i64) -> Option<BatchBuilder> {
         let mut batch = match self.within {
             WriteKind::Nothing => BatchBuilder::new(),

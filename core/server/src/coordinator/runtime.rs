@@ -68,7 +68,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         }
     }
 
-    /// Queues an action for the broker, such as sending a response, that does not depend on any partition's state.
+    /// Asks the broker to perform `effect`, such as sending a response. Unlike an operation on a partition, this needs
+    /// no loaded partition and does not wait for pending writes.
     pub fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }

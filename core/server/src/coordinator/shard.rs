@@ -61,9 +61,11 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// wall-clock time.
     fn replay(&mut self, offset: i64, record: Self::Record, now_ms: i64);
 
-    /// Applies a record that was just appended to the log at `offset` and is not committed yet. The default calls
-    /// `replay`. Override it if the shard applies some changes before appending their records, to avoid applying them
-    /// twice (`CoordinatorResult.replayRecords`).
+    /// Applies a record that this coordinator has just appended at `offset` to its in-memory state. The record is not
+    /// committed yet.
+    ///
+    /// The default calls `replay`. A shard that updates its state before it appends the matching record must override
+    /// this, so that the change is not applied twice (`CoordinatorResult.replayRecords`).
     fn written(&mut self, env: &mut Env<Self>, offset: i64, record: Self::Record) {
         self.replay(offset, record, env.ctx.now.wall_ms);
     }
@@ -85,8 +87,8 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// timers and resumes any work that the previous coordinator left unfinished.
     fn loaded(&mut self, env: &mut Env<Self>, records: u64);
 
-    /// Completes a write that is now committed or has failed, by running its follow-up action `then`, such as sending
-    /// the response. An error in `result` can be sent to the client as is.
+    /// Called when a write has been committed or has failed. The shard runs `then`, the follow-up action that it
+    /// attached to the write, such as sending the response. An error in `result` can be sent to the client as is.
     ///
     /// If the log rejected the write, its records were never applied with [`Self::written`]. If the write timed out,
     /// they were applied, and may still be committed later.

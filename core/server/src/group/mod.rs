@@ -57,7 +57,7 @@ pub const UNKNOWN_MEMBER_ID: &str = "";
 #[derive(Clone, Debug)]
 pub struct Caller {
     pub reply: Reply,
-    /// Address without a port, as Kafka prints it: `/127.0.0.1`.
+    /// The client's IP address without a port, in Kafka's format, such as `/127.0.0.1`.
     pub host: String,
 }
 
