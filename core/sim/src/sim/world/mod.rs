@@ -95,7 +95,8 @@ pub struct World {
     /// The recorded inputs and outputs of each process that has exited, in order of exit. Empty unless recording is on.
     recordings: Vec<Bytes>,
     pub(in crate::sim) actions: Vec<(Time, Action)>,
-    /// The command lines entered for Kafka's CLI tools.
+    /// The command lines that the user has run in the simulated terminal, such as `kafka-topics --list`, in order. Each
+    /// runs as its own tool node, whose role holds the line's index.
     pub(in crate::sim) lines: Vec<String>,
     pub(in crate::sim) violations: Vec<String>,
     /// The time at which each violation was found.
