@@ -16,7 +16,8 @@ pub use self::mem::MemDisk;
 pub enum SyncTarget {
     /// The contents of an open file.
     File(FileId),
-    /// A file written by [`Disk::replace`]: syncs its contents, then its directory entry.
+    /// The file at this path, such as one written by [`Disk::replace`]. Its contents are synced first, then its
+    /// directory entry.
     Path(String),
 }
 

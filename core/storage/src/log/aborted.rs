@@ -14,8 +14,9 @@ pub struct AbortedTxn {
     pub first_offset: i64,
     /// Offset of the abort marker.
     pub last_offset: i64,
-    /// The partition's last stable offset just after the abort marker was appended. Every transaction that is aborted
-    /// later starts at or after this offset, so an index search can stop here if the fetch ends no later.
+    /// The partition's last stable offset just after the abort marker was appended. Any transaction that is aborted
+    /// later starts at or after this offset. A search for the aborted transactions in a fetch range can therefore stop
+    /// at this entry if the range ends at or before this offset.
     pub last_stable_offset: i64,
 }
 
@@ -52,7 +53,8 @@ pub(super) struct AbortedTxns {
 }
 
 impl AbortedTxns {
-    /// Reads the file at `path`, if it exists, up to the first invalid entry.
+    /// Loads a segment's transaction index from the `.txnindex` file at `path`. Ignores everything from the first
+    /// invalid entry onwards. Returns an empty index if the file does not exist.
     pub(super) fn open(disk: &dyn Disk, path: String) -> DiskResult<Self> {
         let bytes = match disk.read(&path) {
             Err(DiskError::NotFound(_)) => return Ok(Self { path, ..Self::default() }),

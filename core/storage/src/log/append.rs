@@ -17,7 +17,7 @@ use crate::disk::{Disk, DiskResult};
 pub struct Appended {
     pub base_offset: i64,
     pub last_offset: i64,
-    /// Leader epoch of the (last) batch.
+    /// The leader epoch of the appended batch, or of the last one if several were appended.
     pub leader_epoch: i32,
     /// The broker's time if `message.timestamp.type` is `LogAppendTime`, otherwise -1, as in the Produce response.
     pub log_append_time_ms: i64,

@@ -22,7 +22,7 @@ pub struct SegmentSummary {
     pub base_offset: i64,
     pub next_offset: i64,
     pub bytes: u64,
-    /// The largest record timestamp, or -1.
+    /// The largest record timestamp in the segment, in Unix milliseconds, or -1 if there is none.
     pub max_timestamp: i64,
 }
 
@@ -43,7 +43,7 @@ macro_rules! require {
     };
 }
 
-/// The batches of a segment by file position.
+/// The batch headers of one segment, keyed by each batch's byte position in the segment file.
 type Batches = BTreeMap<u64, BatchHeader>;
 
 impl Log {

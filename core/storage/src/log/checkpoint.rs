@@ -28,8 +28,9 @@ pub fn read_offsets(disk: &dyn Disk, path: &str) -> DiskResult<BTreeMap<TopicPar
     }
 }
 
-/// Writes an offset checkpoint: version 0, the entry count, then one `topic partition offset` line per entry. Unless
-/// `durable` is set, a power loss may corrupt the file. Partitions must be unique.
+/// Writes `offsets` to the checkpoint file at `path`, replacing it. The format is version 0, the entry count, then one
+/// `topic partition offset` line per entry. Each partition must appear only once. If `durable` is set, the content is
+/// synced first; otherwise a power loss may corrupt the file.
 pub fn write_offsets<'a>(
     disk: &mut dyn Disk,
     path: &str,

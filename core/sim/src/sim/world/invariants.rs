@@ -18,8 +18,8 @@ use crate::{
     },
 };
 
-/// The number of node inputs between runs of `check_drained`, an expensive check that a server has left no work
-/// unfinished after an input.
+/// The number of node inputs, counted across all nodes, between runs of `check_drained`. That check verifies that a
+/// server left no work pending after an input. It is too expensive to run every time.
 const DRAIN_CHECK_INTERVAL: u64 = 499;
 
 impl World {
@@ -64,8 +64,9 @@ impl World {
         self.check_drained(ix);
     }
 
-    /// Checks that server `ix` finished all work for its last input: unless a deadline is due, waking it again must
-    /// produce no output. Runs only every `DRAIN_CHECK_INTERVAL` calls, and on a clone of the server.
+    /// Records an invariant violation if server `ix` left work pending after its last input. The test wakes a clone of
+    /// the server, which must produce no output. It is skipped if a timer is due, and runs only once every
+    /// `DRAIN_CHECK_INTERVAL` calls.
     fn check_drained(&mut self, ix: NodeIndex) {
         self.checked += 1;
         let node = &self.nodes[ix];
@@ -84,7 +85,8 @@ impl World {
         }
     }
 
-    /// Reports a request that reached a server to the checkers.
+    /// Passes the request `frame` that server `ix` received on `conn` to the invariant checkers and the coverage
+    /// counters. Does nothing if the node opened `conn` itself, because the frame is then a response.
     pub(super) fn check_request(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
         let node = &self.nodes[ix];
         if conn.is_outbound() {
@@ -111,8 +113,9 @@ impl World {
         self.report_findings(ix, None, found);
     }
 
-    /// Records what the invariant checkers `found` on node `ix`: violations and lost records become events, and skipped
-    /// checks and coverage are noted. `cause` is the event that led to the findings.
+    /// Records the invariant checkers' results for node `ix`. Each violation and each range of lost records in `found`
+    /// becomes an event, caused by `cause`. Also notes which checks were skipped because Kafka makes no guarantee, and
+    /// updates the fuzzer's coverage counters.
     pub(super) fn report_findings(&mut self, ix: NodeIndex, cause: Option<EventId>, found: Findings) {
         if let Some(reach) = &mut self.reach {
             found.came_by.iter().for_each(|what| reach.cover(what));
@@ -142,8 +145,9 @@ impl World {
         self.checks = Some(checks);
     }
 
-    /// Runs the checks that are too expensive for every step: every leader has all acknowledged records, and no request
-    /// has waited more than `limit_ms` for its response.
+    /// Runs the checks that are too expensive for every step, and records a violation for each failure. Every leader
+    /// must have all acknowledged records. No request between running nodes may have waited more than `limit_ms` for
+    /// its response. The simulation must not have halted.
     pub fn check_quiescent(&mut self, limit_ms: u64) {
         if let Some(halt) = self.halted().map(ToString::to_string) {
             self.record_violation(0, None, "a run stays within the simulator's limits", halt);

@@ -118,7 +118,8 @@ impl World {
         self.dispatch(ix, Input::Wake, None);
     }
 
-    /// Schedules a wake-up at the process's deadline, unless an earlier one is scheduled.
+    /// Schedules an `Input::Wake` for the process on node `ix` at its next timer deadline, unless a wake-up is already
+    /// scheduled by then. Halts the simulation if the timer is due immediately too many times in a row.
     pub(super) fn schedule_wake(&mut self, ix: NodeIndex) {
         let now = self.now;
         let node = &mut self.nodes[ix];

@@ -43,7 +43,8 @@ pub(super) enum ScheduledTask {
         incarnation: u32,
         token: Token,
         target: SyncTarget,
-        /// Whether the target was an open file when the sync was requested.
+        /// Whether `target` was an open file handle when the fsync was requested. If so, the fsync still succeeds when
+        /// the process has closed the file in the meantime.
         was_open: bool,
     },
     JobDone {
@@ -167,8 +168,8 @@ impl World {
         self.run_until(self.now.plus_ms(ms));
     }
 
-    /// Runs until an event matches `wanted`, finishes that instant, and returns the event. Returns `None` if `limit` is
-    /// reached first.
+    /// Runs the simulation until an event satisfies `wanted`, and returns that event. Other tasks due at the same
+    /// simulated time also run before it returns. Returns `None` if the time `limit` is reached first.
     pub fn run_until_event(&mut self, mut wanted: impl FnMut(&Event) -> bool, limit: Time) -> Option<Event> {
         let mut seen = self.events.len();
         while self.next_at().is_some_and(|at| at <= limit) {

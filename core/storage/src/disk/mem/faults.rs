@@ -46,7 +46,8 @@ impl MemDisk {
         self.capacity = bytes;
     }
 
-    /// Makes every access to `path`, or to anything below it, fail with `why`. `None` clears the fault.
+    /// Injects a disk fault: every access to `path`, or to anything below it, fails with `DiskError::Broken` and the
+    /// message in `why`. Passing `None` clears the fault.
     pub fn break_file(&mut self, path: &str, why: Option<&str>) {
         match why {
             Some(why) => self.broken.insert(path.into(), why.into()),

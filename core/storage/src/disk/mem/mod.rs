@@ -26,8 +26,9 @@ pub struct MemDisk {
     synced_names: BTreeMap<String, u64>,
     /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
-    /// The truncations that are not durable yet. Each records its position among the directory changes in `journal`, so
-    /// that a power loss preserves their order: a file created after a truncation survives only if the truncation does.
+    /// The file truncations that are not durable yet, so that a power loss may undo them. Each is ordered relative to
+    /// the directory changes in `journal`: a file created after a truncation survives a power loss only if the
+    /// truncation does.
     cuts: Vec<Truncation>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
@@ -45,8 +46,8 @@ pub struct MemDisk {
 /// removed.
 type NameChange = (String, Option<u64>);
 
-/// A pending truncation of a file to `len` bytes. It removed synced data but is not durable yet, so a power loss may
-/// restore that data.
+/// A truncation of a file to `len` bytes that removed synced data and is not durable yet. A power loss may undo it,
+/// which brings that data back.
 #[derive(Clone, Debug)]
 struct Truncation {
     file: u64,
@@ -63,16 +64,15 @@ const JOURNAL_CAPACITY: usize = 128;
 #[derive(Clone, Debug, Default)]
 struct MemFile {
     content: Content,
-    /// Content at the last sync.
+    /// The file's content as of its last fsync. A power loss may revert the file to it.
     synced: Content,
     /// The number of leading bytes of `content` that are certain to survive a power loss. It equals the length of
     /// `synced`, unless the file has been truncated below that since the last sync.
     safe: usize,
     generation: u32,
     modified_ms: Option<i64>,
-    /// The reference count of this file: the number of current paths and open handles that refer to it. The field
-    /// `durable` separately counts the paths that a power loss could restore. The file is dropped when both counts are
-    /// zero.
+    /// The number of current paths and open handles that refer to this file. The file is dropped once this is zero and
+    /// no power loss could restore a path to it.
     present: u32,
     durable: u32,
 }
@@ -162,8 +162,9 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.as_str(), self.files[file].content.len() as u64))
     }
 
-    /// Returns (generation, synced bytes from `position` onwards) for the file at `path`, or `None` if it does not
-    /// exist. The generation changes on a truncation or power loss; while it stays the same, bytes are only appended.
+    /// Reads the durable part of the file at `path`, from byte `position` onwards. Returns the file's generation and
+    /// those bytes, or `None` if the file does not exist. The generation is a number that changes on every truncation
+    /// or power loss, so an unchanged one means that earlier bytes are unchanged too.
     pub fn synced(&self, path: &str, position: usize) -> Option<(u32, Bytes)> {
         let file = &self.files[self.names.get(path)?];
         Some((file.generation, file.content.read(position, file.safe.saturating_sub(position))))
@@ -272,7 +273,8 @@ impl MemDisk {
         }
     }
 
-    /// Recomputes all reference counts and drops unreferenced files. Used after changes that affect every file.
+    /// Recomputes each file's reference counts and the disk's used space, and drops the files that nothing refers to.
+    /// Called after a change that affects every file, such as a crash or a power loss.
     fn recount(&mut self) {
         for file in self.files.values_mut() {
             (file.present, file.durable) = (0, 0);
