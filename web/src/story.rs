@@ -14,8 +14,8 @@ const MAX_EVENTS: usize = 20_000;
 /// in batches instead of for every new event.
 const SLACK: usize = 2_000;
 
-/// The longest delay, in milliseconds, between a node's kill or power loss and its process exit for which the former is
-/// reported as the cause of the outage.
+/// The time in milliseconds after a kill or power loss within which a process exit is attributed to it. A later exit is
+/// reported as an outage cause of its own.
 const KILL_ENDS_MS: u64 = 1000;
 
 /// The user-visible events of the current timeline branch, oldest first. It includes events after the playback
@@ -51,8 +51,8 @@ impl EventHistory {
         }
     }
 
-    /// Evicts the oldest `surplus` events, except user actions and cluster decisions (configuration changes, partition
-    /// changes and fencing), which may explain later events. At most `MAX_EVENTS / 2` of these exceptions are kept.
+    /// Evicts the oldest `surplus` events. User actions, configuration changes, partition changes and broker fencing
+    /// among them are kept, because they may explain later events. Only the newest `MAX_EVENTS / 2` of those are kept.
     fn prune(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
         let from = old.len().saturating_sub(MAX_EVENTS / 2);
@@ -60,8 +60,8 @@ impl EventHistory {
         self.is_thinned = true;
     }
 
-    /// Whether the history up to `now` has been evicted to save memory, leaving only user actions and cluster decisions
-    /// such as fencing a broker.
+    /// Whether all ordinary events up to `now` have been evicted to save memory. User actions, configuration changes,
+    /// partition changes and broker fencing survive eviction, and are ignored by this check.
     pub fn is_pruned_until(&self, now: Time) -> bool {
         self.is_thinned && self.until(now).iter().all(survives_pruning)
     }
@@ -113,7 +113,7 @@ impl EventHistory {
 }
 
 /// Whether the event is kept when old events are evicted. User actions, configuration changes, partition changes and
-/// broker fencing are kept, because the Why tab may cite them as causes much later.
+/// broker fencing are kept, because the inspector may show them as the causes of much later events.
 fn survives_pruning(event: &Event) -> bool {
     let kind = &event.kind;
     kind.is_action()

@@ -13,7 +13,8 @@ pub struct Size {
     /// `pitch` pixels.
     pub narrow: i64,
     pub pitch: f64,
-    /// The number of records drawn for a replica that lags too far to be aligned with the other replicas' offsets.
+    /// The number of records to draw for a replica that lags far behind. Such a replica shows its own last records
+    /// instead of the offset range that the other replicas show.
     pub tail: i64,
     /// The y position of the top edge of the border around the records, in pixels.
     pub top: f64,
@@ -22,8 +23,8 @@ pub struct Size {
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// The limit for the "LEO" prefix. A log end offset below this value is labelled as in "LEO 42". From this value
-    /// on, only the number is drawn, for lack of space.
+    /// The log end offset from which its label loses the "LEO" prefix, for lack of space. If this is 100, offset 42 is
+    /// labelled "LEO 42" and offset 142 only "142".
     pub word_below: i64,
 }
 
@@ -52,8 +53,8 @@ impl Size {
         word_below: 0,
         ..Self::BIG
     };
-    /// The dimensions of a short log drawing with labelled records but no offset labels. It is used under the name of
-    /// an unselected partition on a broker's card.
+    /// The dimensions of a reduced-height drawing of a replica's log, used on a broker's card for partitions that are
+    /// not selected. Records are labelled, but the high watermark and log end offset are not.
     pub const LOW: Self = Self { top: 1.0, height: 14.0, inset: 1.0, labels: false, ..Self::BIG };
     /// The dimensions of a one-line log drawing without labels, which fits beside the partition's name on a broker's
     /// card.
@@ -97,8 +98,8 @@ impl Size {
         if self.is_off_axis(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
     }
 
-    /// Whether the replica `strip` lags too far to be drawn aligned with the partition's other replicas. If so, its own
-    /// last records are drawn, followed by a gap labelled with its lag.
+    /// Whether the replica log `strip` lags too far behind to be drawn on the offset axis that the partition's replicas
+    /// share. Such a replica shows its own last records instead.
     pub fn is_off_axis(&self, strip: &Strip) -> bool {
         strip.axis_end - strip.log_end > self.cells() - self.tail
     }

@@ -100,9 +100,11 @@ fn bands(strip: &Strip, size: Size) -> Html {
     bands.collect()
 }
 
-/// Returns the x position for a leader epoch's label of this `width`, where the epoch's records span `start` to `end`.
-/// The label overlaps that span, is as close to `start` as possible, and avoids the occupied x ranges in `taken`.
-/// Returns `None` if it does not fit.
+/// Returns the x position of the left edge of a leader epoch's label, or `None` if the label does not fit. The label is
+/// `width` pixels wide, and the epoch's records are drawn from x = `start` to x = `end`.
+///
+/// The label is placed over those records, as close to `start` as possible, and outside the occupied x ranges in
+/// `taken`.
 fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) -> Option<f64> {
     let is_free = |left: &f64| taken.iter().all(|(from, to)| *left <= from - width || left >= to);
     let candidates = taken.iter().flat_map(|(from, to)| [from - width, *to]).chain([start + 1.0]);
@@ -251,9 +253,11 @@ fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Ht
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
 
-/// Returns the short label drawn on a record in a log. If the offsets are shown on a separate axis (`has_axis`), the
-/// label is the key, normally cut to three letters. Otherwise it is the key's first letter and the offset, as in `a7`.
-/// Offsets from 1000 on keep only their last two digits, as in `a’04`.
+/// Returns the short label drawn on a record in a log. If the drawing has an offset axis (`has_axis`), the label is the
+/// record's key, shortened to at most three characters.
+///
+/// Otherwise it is the key's first letter followed by the offset: key `ana` at offset 7 is `a7`. Offsets from 1000 on
+/// keep only their last two digits: the same key at offset 1204 is `a’04`.
 fn name(record: &Record, has_axis: bool) -> String {
     // Keys of Kafka's internal topics are binary.
     let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
@@ -330,8 +334,9 @@ fn flag_x(strip: &Strip, size: Size) -> f64 {
     size.x(strip, strip.high_watermark.clamp(from, strip.log_end.max(from)))
 }
 
-/// Draws the flag-shaped marker for the high watermark under a replica's log. If `size` has labels, it adds the offset,
-/// and the last stable offset where that applies and fits.
+/// Draws the flag-shaped high watermark marker under a replica's log. If `size.labels` is set, the marker is labelled
+/// with the high watermark. The label also shows the last stable offset if an open transaction holds that back and
+/// there is space.
 fn flag(strip: &Strip, size: Size) -> Html {
     let x = flag_x(strip, size);
     let bottom = size.top + size.height;
