@@ -33,7 +33,7 @@ pub(super) struct Function {
 pub(super) enum ReturnKind {
     Value,
     Cluster,
-    /// The function returns the same type as its argument.
+    /// The function returns the same type as its first argument, as `now` does.
     Same,
     /// The function returns a recorded event if its argument is an event pattern, and a plain value if it is a list, as
     /// `first` and `last` do.
@@ -186,8 +186,9 @@ impl<'a> Call<'_, 'a> {
         self.scope.budget.spend(work)
     }
 
-    /// Charges one scan of all recorded events to the evaluation's work limit, and fails if the limit is exceeded. Each
-    /// event costs only a fraction of a unit, so that goals still evaluate once many events have accumulated.
+    /// Adds the cost of scanning all recorded events to the work spent on this evaluation, and fails if that exceeds
+    /// the work limit. The cost is low, one unit per 64 events, so that goals can still be evaluated late in a long
+    /// run.
     fn spend_on_facts(&self) -> Result<(), GoalError> {
         self.spend(self.evidence().facts.len() / 64)
     }
@@ -226,9 +227,9 @@ impl<'a> Call<'_, 'a> {
         Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &wanted)).collect())
     }
 
-    /// Implements the goal functions `first` and `last`. Returns one of the events that match the call's event pattern,
-    /// or one item of its list argument. `wanted` receives the number of candidates and returns the index to pick, or
-    /// `None` if there are none.
+    /// Implements the goal functions `first` and `last`, which pick one matching event or one list item. The `wanted`
+    /// callback maps the number of candidates to the index to pick. The result is the goal language's `none` if there
+    /// are no candidates.
     fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.matching_facts(0)?;

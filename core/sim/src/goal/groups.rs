@@ -54,7 +54,9 @@ pub(super) fn committed(view: &ClusterView, id: &str, partition: &TopicPartition
     group(view, id)?.committed.iter().find(|(p, _)| p == partition).map(|(_, offset)| *offset)
 }
 
-/// Returns the group's lag on a partition, or `None` if it has neither an assignment nor a committed offset for it.
+/// Returns the lag of consumer group `id` on `partition`: the high watermark minus the committed offset, which counts
+/// as 0 if missing. Returns `None` if the partition is unknown, or if the group has neither an assignment nor a
+/// committed offset for it.
 pub(super) fn lag(view: &ClusterView, id: &str, partition: &TopicPartition) -> Option<i64> {
     let committed = committed(view, id, partition);
     if committed.is_none() && owner(view, id, partition).is_none() {

@@ -42,7 +42,8 @@ pub(super) struct PropertyArgs<'a> {
 }
 
 impl PropertyArgs<'_> {
-    /// Returns the first argument as a string.
+    /// Returns the property call's first argument as text, such as `orders` in `t("orders")`. Returns an empty string
+    /// if there is no argument.
     pub fn text(&self) -> String {
         self.args.first().map(ToString::to_string).unwrap_or_default()
     }
@@ -55,14 +56,16 @@ impl PropertyArgs<'_> {
         self.int(i)?.try_into().ok().map(NodeId)
     }
 
-    /// Returns the first two arguments as a topic and partition.
+    /// Reads the property call's first two arguments as a topic name and a partition index, as in `owner("orders", 0)`.
+    /// Returns `None` if the second is missing or is not an `i32`.
     pub fn partition(&self) -> Option<TopicPartition> {
         Some(TopicPartition::new(self.text(), self.int(1)?.try_into().ok()?))
     }
 }
 
 impl<'a> Object<'a> {
-    /// Converts to a plain value. For example, a broker becomes its id, and `brokers` a list of ids.
+    /// Converts this object to a plain value that expressions can compare or print. A broker becomes its id, and a
+    /// topic, group or client its name. An object without a name, such as a replica, becomes `true`.
     pub fn plain(self) -> Value {
         match self {
             Self::Plain(value) => value,
@@ -103,8 +106,8 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Evaluates the property `name` of this object with the arguments in `asked`. Returns `Plain(Value::None)` if
-    /// there is no such property. For a property that takes arguments, `name` must end in an opening parenthesis, as in
+    /// Returns this object's property called `name`, or `Plain(Value::None)` if it has no such property. If the
+    /// property takes arguments, they are passed in `asked`, and its name must end in an opening parenthesis, as in
     /// `owner(`.
     pub fn property(self, name: &str, asked: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
@@ -173,7 +176,8 @@ pub(super) fn leader<'a>(view: &'a ClusterView, p: &PartitionView) -> Option<&'a
     view.replica(NodeId(p.leader), &p.name)
 }
 
-/// Returns the time since the broker's replica was last caught up, according to its leader.
+/// Returns the milliseconds since the follower `replica` on `broker` was last caught up, as tracked by the partition's
+/// leader. Returns `None` if no leader tracks it as a follower.
 pub(super) fn lag_ms(view: &ClusterView, broker: NodeId, replica: &ReplicaView) -> Option<u64> {
     let all = view.nodes.iter().filter_map(|n| n.broker.as_ref()).flat_map(|b| &b.replicas);
     let mut leaders = all.filter(|l| l.is_leader && l.name == replica.name);

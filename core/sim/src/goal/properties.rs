@@ -12,7 +12,8 @@ use super::{
 /// The static type of a goal expression, which determines the properties that can be accessed on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// A plain value, or a type that is unknown until evaluation.
+    /// A value without properties, such as a number, string or list. Also used when the type is not known until
+    /// evaluation, as for a variable.
     Value,
     Cluster,
     Brokers,
@@ -34,7 +35,8 @@ pub enum Kind {
 
 pub(super) struct Property {
     pub of: Kind,
-    /// The name, ending in `(` if the property takes arguments.
+    /// The property's name in goal expressions, such as `leader`. It ends in an opening parenthesis if the property
+    /// takes arguments, as in `owner(`.
     pub name: &'static str,
     pub is: Kind,
     pub get: for<'a> fn(Object<'a>, &PropertyArgs<'a>) -> Object<'a>,
@@ -47,7 +49,8 @@ pub(super) struct Property {
 /// of another object of that kind, such as a topic.
 macro_rules! properties {
     ($asked:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
-        /// All properties, grouped by object kind.
+        /// All properties that goal expressions can read, with one slice for each kind of object, such as a broker or a
+        /// partition.
         #[allow(unused_variables)]
         const PROPERTIES: &[&[Property]] = &[$(&[$(Property {
             of: Kind::$of,

@@ -113,7 +113,8 @@ pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
     false
 }
 
-/// Counts the partitions that received records matching the filter.
+/// Returns the number of distinct partitions to which producers have sent records with the topic and key in `filter`. A
+/// record counts as soon as the producer buffers it.
 pub(super) fn distinct_partitions(evidence: &Evidence, filter: &Filter) -> i64 {
     let mut found: Vec<(String, Option<i64>)> = evidence
         .facts

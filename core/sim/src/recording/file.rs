@@ -41,13 +41,13 @@ impl Header {
 /// An entry of a recording. `I` is an [`Input`] when reading, and a reference to one when writing.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Entry<I> {
-    /// A file that existed at startup. These entries come first.
+    /// A file that was on the process's disk when it started. These entries precede all others in the recording.
     File { path: String, content: Bytes },
     /// An input and the time at which it arrived, written before the state machine handles it. An `input` of `None`
     /// marks the process start.
     Told { now: Now, input: Option<I> },
-    /// The outcome of handling the preceding input. `errors` lists the disk calls that failed, as (index of the call,
-    /// error), and `hash` is the hash of all effects so far.
+    /// The outcome of handling the preceding input. `errors` lists the disk calls that failed, each with its position
+    /// among this input's disk calls. `hash` covers all of the program's outputs and disk changes so far.
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
     /// The process exited cleanly.
     End,
@@ -83,7 +83,7 @@ pub(super) fn is_recording(bytes: &[u8]) -> bool {
 #[derive(Clone, Debug)]
 pub(super) struct Reader {
     rest: Bytes,
-    /// Bytes read so far.
+    /// The position of the next unread byte in the recording file, used to report where it is corrupt.
     at: u64,
     /// The version of Kafka Lab that made the recording, which determines how its entries are decoded.
     made_by: String,
