@@ -9,14 +9,14 @@ use lab_storage::log::{
 };
 use serde::{Deserialize, Serialize};
 
-/// A background job. The simulator runs it inline and charges modelled time; the native driver runs it on a thread
-/// pool.
+/// A long computation that a state machine hands to its driver so that it does not block. The native driver runs it on
+/// a thread pool. The simulator runs it on its own thread and delivers the result after a simulated delay.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Job {
     /// Decompresses each batch, validates its records as `LogValidator` does, and recompresses them if the topic config
     /// requires it.
     ValidateBatches { batches: Vec<(Bytes, RecordRules)> },
-    /// One step of log compaction.
+    /// Runs one CPU-intensive step of log compaction on the batches in the given `Work`.
     Clean(Work),
 }
 

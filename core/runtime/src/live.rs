@@ -35,7 +35,7 @@ pub enum ServerMessage {
     /// First message of a connection.
     Hello {
         cluster_id: String,
-        /// `HOST:PORT,...` for Kafka clients.
+        /// The cluster's `bootstrap.servers` value for Kafka clients: a comma-separated list of `HOST:PORT` addresses.
         bootstrap: String,
         /// The simulator's features that a real cluster does not support. For each, the web page shows the reason in
         /// place of its button or control.
@@ -47,10 +47,11 @@ pub enum ServerMessage {
     /// New trace events from the cluster, in the order in which the server received them. `dropped` counts earlier
     /// events that were discarded because they arrived too fast.
     Events { events: Vec<Event>, dropped: u64 },
-    /// The response to the action with this id. `error` is set if the action failed.
+    /// Reports that the server has finished the web page's request with this `id`. `error` is the error message if the
+    /// request failed.
     Done { id: u64, error: Option<String> },
-    /// The state of the command run in the web page's terminal, including its output so far. Sent whenever it changes,
-    /// and only to that page.
+    /// The state and output so far of the Kafka CLI command that the user ran in the web page's terminal. The server
+    /// sends it on every change, and only to the page that ran the command.
     Typed(TerminalCommand),
     /// The response to [`LiveRequest::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
     /// `len` is its full length.

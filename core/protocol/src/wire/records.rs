@@ -35,8 +35,10 @@ impl Records {
         matches!(self, Self::Null)
     }
 
-    /// Returns the record data as one buffer, concatenating its pieces if needed; null yields an empty buffer. Must not
-    /// be called if a piece refers to a file (`Part::File`), which happens only in messages that are being sent.
+    /// Returns the record data as one buffer, concatenating its pieces if needed. Returns an empty buffer for null.
+    ///
+    /// All the data must be in memory: a piece that refers to a file (`Part::File`) panics in debug builds and is
+    /// skipped otherwise. Only outgoing messages contain such pieces.
     pub fn bytes(&self) -> Bytes {
         match self {
             Self::Null => Bytes::new(),
@@ -74,8 +76,8 @@ impl Value for Records {
         if format.flexible { 1 } else { 4 }
     }
 
-    /// Reads record data, accepting null in every field. FetchSnapshot has the only non-nullable records field, and
-    /// treats null as empty.
+    /// Reads length-prefixed record data without copying it. Accepts null even if the field is not nullable: the only
+    /// such field is in the FetchSnapshot response, where null is treated as empty.
     fn read(reader: &mut Reader<'_>, format: Format) -> Result<Self, DecodeError> {
         Ok(match reader.length(format)? {
             None => Self::Null,

@@ -23,7 +23,8 @@ impl Versions {
 #[derive(Debug)]
 pub struct Schema {
     pub name: &'static str,
-    /// The API key of a request or response, or the type of a metadata record.
+    /// The numeric ID of the message: the API key of a request or response, or the record type of an internal record,
+    /// such as a metadata record.
     pub api_key: Option<i16>,
     pub versions: Versions,
     /// Versions with compact lengths and tagged fields (KIP-482).
@@ -40,13 +41,16 @@ pub struct Field {
     pub versions: Versions,
     pub nullable: Versions,
     pub tag: Option<u32>,
-    /// The versions in which the field is tagged. In its other `versions` it is a regular field.
+    /// The message versions in which this field is encoded as a tagged field (KIP-482). In the other versions that have
+    /// the field, it is encoded as a regular field.
     pub tagged: Versions,
-    /// Overrides the message's flexible versions for this field.
+    /// The versions in which this field uses the compact ("flexible") encoding, if they differ from those of the
+    /// message. `None` means that the field follows the message.
     pub flexible: Option<Versions>,
     /// The default as written in Kafka's schema. If absent, it is zero, empty or false.
     pub default: Option<&'static str>,
-    /// Whether versions that cannot carry the field drop it silently instead of failing.
+    /// Whether a non-default value is silently dropped when encoding a version that lacks this field. If false, such a
+    /// value is an encoding error.
     pub ignorable: bool,
 }
 

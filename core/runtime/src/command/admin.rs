@@ -44,7 +44,7 @@ pub enum AdminCommand {
         partition: TopicPartition,
         replicas: Vec<i32>,
     },
-    /// Elects the preferred leader.
+    /// Makes the partition's preferred replica its leader, by sending an ElectLeaders request.
     Elect {
         partition: TopicPartition,
     },
@@ -68,8 +68,8 @@ impl AdminCommand {
         }
     }
 
-    /// Parses a command from its tokens. An error is a sentence fragment, such as "has ... where a number is expected",
-    /// for the caller to append to "the action".
+    /// Parses a command from its tokens, such as `["grow", "orders", "6"]`. The error message has no subject, as in
+    /// `has "x" where a number is expected`, so the caller must prefix a description of the input.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
             word.parse().map_err(|_| format!("has {word:?} where a number is expected"))
@@ -101,7 +101,8 @@ impl AdminCommand {
         })
     }
 
-    /// Encodes the request as a frame, for callers that do not wait for the response. See [`Self::send_with`].
+    /// Returns this command's Kafka request as an encoded frame, with correlation ID 1 and client ID `admin`. It is
+    /// meant for callers that ignore the response; others should use [`Self::send_with`].
     pub fn request(&self) -> Bytes {
         self.send_with(FrameEncoder)
     }
@@ -195,8 +196,9 @@ pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeade
 pub trait AdminSender {
     type Answer;
 
-    /// Sends `request`. The `result` function extracts the error code (0 for success) and the optional error message
-    /// from the response.
+    /// Sends `request` in the given API `version`, and returns an implementation-defined result. The implementation can
+    /// call `result` on the response to get its error code (0 for success) and error message, or `None` if the response
+    /// has no entry for the operation.
     fn ask<R: Request>(
         self,
         version: i16,

@@ -42,8 +42,8 @@ impl ConsumerCommand {
         }
     }
 
-    /// Parses a command from its tokens. An error is a sentence fragment, such as "has ... where a partition is
-    /// expected", for the caller to append to "the action".
+    /// Parses a command from its tokens, such as `["seek", "orders-0", "5"]`. The error message has no subject, as in
+    /// `has "x" where a partition is expected`, so the caller must prefix a description of the input.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         let partition = |text: &str| {
             let (topic, index) = text.rsplit_once('-').filter(|(topic, _)| !topic.is_empty())?;
@@ -74,7 +74,8 @@ impl ConsumerCommand {
     }
 }
 
-/// The offset at which a consumer starts when it has no position.
+/// The rule by which a consumer chooses its offset in a partition, either when it has no valid position
+/// (`auto.offset.reset`) or when it seeks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OffsetReset {
@@ -83,7 +84,8 @@ pub enum OffsetReset {
     Latest,
     /// The consumer fails instead of choosing an offset (`auto.offset.reset=none`).
     None,
-    /// The first record that is at most this many milliseconds old (KIP-1106).
+    /// Starts at the first record that is at most this many milliseconds old (`auto.offset.reset=by_duration`,
+    /// KIP-1106).
     ByDuration(u64),
     /// Starts at this offset, or at the earliest offset if this one is out of range.
     Offset(i64),

@@ -70,8 +70,8 @@ impl EncodeError {
 pub trait Value: Sized {
     const KIND: &'static Kind;
 
-    /// Returns the fewest bytes that a value of this type takes on the wire. The decoder uses it to reject an array
-    /// count that cannot fit in the remaining input.
+    /// Returns the minimum encoded size in bytes of a value of this type in `format`. The decoder uses it to reject an
+    /// array whose declared number of elements cannot fit in the remaining input.
     fn min_size(format: Format) -> usize;
     fn read(reader: &mut Reader<'_>, format: Format) -> Result<Self, DecodeError>;
     fn write(&self, writer: &mut Writer, format: Format) -> Result<(), EncodeError>;
