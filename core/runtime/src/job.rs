@@ -9,8 +9,8 @@ use lab_storage::log::{
 };
 use serde::{Deserialize, Serialize};
 
-/// A long computation that a state machine hands to its driver so that it does not block. The native driver runs it on
-/// a thread pool. The simulator runs it on its own thread and delivers the result after a simulated delay.
+/// A long computation that a state machine hands to its driver to avoid blocking. The native driver runs it on a thread
+/// pool. The simulator runs it synchronously and delivers the result after a simulated delay.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Job {
     /// Decompresses each batch, validates its records as `LogValidator` does, and recompresses them if the topic config
