@@ -45,7 +45,8 @@ pub fn missing(address: &str) -> Vec<&'static str> {
     LIST.iter().map(|entry| entry.name).filter(|known| names.contains(*known) && !is_loaded(known)).collect()
 }
 
-/// Downloads the files of these lessons. A failed download is reported when the lesson is opened.
+/// Downloads and registers the lessons listed in `names`, skipping those that are already loaded. Failures are ignored
+/// here; the user sees an error when opening such a lesson.
 pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     let files = files();
     for name in names.into_iter().filter(|name| !is_loaded(name)) {

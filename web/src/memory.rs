@@ -230,8 +230,8 @@ impl Memory {
     }
 }
 
-/// Whether the browser storage event `changed` means that another tab has moved on in the lesson or interview that this
-/// tab shows. `address` is this tab's URL fragment.
+/// Whether another browser tab has changed the saved position of the lesson, or the state of the interview, that this
+/// tab shows. `changed` is the browser's storage event, and `address` is this tab's URL fragment.
 pub fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {

@@ -24,9 +24,10 @@ pub(super) const FRAME_MS: f64 = 30.0;
 /// `FRAME_MS`, because frequent rendering would otherwise take most of the time.
 pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
-/// The target of a fast-forward: a condition, a time, or whichever comes first.
+/// The point at which a fast-forward stops: either a fixed time, or a condition to wait for with a deadline.
 pub(super) struct RunTarget {
-    /// The condition to wait for, or `None` to run until the time `last`.
+    /// The condition that ends the fast-forward. If it is `None`, the simulation runs until the time in the `last`
+    /// field.
     condition: Option<Expr>,
     variables: Variables,
     evidence: Evidence,

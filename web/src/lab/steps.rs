@@ -8,8 +8,8 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::course::Course;
 use crate::backend::Backend;
 
-/// How long playback continues after a lesson step's goal is met, in simulated time: (if no message is in flight, if
-/// one is).
+/// The simulated time, in milliseconds, for which playback continues after a lesson step's goal is met. The first value
+/// applies if no message is in flight in the diagram, and the second if one is.
 const SETTLE_MS: (u64, u64) = (30, 200);
 
 /// The learner's progress through a lesson's steps, and the execution state of the current step's script.
@@ -19,8 +19,8 @@ pub(super) struct Stepper {
     completed: usize,
     /// Whether the current step's action has been started.
     has_started: bool,
-    /// The script lines of the current lesson step that have not run yet. If the first is a timed wait, `wait_until` is
-    /// its end time.
+    /// The lines of the current lesson step's script that have not run yet. While the first line is a timed wait, the
+    /// `wait_until` field holds the time at which that wait ends.
     queue: VecDeque<String>,
     wait_until: Option<Time>,
     /// The time at which the current step's goal was met.
@@ -30,9 +30,9 @@ pub(super) struct Stepper {
 }
 
 impl Stepper {
-    /// Creates the step state for a lesson that resumes at index `step`. `is_fresh` means that the learner has not
-    /// acted yet, so `now` is recorded as the step's start. Otherwise the start is unknown, and the step cannot be
-    /// replayed.
+    /// Creates the step state for a lesson that resumes at the step with index `step`. Pass `is_fresh` as true if the
+    /// learner has not acted yet: `now` is then recorded as the step's start time. Otherwise the start time is unknown,
+    /// so the learner cannot rewind to retry the step.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -128,8 +128,9 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Marks the current lesson step as completed if its goal is met. Returns whether this call did so. While
-    /// `is_playing`, completion is delayed by `SETTLE_MS`, which is longer if a message is in flight (`is_flying`).
+    /// Marks the current lesson step as completed if its goal is met and its script has finished. Returns `true` only
+    /// from the call that completes the step. If `is_playing` is true, completion first waits for the delay in
+    /// `SETTLE_MS`. `is_flying` says that a message is in flight, which selects the longer delay.
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();

@@ -13,8 +13,8 @@ use crate::{
     scene::Subject,
 };
 
-/// The maximum simulated time that the page skips so that a Kafka tool started in the console can finish, if playback
-/// is paused. During playback, the limit is `TOOL_WAIT_PLAYING_MS`.
+/// The maximum simulated time by which the page skips ahead, while playback is paused, to let a Kafka CLI tool in the
+/// console finish. `TOOL_WAIT_PLAYING_MS` is the limit during playback.
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
 
@@ -24,8 +24,8 @@ pub(super) struct Playback {
     speed: f64,
     /// The time until which playback is slowed down after an action or a notable event.
     attention_until: Time,
-    /// The last time that the cluster counted as active, for example through a non-background event or a press of Play.
-    /// Playback pauses itself once the cluster has been idle for long enough, and records that time in `idle_at`.
+    /// The time of the latest activity, such as a non-background event or a press of Play. Playback pauses itself if
+    /// the cluster stays idle for long enough after this time. The `idle_at` field holds the time of that pause.
     busy_at: Time,
     idle_at: Option<Time>,
     /// Whether playback is running only to let a CLI tool finish. Set when a tool is started while playback is paused.
@@ -69,7 +69,8 @@ impl Playback {
         self.playing = false;
     }
 
-    /// Handles a press of Play (`playing` is true) or Pause. Either cancels a fast-forward and the wait for a CLI tool.
+    /// Handles a press of the Play button if `playing` is true, or of the Pause button if it is false. Both cancel any
+    /// fast-forward, and stop playback from pausing itself when a CLI tool finishes.
     pub fn press(&mut self, playing: bool, now: Time) {
         (self.playing, self.for_tool, self.target) = (playing, false, None);
         self.note_activity(now);
@@ -147,8 +148,9 @@ impl Playback {
         self.attention_until = at.plus_ms(pace::ATTENTION_MS);
     }
 
-    /// Returns the playback speed of a lesson's diagram, relative to real time, while none of its messages is in
-    /// flight. `step_speed` is the lesson step's multiplier. Always 1 for a live cluster.
+    /// Returns the playback speed that applies while a lesson's diagram shows no message in flight, as simulated time
+    /// divided by real time. It is the user's speed setting times `step_speed`, the lesson step's multiplier. Returns 1
+    /// for a live cluster.
     pub fn waiting_speed(&self, backend: &Backend, step_speed: f64) -> f64 {
         if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
     }
@@ -173,8 +175,9 @@ impl Playback {
         pace.advance(backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
     }
 
-    /// Adjusts playback to the `new` events of one animation frame. Slows down after a notable event, and pauses if the
-    /// cluster is idle or the awaited CLI tool has finished.
+    /// Updates playback after an animation frame. `new` holds the events that occurred during the frame. Slows down
+    /// after a notable event. Pauses if the cluster is idle, or if playback was running only for a CLI tool that has
+    /// now finished.
     pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
         // Retries repeat for seconds, so they are marked on the timeline but do not slow down playback.
         let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });

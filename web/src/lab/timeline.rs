@@ -11,7 +11,8 @@ use crate::{
 /// How long before the end of the cluster's startup the timeline begins, in microseconds of simulated time. This lets
 /// the user rewind to before an action that they took as soon as the page opened.
 const BEFORE_US: u64 = 1_000_000;
-/// The maximum number of events with no visible effect that one press of the next or previous event control skips.
+/// The maximum number of steps that one press of the next or previous event control takes while searching for an event
+/// with a visible effect.
 const MAX_SKIPPED_INSTANTS: usize = 100;
 /// The number of latest events that single-stepping examines to decide whether anything visible happened at the new
 /// playback position.

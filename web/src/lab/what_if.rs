@@ -23,7 +23,8 @@ impl WhatIf {
         self.run
     }
 
-    /// Whether playing from `from` to `to` has reached the end of the run.
+    /// Whether the what-if run's end time is later than `from` and no later than `to`, so that playback reached it in
+    /// that interval.
     pub fn ends_between(&self, from: Time, to: Time) -> bool {
         from < self.ends_at && self.ends_at <= to
     }

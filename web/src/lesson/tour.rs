@@ -118,8 +118,9 @@ fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Performs the tour step with index `step` on the user's behalf. `live` is whether the cluster is a real one. `back`
-/// matters only for the Rewind step: if set, the user has already rewound, so broker 1 is stopped instead.
+/// Performs the tour step with index `step` for the user. `live` is whether the cluster is real rather than simulated.
+/// `back` is whether the user has already rewound. If so, the tour's Rewind step shuts down broker 1 instead of
+/// rewinding.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

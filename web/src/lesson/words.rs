@@ -9,8 +9,8 @@ use yew::prelude::*;
 
 const WORD_JOINER: char = '\u{2060}';
 
-/// Renders a paragraph of lesson text, whose variables are already substituted, with links for glossary terms. `known`
-/// lists the terms that were linked earlier and are skipped.
+/// Renders a paragraph of lesson text as HTML, with links for glossary terms. Variables in `text` must already be
+/// substituted. `known` lists the terms that have been linked already, which are not linked again.
 pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
     let pieces = inline(text).into_iter().map(|piece| match piece {
         Inline::Plain(text) | Inline::Tie { text, .. } => linked(&text, known),

@@ -28,7 +28,9 @@ impl Memory {
         serde_json::to_string_pretty(&file).expect("progress serializes to JSON")
     }
 
-    /// Parses an exported file. Returns the progress in it, and the entries that are unreadable or exceed the limits.
+    /// Parses the `text` of an exported progress file. Returns the learner's progress and the entries that were skipped
+    /// as unreadable or too large. Returns an error if it is not a progress file, has another format version, or has
+    /// only unreadable entries.
     pub fn from_file(text: &str) -> Result<(Self, Vec<Unreadable>), String> {
         let text = text.trim_start_matches('\u{feff}');
         let mark: Mark =
@@ -50,7 +52,8 @@ impl Memory {
         Ok((memory, unreadable))
     }
 
-    /// Merges a file's progress into this browser's, and returns a summary of the result.
+    /// Merges an exported progress file, given as its `text`, into the progress stored in this browser. Returns a
+    /// summary for the user, or the reason why the file cannot be imported.
     pub fn import(text: &str) -> Result<String, String> {
         let (file, unreadable) = Self::from_file(text)?;
         let mut memory = Self::load();

@@ -71,8 +71,9 @@ impl Reader {
         value
     }
 
-    /// Parses the JSON `text` as a struct, using the default for each field that is unreadable or fails `is_valid`. If
-    /// any field does, also records the text as unreadable under `path`.
+    /// Parses the JSON object in `text` as a struct, using the default for each field that is unparsable or fails
+    /// `is_valid`. If any field is invalid, also records the whole text as an unreadable entry at the JSON path `path`.
+    /// Returns `None` if `text` is not a JSON object.
     fn fields<T: DeserializeOwned>(&mut self, path: &str, text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
         self.whole(path, text, is_valid).or_else(|| salvage(text, is_valid))
     }
