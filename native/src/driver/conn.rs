@@ -116,10 +116,12 @@ impl Conn {
         }
     }
 
-    /// Describes a frame on this connection for the callback that observes network traffic (`Tap`).
+    /// Builds the description of a frame on this connection that is passed to the callback that observes network
+    /// traffic (`Tap`).
     ///
-    /// `sent` is false for a received frame. `len` is the frame's full length, and `head` is its first in-memory
-    /// buffer. `bytes(n)` returns up to its first `n` bytes.
+    /// `sent` is false for a received frame, and `at` is the time of sending or receipt. `len` is the frame's full
+    /// length, and `head` is its first in-memory buffer. Calling `bytes(n)` returns up to the first `n` bytes of the
+    /// frame.
     pub(super) fn passing<'a>(
         &'a self,
         sent: bool,
@@ -201,8 +203,8 @@ impl Conn {
         self.changed.notify_one();
     }
 
-    /// Records which node is at the other end of this connection, and applies any network faults that `links` has for
-    /// that node.
+    /// Records the ID of the node at the other end of this connection, or `None` if it is unknown. From now on, the
+    /// injected network faults that `links` has for that node apply to the connection.
     pub(super) fn identify(&self, peer: Option<NodeId>, links: &Links) {
         self.peer.set(peer);
         self.link.set(links.state(peer));
@@ -231,7 +233,10 @@ impl Conn {
         !self.has_output() && self.congested.replace(false)
     }
 
-    /// Writes as much as the socket accepts. `files` is used to detect slices whose file was truncated.
+    /// Writes queued output to the socket without blocking, and returns whether output remains and why.
+    ///
+    /// Fails if the write fails, or if a file whose bytes are queued has been truncated. `files` is the disk on which
+    /// truncation is checked.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();
@@ -274,7 +279,7 @@ impl Conn {
         }
     }
 
-    /// Removes `n` written bytes from the queue.
+    /// Removes the first `n` bytes from the output `queue`, after they have been written to the socket.
     fn advance(&self, queue: &mut VecDeque<Piece>, mut n: usize) {
         while n > 0 {
             let whole = match queue.front_mut().expect("only what was queued is written") {
@@ -321,7 +326,8 @@ fn write_memory(stream: &TcpStream, queue: &VecDeque<Piece>) -> io::Result<usize
     stream.try_write_vectored(&slices[..count])
 }
 
-/// Sends from the page cache to the socket with zero copy.
+/// Sends up to `len` bytes of `file`, starting at `position`, to the socket with zero copy (`sendfile`). Returns the
+/// number of bytes sent.
 #[cfg(target_os = "linux")]
 fn send_file(stream: &TcpStream, file: &File, position: u64, len: usize) -> io::Result<usize> {
     stream.try_io(Interest::WRITABLE, || {

@@ -10,11 +10,11 @@ use lab_core::{
 
 /// A disk that also supports zero-copy sends from its files, and syncs on another thread.
 pub trait Files: Disk {
-    /// Returns a handle to the file that holds a slice, or `None` if the file is closed. The handle stays readable even
-    /// if the file is deleted.
+    /// Returns the open file that contains the byte range `slice`, for a zero-copy send. The handle stays readable even
+    /// if the file is deleted. Returns `None` if the file is closed, or was truncated since the slice was created.
     fn pin(&self, slice: &FileSlice) -> Option<Arc<File>>;
 
-    /// Reads a slice. Fails if the file was truncated since the slice was taken.
+    /// Reads the byte range `slice` of a file into memory. Fails if the file was truncated since the slice was created.
     fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes>;
 
     /// Returns a closure that makes `target` durable. It blocks, so the driver runs it on another thread.

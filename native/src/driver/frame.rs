@@ -46,8 +46,8 @@ impl FrameBuffer {
         Ok(Some(self.bytes.split_to(len).freeze()))
     }
 
-    /// Returns the buffer to read into, with capacity for the rest of the current frame, or for part of it if it is
-    /// large.
+    /// Returns the buffer that the next socket read should append to. First reserves space for the rest of the current
+    /// frame. For a large frame, the space is reserved in steps as its bytes arrive.
     pub fn read_buffer(&mut self) -> &mut BytesMut {
         let have = self.bytes.len();
         let missing = match self.announced() {
@@ -59,7 +59,8 @@ impl FrameBuffer {
         &mut self.bytes
     }
 
-    /// Releases a large empty buffer. Called when no more data is available.
+    /// Frees the receive buffer's memory if the buffer is empty and its capacity exceeds `KEEP`. Called when the socket
+    /// has no more data.
     pub fn shrink_if_empty(&mut self) {
         if self.bytes.is_empty() && self.bytes.capacity() > KEEP {
             self.bytes = BytesMut::new();

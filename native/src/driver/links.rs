@@ -8,8 +8,8 @@ use std::{collections::BTreeMap, time::Duration};
 use lab_core::id::{Endpoint, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The injected network faults (cut or delayed links) that a node applies, with the node ID behind each address that it
-/// may connect to.
+/// The table of injected network faults (cut or delayed links) that is given to a node. `endpoints` maps addresses to
+/// node IDs, so that the node can tell which faults apply to a connection that it opens.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTable {
     pub faults: Vec<LinkFault>,

@@ -52,7 +52,7 @@ pub use crate::deprecated::driver::*;
 
 /// The maximum number of buffered trace events. Further events are dropped, and the live page shows the loss.
 const TRACED_MAX: usize = 10_000;
-/// The listen backlog.
+/// The maximum number of connections that the kernel queues on a listening socket before they are accepted.
 const BACKLOG: u32 = 1024;
 /// The interval between checks for idle connections.
 const SWEEP: Duration = Duration::from_secs(1);
@@ -93,7 +93,8 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// Returns the sum of both sets of counters, for a process that runs two drivers.
+    /// Returns the field-by-field sum of `self` and `other`. Used to total the I/O of a broker and a controller that
+    /// run in one process.
     #[must_use]
     pub fn plus(self, other: Self) -> Self {
         Self {
@@ -135,8 +136,8 @@ pub struct TappedFrame<'a> {
     /// The start of the frame, without its length prefix, as far as it is available in one memory buffer. A sent frame
     /// may continue in further buffers or file ranges.
     pub head: &'a [u8],
-    /// Returns the frame's bytes, up to the given length. May read files, so request only as many bytes as will be
-    /// shown.
+    /// A function that returns the first `n` bytes of the frame, or the whole frame if it is shorter. It may read
+    /// files, so request only as many bytes as will be shown.
     pub bytes: &'a dyn Fn(usize) -> Bytes,
 }
 
@@ -155,7 +156,8 @@ struct State<M, D> {
     links: Links,
     peers: Peers,
     accepted: u64,
-    /// Bound ports that refuse connections until the state machine emits [`Output::Listen`].
+    /// The server sockets that are bound but not listening yet, each with the Kafka listener that it serves. They start
+    /// listening when the state machine emits [`Output::Listen`].
     ports: Vec<(TcpSocket, Acceptor)>,
     listening: bool,
     /// The connections on which the current input caused output to be queued. They are flushed once all outputs are
@@ -562,7 +564,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 }
 
-/// Applies `change` to a connection. Outputs for a connection that is already closed are ignored.
+/// Looks up the connection with ID `conn` in `conns`, and calls `change` on it. Does nothing if the connection is
+/// already closed.
 fn with(conns: &HashMap<ConnId, Rc<Conn>>, conn: ConnId, change: impl FnOnce(&Conn)) {
     if let Some(conn) = conns.get(&conn) {
         change(conn);

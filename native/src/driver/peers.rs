@@ -26,7 +26,8 @@ const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Peers {
-    /// Whether to log unreachable peers. True for a server until it is asked to stop.
+    /// Whether warnings about unreachable peers are logged. It is always false in a client. In a broker or controller
+    /// it is true until shutdown begins.
     pub(super) logging: bool,
     started: Instant,
     /// The address and reachability of each controller or broker to which this node has opened a connection, by node
@@ -48,7 +49,8 @@ impl Peers {
         Self { logging: false, started: Instant::now(), known: HashMap::new() }
     }
 
-    /// Records the address of the node that an outbound connection leads to.
+    /// Records the remote address of `conn` as the address of its peer node. Does nothing for an inbound connection, or
+    /// if the peer's node ID is unknown.
     pub(super) fn identified(&mut self, conn: &Conn) {
         if let Some(id) = conn.peer.get().filter(|_| !conn.accepted) {
             self.known.entry(id).or_default().address.clone_from(&conn.remote);
@@ -59,13 +61,14 @@ impl Peers {
         self.known.get(&id).map(|peer| peer.address.clone())
     }
 
-    /// Handles a connection attempt that failed with an operating system error.
+    /// Marks the peer of `conn` as unreachable, because connecting to it failed with `error`. This may log a
+    /// rate-limited warning.
     pub(super) fn connect_failed(&mut self, conn: &Conn, error: &io::Error) {
         self.failed(conn, &error.to_string(), error.kind() == io::ErrorKind::ConnectionRefused);
     }
 
-    /// Handles the state machine closing an outbound connection. If it had waited at least a second to connect or for a
-    /// response, the peer is treated as unreachable.
+    /// Checks for a timeout when the state machine closes the outbound connection `conn`. If the connection had been
+    /// waiting at least a second to connect or for a response, its peer is marked as unreachable.
     pub(super) fn abandoned(&mut self, conn: &Conn) {
         let Some(waited) = conn.waiting_since.get().map(|since| since.elapsed()) else { return };
         if waited >= TIMEOUT_MIN {
@@ -115,7 +118,7 @@ impl Peers {
     }
 }
 
-/// Returns the prefix of every warning about an unreachable peer.
+/// Returns the text `cannot reach node ID at ADDRESS: `, which starts every warning about the unreachable node `id`.
 fn unreachable(id: NodeId, conn: &Conn) -> String {
     format!("cannot reach node {id} at {}: ", conn.remote)
 }

@@ -22,7 +22,7 @@ use super::{
     throttle,
 };
 
-/// The time allowed for sending queued output after a close.
+/// The time that a connection may keep sending its queued output after the state machine has asked to close it.
 const LINGER: Duration = Duration::from_secs(5);
 /// The number of frames after which a connection yields, so that one busy client cannot starve the others.
 const FRAMES_TURN: usize = 64;
@@ -37,7 +37,8 @@ pub(crate) enum Acceptor {
     Named(String),
 }
 
-/// Binds a port without listening on it yet, so connections are refused.
+/// Creates a socket bound to `address` that is not listening yet. Connections to it are refused until the caller starts
+/// listening.
 pub fn take(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     // Connections of a previous process may still be in TIME_WAIT.
@@ -110,7 +111,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Runs an established connection until it closes.
+    /// Notifies the state machine of a newly established connection, then reads and writes its frames until it closes.
+    /// `acceptor` identifies the listener that accepted the connection, and is `None` for an outbound one.
     async fn run_connection(&self, conn: Rc<Conn>, stream: TcpStream, acceptor: Option<Acceptor>) {
         if let Err(error) = stream.set_nodelay(true) {
             debug!(remote = conn.remote, "cannot set TCP_NODELAY: {error}");

@@ -28,7 +28,7 @@ use crate::{supervisor::Handle, terminal::Terminal};
 
 /// The time limit for sending a WebSocket message. A browser that accepts no data for this long is disconnected.
 const SEND_TIMEOUT: Duration = Duration::from_secs(10);
-/// The maximum number of responses that can be queued for one browser's WebSocket.
+/// The capacity of the queue of responses that are waiting to be sent to one browser over its WebSocket.
 const ACTIONS: usize = 32;
 
 #[derive(Deserialize)]
@@ -109,8 +109,9 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
 
 /// Handles one JSON message, `text`, that the web page sent over the WebSocket.
 ///
-/// Returns the response if it is ready immediately. Otherwise returns `None` and sends the response through `done`
-/// later. If the message is a line typed into the page's terminal, that command's output is sent through `tell`.
+/// Returns the response if it is ready immediately. Otherwise returns `None`, and the response is sent later on the
+/// `done` channel. If the message is a command typed into the page's terminal, the command's output is sent on the
+/// `tell` channel.
 fn handle_message(
     text: &str,
     cluster: &Handle,

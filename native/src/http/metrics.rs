@@ -55,7 +55,8 @@ pub(super) async fn handle(State(server): State<Server>) -> Response {
     response(&figures)
 }
 
-/// Renders the metrics in Prometheus' text format.
+/// Builds the HTTP response for `/metrics`: the metrics of `nodes` in the OpenMetrics text format that Prometheus
+/// reads.
 pub fn response(nodes: &[NodeMetrics]) -> Response {
     let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     ([(header::CONTENT_TYPE, content_type)], text(nodes)).into_response()
@@ -63,7 +64,8 @@ pub fn response(nodes: &[NodeMetrics]) -> Response {
 
 type Row<T> = (&'static str, &'static str, fn(&Report) -> Option<T>);
 
-/// The name, help text and accessor of each gauge.
+/// The Prometheus gauges. Each has a name, a help text, and a function that reads its value from a node's report, or
+/// returns `None` if the gauge does not apply to that node.
 const GAUGES: &[Row<i64>] = &[
     ("process_resident_memory_bytes", "Resident memory of the process", |r| Some(r.rss_bytes as i64)),
     ("kafka_server_socketserver_connections", "Open connections", |r| Some(r.counters.connections as i64)),
@@ -117,7 +119,8 @@ const GAUGES: &[Row<i64>] = &[
     }),
 ];
 
-/// The name, help text and accessor of each counter. Prometheus appends `_total` to the name.
+/// The Prometheus counters. Each has a name, a help text, and a function that reads its value from a node's report, or
+/// returns `None` if the counter does not apply to that node. The encoder appends `_total` to each name.
 const COUNTERS: &[Row<u64>] = &[
     ("kafka_server_socketserver_bytesin", "Bytes read from connections", |r| Some(r.counters.bytes_in)),
     ("kafka_server_socketserver_bytesout", "Bytes written to connections", |r| Some(r.counters.bytes_out)),
