@@ -5,9 +5,9 @@ use lab_protocol::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, 
 use super::{Continuation, Env, Part, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 
 impl Shard {
-    /// Deletes those of `groups` that are empty, with their offsets. All of them must belong to this
-    /// `__consumer_offsets` partition. `gather` is the id of the pending DeleteGroups response that collects the
-    /// results.
+    /// Deletes each group in `groups` that has no members, together with its offsets. All of the groups must belong to
+    /// this `__consumer_offsets` partition. Once the write completes, the per-group results are added to the pending
+    /// DeleteGroups response whose id is `gather`.
     pub(super) fn delete_groups(&mut self, env: &mut Env, groups: Vec<String>, gather: u64) {
         let mut records = Vec::new();
         let results = groups.into_iter().map(|group_id| {

@@ -22,8 +22,8 @@ use super::MarkerPart;
 #[derive(Clone, Debug)]
 pub enum Effect {
     Answer(Reply, GroupResponse),
-    /// Partial results for a DeleteGroups or OffsetFetch request that covers several groups. The `u64` identifies the
-    /// pending response to add them to.
+    /// The results for some of the groups in a DeleteGroups or OffsetFetch request. The `u64` is the id of the pending
+    /// response that collects the results for all of the request's groups.
     Gathered(u64, Part),
     /// The result of writing a transaction marker to a `__consumer_offsets` partition.
     Marked(MarkerPart, Result<(), ErrorCode>),
@@ -50,10 +50,11 @@ pub enum Continuation {
     Nothing,
     /// Send the response. If the write failed, first convert it to an error response.
     Answer(Reply, GroupResponse),
-    /// Remove `group` from memory if the write failed. Used for the first record of a group that a JoinGroup request
-    /// has just created.
+    /// Remove the newly created `group` from memory if the write of its first record failed. Nothing is done on
+    /// success.
     NewGroup { group: String },
-    /// Distribute the leader's assignment to the members.
+    /// Send each member its partition assignment in the SyncGroup response. If the write of the assignment failed,
+    /// start a new rebalance instead.
     Assignment { group: String, generation: i32, assignments: BTreeMap<String, Bytes> },
     /// Respond to the JoinGroup request of a static member that rejoined under a new member id without a rebalance
     /// (KIP-345).

@@ -35,11 +35,12 @@ pub enum Gathered {
 }
 
 impl GroupCoordinator {
-    /// Handles OffsetFetch for one or more groups. `may` returns whether the client is authorized to describe a group
-    /// or topic.
+    /// Handles OffsetFetch for one or more groups. The callback `may` checks whether the client is authorized to
+    /// describe a group or topic.
     ///
-    /// If `stable` is set, the latest written offsets are read, and the response waits until they are replicated. A
-    /// partition with an offset in an open transaction then gets `UNSTABLE_OFFSET_COMMIT`.
+    /// `stable` is the request's `require_stable` flag. If it is set, the response has the most recently written
+    /// offsets and waits until they are replicated. A partition with an offset commit in an open transaction then gets
+    /// `UNSTABLE_OFFSET_COMMIT`.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -124,9 +125,9 @@ impl GroupCoordinator {
         self.last_gather
     }
 
-    /// Adds `part`, the results for some groups, to the pending multi-group response `id`. Returns the combined result
-    /// in request order once every group has a result, and `None` until then. `cause` is the trace event recorded as
-    /// the cause of the response.
+    /// Adds the results for some groups (`part`) to the pending DeleteGroups or OffsetFetch response with the given
+    /// `id`. Once every requested group has a result, returns them all in request order. Until then, returns `None`.
+    /// `cause` is the trace event to record as the cause of the response.
     pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
         let gather = self.gathers.get_mut(&id)?;
         gather.parts.push(part);

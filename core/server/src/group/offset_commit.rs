@@ -22,9 +22,10 @@ use super::{
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 9;
 
 impl Shard {
-    /// Handles OffsetCommit: writes the offsets to the log and responds once they are replicated. `response` is
-    /// prefilled with the request's partitions in the same order, and those that already have an error are not
-    /// committed.
+    /// Handles OffsetCommit: writes the offsets to the log and responds once they are replicated.
+    ///
+    /// The caller passes a `response` with one entry per requested partition, in request order. A partition whose entry
+    /// already has an error is skipped.
     pub(super) fn offset_commit(
         &mut self,
         env: &mut Env,

@@ -12,9 +12,11 @@ use lab_runtime::reply::Reply;
 use super::{Continuation, Env, classic::State, record::GroupRecord, shard::Shard};
 
 impl Shard {
-    /// Handles OffsetDelete: deletes the group's committed offsets, except for topics that it still subscribes to.
-    /// `response` is prefilled with the request's partitions in the same order, and those that already have an error
-    /// are skipped.
+    /// Handles OffsetDelete: deletes the group's committed offsets for the requested partitions, except in topics that
+    /// the group still subscribes to.
+    ///
+    /// The caller passes a `response` with one entry per requested partition, in request order. A partition whose entry
+    /// already has an error is skipped.
     pub(super) fn offset_delete(
         &mut self,
         env: &mut Env,

@@ -137,7 +137,8 @@ impl Offsets {
         !self.pending.is_empty()
     }
 
-    /// Returns a group's offsets: the latest written if `latest` is set, otherwise only the replicated ones.
+    /// Returns the offset that `group` has committed for each partition. If `latest` is true, this includes offset
+    /// commits that are in the log but not yet replicated to all in-sync replicas.
     pub fn of(&self, group: &str, latest: bool) -> impl Iterator<Item = (&TopicPartition, &OffsetAndMetadata)> {
         if latest { &self.latest } else { &self.committed }.get(group).into_iter().flatten()
     }

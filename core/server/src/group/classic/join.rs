@@ -35,8 +35,8 @@ impl ClassicGroup {
         }
     }
 
-    /// Whether `group.max.size` allows this member (KIP-389). During a rebalance, only members that have rejoined
-    /// count.
+    /// Whether the member may join without exceeding `group.max.size` (KIP-389). While the group waits for members to
+    /// rejoin, only those that have rejoined count toward the limit.
     fn accepts(&self, env: &Env, member_id: &str) -> bool {
         let max = usize::try_from(env.config.group_max_size).unwrap_or(usize::MAX);
         match self.state {
@@ -145,9 +145,9 @@ impl ClassicGroup {
         self.fail_join_on_error(env, &request.member_id, begun);
     }
 
-    /// Fails the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if the new generation could not start, which
-    /// `begun` reports as `Err`. The member still counts as having joined the rebalance. Does nothing if `begun` is
-    /// `Ok`.
+    /// Sends UNKNOWN_SERVER_ERROR in response to the member's pending JoinGroup if `begun` is an error. `begun` is the
+    /// result of trying to start the next generation, which fails on a malformed subscription. The member still counts
+    /// as having joined the rebalance.
     fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
@@ -238,7 +238,9 @@ impl ClassicGroup {
         rejoin
     }
 
-    /// Completes a static member's rejoin once its new id is persisted, or rolls it back if the write failed.
+    /// Responds to the JoinGroup of a static member that rejoined under a new member id, once the write of that id to
+    /// the log has finished. If `result` is an error, restores the member's old id and settings from `rejoin`, and
+    /// responds with that error.
     pub(in crate::group) fn static_rejoined(
         &mut self,
         env: &mut Env,

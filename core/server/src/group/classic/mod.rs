@@ -189,8 +189,8 @@ impl ClassicGroup {
         removed
     }
 
-    /// Replaces a leader that has not rejoined with a member that has. Returns whether the group now has a leader that
-    /// has rejoined (`maybeElectNewJoinedLeader`).
+    /// Ensures that the group leader is a member that has rejoined in the current rebalance, replacing the leader if
+    /// necessary (`maybeElectNewJoinedLeader`). Returns `false` if the group has no leader or no member has rejoined.
     pub(super) fn elect_joined_leader(&mut self) -> bool {
         let Some(leader) = &self.leader else { return false };
         if self.members.get(leader).is_some_and(Member::is_awaiting_join) {
@@ -239,9 +239,9 @@ impl ClassicGroup {
 
     /// Returns the protocols (assignors) that every member supports.
     ///
-    /// As in Kafka, a protocol qualifies if it is listed exactly as many times as there are members, so a duplicate
-    /// entry can exclude it. If no protocol qualifies, Kafka fails and never responds. This function instead returns
-    /// those that every member lists at least once.
+    /// As in Kafka, a protocol qualifies if its count across all members' lists equals the number of members. A member
+    /// that lists a protocol twice can therefore disqualify it. If that leaves none, Kafka never responds, whereas this
+    /// function falls back to the protocols that every member lists at least once.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =

@@ -267,7 +267,9 @@ impl ClassicGroup {
         self.trace_left(env, member_id, why);
     }
 
-    /// Handles the expiry of a member's session (`expireClassicGroupMemberHeartbeat`).
+    /// Removes a member whose session has expired, then starts a rebalance or advances the one in progress
+    /// (`expireClassicGroupMemberHeartbeat`). An established member that is waiting for a JoinGroup or SyncGroup
+    /// response is not removed.
     pub(in crate::group) fn session_timed_out(
         &mut self,
         env: &mut Env,
