@@ -2,7 +2,8 @@
 
 use lab_protocol::{config::NodeConfig, wire::batch::Compression};
 
-/// Settings of one log, by Kafka's topic-level names. A change takes effect at the next append, roll or check.
+/// The settings of one partition log, mostly named after Kafka's topic configs. A change takes effect when the setting
+/// is next used, such as at the next append, segment roll or retention check.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LogConfig {
     pub segment_bytes: u32,
@@ -23,7 +24,8 @@ pub struct LogConfig {
     pub producer_id_expiration_ms: u64,
     /// Whether the log is compacted, retaining the latest value of each key. Records must have keys.
     pub compacted: bool,
-    /// Minimum dirty ratio at which the log is cleaned, from 0 to 1.
+    /// `min.cleanable.dirty.ratio`: the fraction of the log's bytes, from 0 to 1, that may be uncompacted before
+    /// compaction starts.
     pub min_cleanable_dirty_ratio: f64,
     /// Minimum age of a record before it can be compacted.
     pub min_compaction_lag_ms: u64,

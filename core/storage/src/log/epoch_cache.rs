@@ -45,7 +45,8 @@ impl EpochCache {
         Ok(())
     }
 
-    /// Loads the checkpoint file. Returns `false` if it is missing or unreadable.
+    /// Loads the cache's entries from the `leader-epoch-checkpoint` file, and returns whether that succeeded. If the
+    /// file is missing or corrupt, the cache is unchanged.
     pub(super) fn load(&mut self, disk: &dyn Disk) -> bool {
         let Ok(bytes) = disk.read(&self.path) else { return false };
         match parse(&bytes) {
@@ -101,11 +102,11 @@ impl EpochCache {
         if self.deferred { self.store(disk, self.entries.clone()) } else { Ok(()) }
     }
 
-    /// Applies `change` to the cache, tolerating a transient disk error such as a full disk. After such an error,
-    /// applies the change in memory only and writes the file before the next append.
+    /// Runs `change`, which updates the epoch cache and writes its checkpoint file. If the write fails with a transient
+    /// error, such as a full disk, runs `change` again in memory only. The file is then written before the next append.
     ///
-    /// `change` must affect only the epochs at the log end. The stale file is then harmless, because recovery drops
-    /// epochs that begin at or after the log end offset.
+    /// `change` must affect only the epochs at the log end. The outdated file is then harmless after a crash, because
+    /// recovery drops epochs that begin at or after the log end offset.
     fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
         match change(self) {
             Err(error) if error.is_transient() => {
@@ -118,8 +119,9 @@ impl EpochCache {
         }
     }
 
-    /// Corrects the cache after recovery finds a batch of `epoch` at `offset`. The file can be older or newer than the
-    /// log, so the log takes precedence.
+    /// Makes the cache agree with a batch that log recovery found at `offset`, written in leader epoch `epoch`. If the
+    /// cache has a different epoch there, removes the conflicting entries and records `epoch`. The log takes precedence
+    /// because, after a crash, the checkpoint file can be older or newer than it.
     pub(super) fn correct(&mut self, disk: &mut dyn Disk, epoch: i32, offset: i64) -> DiskResult<()> {
         if epoch < 0 || self.epoch_at(offset) == Some(epoch) {
             return Ok(());

@@ -78,7 +78,8 @@ impl AppendError {
     }
 }
 
-/// Builds one message for all of a batch's record errors (`LogValidator.processRecordErrors`).
+/// Returns the error message for a batch that was rejected because of invalid records. It lists the index and error of
+/// the first few (`LogValidator.processRecordErrors`).
 fn describe(bad: &BadRecords) -> String {
     let named = bad.records.iter().take(MAX_RECORDS_IN_MESSAGE);
     let named: Vec<String> = named.map(|(index, why)| format!("record {index}: {why}")).collect();
@@ -102,7 +103,8 @@ impl From<BatchError> for AppendError {
 /// The reason that a read failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ReadError {
-    /// `OFFSET_OUT_OF_RANGE` (1).
+    /// The requested offset is outside the log's offset range. The client receives `OFFSET_OUT_OF_RANGE` (error code
+    /// 1).
     #[error("offset {offset} is outside of {log_start_offset} to {log_end_offset}")]
     OffsetOutOfRange { offset: i64, log_start_offset: i64, log_end_offset: i64 },
     #[error(transparent)]

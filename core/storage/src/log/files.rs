@@ -8,14 +8,15 @@ pub(super) const LOG: &str = "log";
 pub(super) const OFFSET_INDEX: &str = "index";
 pub(super) const TIME_INDEX: &str = "timeindex";
 
-/// The index of aborted transactions, present only if there are any.
+/// The extension of a segment's index of aborted transactions. The file exists only if the segment has any.
 pub(super) const ABORTED: &str = "txnindex";
 
 /// The extension of a producer state snapshot, which holds the state as of the offset in its file name. A snapshot can
 /// exist without a segment at that offset, and vice versa.
 pub(super) const PRODUCER_SNAPSHOT: &str = "snapshot";
 
-/// The files that every segment has. The indexes can be rebuilt from the log file.
+/// The extensions of the files that every segment has: the log file and its two indexes. The indexes can be rebuilt
+/// from the log file.
 const ALL: [&str; 3] = [LOG, OFFSET_INDEX, TIME_INDEX];
 
 /// Returns a segment file's path. The offset is padded to 20 digits, so that names sort in offset order.
@@ -23,7 +24,7 @@ pub(super) fn path(dir: &str, base_offset: i64, kind: &str) -> String {
     format!("{dir}/{base_offset:020}.{kind}")
 }
 
-/// Removes those of a segment's files that exist.
+/// Removes the log and index files of the segment at `base_offset` from `dir`. Missing files are ignored.
 pub(super) fn remove(disk: &mut dyn Disk, dir: &str, base_offset: i64) -> DiskResult<()> {
     remove_as(disk, dir, base_offset, "")
 }

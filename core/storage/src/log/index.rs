@@ -5,7 +5,7 @@
 
 use crate::disk::{Disk, DiskResult, FileId};
 
-/// One entry of an index.
+/// A fixed-size entry of a segment's offset index or time index, with its encoding in the index file.
 pub(super) trait Entry: Copy + std::fmt::Debug {
     const LEN: usize;
     fn encode(&self, out: &mut Vec<u8>);
@@ -13,7 +13,7 @@ pub(super) trait Entry: Copy + std::fmt::Debug {
     fn decode(bytes: &[u8]) -> Self;
 }
 
-/// Number of entries buffered before they are written to the file.
+/// The number of index entries that are buffered in memory before they are written to the index file together.
 const PAGE: usize = 512;
 
 #[derive(Clone, Debug)]
@@ -69,7 +69,8 @@ impl<E: Entry> Index<E> {
         }
     }
 
-    /// Writes the buffered entries.
+    /// Appends the index entries that are buffered in memory to the index file, without syncing it. On failure they
+    /// stay buffered.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.pending.is_empty() {
             return Ok(());

@@ -28,7 +28,8 @@ pub struct Log {
     pub(super) epochs: EpochCache,
     pub(super) producers: ProducerStates,
     pub(super) doomed: Vec<DeletedSegment>,
-    /// Counts truncations, so that a flush started before a truncation is ignored when it completes.
+    /// The number of times that the log has been truncated since it was opened. A flush or compaction pass saves this
+    /// value when it starts, and is abandoned if the value changes.
     pub(super) truncations: u32,
     /// The topic id stored in `partition.metadata`. `None` if the log does not belong to a topic.
     pub(super) topic_id: Option<Uuid>,
@@ -159,8 +160,9 @@ impl Log {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
 
-    /// Starts verifying a transactional write: the broker asks the coordinator whether this partition is in the
-    /// producer's transaction (KIP-890). Returns a token to pass to [`Self::is_verified`] before appending.
+    /// Records that the broker is about to verify a transactional write, by asking the coordinator whether this
+    /// partition is in the producer's transaction (KIP-890). The caller sends that request. Returns a token to pass to
+    /// [`Self::is_verified`] before appending.
     ///
     /// `base_sequence` is the batch's first sequence number. `epoch_bump` says whether the producer bumps its epoch for
     /// each transaction.

@@ -36,7 +36,8 @@ impl Log {
         self.cleaned_to
     }
 
-    /// Restores the cleaner offset from the checkpoint after the log is opened.
+    /// Sets the offset up to which the log has been compacted, or `None` if it never was. Call it after opening the
+    /// log, with the value from `cleaner-offset-checkpoint`.
     pub fn set_cleaned_to(&mut self, offset: Option<i64>) {
         self.cleaned_to = offset;
     }

@@ -22,12 +22,13 @@ use crate::{
 #[derive(Clone, Debug)]
 pub(super) struct SegmentCopy {
     sources: Vec<Source>,
-    /// The index in `sources` of the segment being read. `position` is the byte position of that segment's next batch.
+    /// The index in `sources` of the segment that the log cleaner is currently copying from.
     at: usize,
     position: u64,
     into: Segment,
-    /// Each producer's state when this segment copy began, as producer id to (last offset of its last data batch, if
-    /// any; producer epoch). Used to recognize each producer's last batch, whose header compaction must retain.
+    /// Maps each producer id to a pair: the last offset of the producer's last data batch, if it has one, and its
+    /// producer epoch. The values are from when this segment copy began. They identify each producer's last batch,
+    /// whose header compaction must retain.
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
@@ -47,11 +48,11 @@ impl SegmentCopy {
         })
     }
 
-    /// Reads the next batches of the source segments, and decides for each whether to drop its records and whether to
-    /// keep its header. Returns `None` once all segments are read.
+    /// Reads the next batches of the segments being compacted. Returns each with two decisions: whether to drop all its
+    /// records, and whether to keep its header even if no record remains. Returns `None` once all segments are read.
     ///
-    /// `cleaned_to` is the end offset of the range being cleaned. `now_ms` is the current time, used to expire
-    /// transaction markers.
+    /// `transactions` tracks the transactions open at the read position, and is updated. `cleaned_to` is the end offset
+    /// of the range being cleaned. `now_ms` is the current time, used to expire transaction markers.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,

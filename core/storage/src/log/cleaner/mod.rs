@@ -51,10 +51,11 @@ const STEP_BYTES: usize = 1 << 20;
 /// can continue, or the end of the pass.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
-    /// Run this job and pass its result to [`Cleaning::handle_work_result`].
+    /// The caller must run this background job, and pass its result to [`Cleaning::handle_work_result`] before the next
+    /// step.
     Work(Work),
-    /// Sync these targets, then call [`Cleaning::synced`]. The old segments can be deleted only once the new one is
-    /// durable.
+    /// The cleaned segment is fully written. The caller must fsync these files, then call [`Cleaning::synced`]. The old
+    /// segments may be deleted only once the cleaned one is durable.
     Sync(Vec<SyncTarget>),
     Done,
     /// The log was truncated or lost a segment, so the pass was aborted and its unfinished segment discarded.
@@ -215,7 +216,8 @@ impl Cleaning {
         self.copying.take().map_or(Ok(()), |copying| copying.discard(log, disk))
     }
 
-    /// Whether the pass is still valid: the log was not truncated, and all remaining source segments still exist.
+    /// Whether this compaction pass can continue on `log`. It can if the log has not been truncated since the pass
+    /// started, and every segment that the pass still has to read is unchanged.
     fn is_valid_for(&self, log: &Log) -> bool {
         let to_come = self.groups.iter().flatten().flatten().chain(&self.unread);
         self.truncations == log.truncations

@@ -28,7 +28,8 @@ pub struct OffsetMap {
     offsets: BTreeMap<KeyHash, i64>,
     /// Maximum number of keys.
     keys_max: usize,
-    /// The last offset scanned. Later records are not in the map.
+    /// The highest log offset that this key-to-offset map covers, or -1 if it covers none yet. Records after it have
+    /// not been scanned, so compaction keeps them.
     latest_offset: i64,
 }
 

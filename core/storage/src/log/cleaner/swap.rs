@@ -52,9 +52,9 @@ impl Log {
         self.between(from, to).iter().map(Source::of).collect()
     }
 
-    /// Splits the segments that start before offset `to` into consecutive groups, each small enough to be compacted
-    /// into one segment (`Cleaner.groupSegmentsBySize`). `first_uncleanable_offset` is taken as the end offset of the
-    /// last segment.
+    /// Returns the segments that start before offset `to`, split into groups of consecutive segments. Each group is
+    /// small enough to be compacted into one segment (`Cleaner.groupSegmentsBySize`). `first_uncleanable_offset` serves
+    /// as the last segment's end offset, when checking that a group's offsets fit in one index.
     pub(super) fn groups(&self, to: i64, first_uncleanable_offset: i64) -> VecDeque<Vec<Source>> {
         let sources = self.sources(0, to);
         let mut groups: VecDeque<Vec<Source>> = VecDeque::new();

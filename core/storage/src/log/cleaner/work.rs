@@ -40,7 +40,7 @@ impl Work {
         worked.map_err(|error| error.to_string())
     }
 
-    /// Returns the number of bytes to process.
+    /// Returns the total size in bytes of the record batches that this compaction job reads.
     pub fn size(&self) -> usize {
         match self {
             Self::FindKeys { batches, .. } => batches.iter().flat_map(|(_, batch)| batch).map(|b| b.bytes.len()).sum(),
@@ -76,7 +76,8 @@ fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, B
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClassifiedBatch {
     pub batch: Batch,
-    /// Whether to discard all its records: their transaction was aborted, or the batch is an expired marker.
+    /// Whether compaction discards all records of this batch. That is the case if they belong to an aborted
+    /// transaction, or if the batch is a transaction marker that has expired.
     pub is_void: bool,
     /// Whether to keep the batch's header even if compaction removes all its records. This is set for a producer's last
     /// batch, and for the last batch of the range being cleaned.
