@@ -83,8 +83,8 @@ pub enum Selection {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ui {
     pub layout: Layout,
-    /// The animated lesson-style view (such as replication or quorum) shown in place of `layout`, if the user chose
-    /// one.
+    /// The scene that the user has chosen to see instead of `layout`, if any. A scene is an animated view of one aspect
+    /// of the cluster, such as replication or the quorum.
     pub scene: Option<Scene>,
     pub selection: Selection,
     /// The partition whose log is drawn large in the cluster diagram. It stays the same while the user selects a node

@@ -40,8 +40,8 @@ fn ids(ids: impl Iterator<Item = NodeId>) -> String {
     ids.map(|id| id.to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Translates a console command such as `topics create shop` into the equivalent Kafka tool command line (`kafka-topics
-/// --create ...`), which prints the cluster's response. Returns `None` if there is no equivalent.
+/// Translates one of the lab's short admin commands into the equivalent command line for Kafka's tools. For example,
+/// `topics create shop` becomes a `kafka-topics --create` command. Returns `None` if there is no equivalent.
 pub fn as_tool(line: &str) -> Option<String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();

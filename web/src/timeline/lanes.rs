@@ -18,15 +18,16 @@ use crate::{context::use_lab, lab::Baseline, model};
 
 #[derive(Properties, PartialEq)]
 pub struct MarksProps {
-    /// The `version` counter of the `EventHistory`. It is a property only so that the timeline is rendered again when
-    /// the events change.
+    /// A counter that changes whenever the event history does (`EventHistory::version`). Its only purpose is to make
+    /// the timeline render again.
     pub story: u64,
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
     /// The partition's ISR at the current playback position. Its members are drawn for the whole timeline if no event
     /// changed the ISR.
     pub isr: Isr,
-    /// The partition's (leader id, leader epoch) at the current playback position, used if no event changed the leader.
+    /// The partition's (leader id, leader epoch) at the current playback position. It is drawn for the whole timeline
+    /// if the event history contains no leader change.
     pub leader: (i32, i32),
     /// The consumer group that gets a row on the timeline, as (group id, generation at the current playback position).
     pub group: Option<(String, i32)>,
@@ -217,9 +218,9 @@ fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Renders one timeline row, at vertical position `y`, as a sequence of labelled bars. Each entry of `changes` is
-/// (start time, label, style), and its bar ends where the next one starts. If `of` names a partition, that name is put
-/// before each label that has space for it.
+/// Renders one timeline row as a sequence of labelled bars, at vertical position `y`. Each entry of `changes` is the
+/// (start time, label, style) of a bar, which ends where the next one starts. If a partition is passed in `of`, its
+/// name is prefixed to each label where it fits.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {
@@ -253,8 +254,8 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&
     html! { <>{ for boxes }</> }
 }
 
-/// Renders the partition's leader and ISR history in the previous run `ghost` as thin lines under the timeline's Leader
-/// and ISR rows, for comparison.
+/// Renders a partition's leader and ISR history from an earlier simulation run, for comparison with the current one.
+/// `ghost` is that earlier run. The history is drawn as thin lines under the timeline's Leader and ISR rows.
 fn baseline_lines(ghost: &Baseline, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
     let headline = ghost.view.headline().into_iter().find(|h| h.partition.name == *partition);
     let Some(p) = headline.map(|h| h.partition) else { return Html::default() };
@@ -285,9 +286,9 @@ enum Kind {
     None,
 }
 
-/// Returns the partition's leadership history for the timeline, as (start time, label, style), including the
-/// unavailable periods between a leader's failure and the next election. `now` is the current (leader id, leader
-/// epoch), used if no event changed the leader.
+/// Returns the bars of the timeline's Leader row for `partition`, as (start time, label, style). There is one bar per
+/// leader, and one per period in which the partition was unavailable. `now` is the current (leader id, leader epoch),
+/// which is shown if `events` contains no leader change.
 fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<(Time, String, Kind)> {
     let leaders = leaders(events.iter(), partition, now);
     let spans = leaders.iter().enumerate().map(|(i, (at, leader))| {
@@ -304,8 +305,9 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     spans.collect()
 }
 
-/// Returns the time at which the partition's timeline rows start. This is the first entry of its leadership history
-/// `leading`, or else the topic's creation time, or else zero.
+/// Returns the time from which the timeline draws `partition`. `leading` is the partition's leader history, and the
+/// result is the start time of its first entry. If it is empty, the result is the topic's creation time in `events`, or
+/// zero if there is none.
 fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
@@ -313,9 +315,9 @@ fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, St
     leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
-/// Returns the partition's ISR history from `since` on, as (start time, label, style) for the timeline. An ISR smaller
-/// than the `min.insync.replicas` in effect at the time is flagged. `now` is the current ISR, which supplies any values
-/// that no event gives.
+/// Returns the bars of the timeline's ISR row for `partition`, as (start time, label, style), starting at time `since`.
+/// A bar has a warning style if the ISR was smaller than `min.insync.replicas` at that time. `now` holds the current
+/// ISR and minimum, which are used where `events` does not record them.
 fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),
@@ -353,8 +355,9 @@ fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> 
     if first.is_none() && now.replicas == 0 { Vec::new() } else { changes }
 }
 
-/// Renders the timeline row of consumer group `id` at height `y`: its generations, and the rebalances between them.
-/// `now` is the current generation, used if no event records one.
+/// Renders the timeline row that shows a consumer group's generations and the rebalances between them. `id` is the
+/// group id, and `y` is the row's vertical position. `now` is the current generation, which is shown if `events`
+/// records none.
 fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
     let mut changes: Vec<(Time, String, Kind)> = Vec::new();
     for event in events {

@@ -2,12 +2,13 @@
 
 use lab_core::{seam::Time, trace::Event};
 
-/// The minimum duration of one slice of the timeline's axis, in microseconds. The axis is non-linear: it consists of
-/// slices of equal duration whose widths depend on the events in them.
+/// The minimum duration of a time slice, in microseconds. The timeline's axis is divided into slices of equal duration.
+/// A slice is drawn wider if it contains notable events, and narrower if the cluster was idle.
 const SLICE_US: u64 = 50_000;
 /// The time without events, in microseconds, above which that period is compressed on the time axis.
 const SILENCE_US: u64 = 1_500_000;
-/// The width of a time slice in a compressed idle period, relative to that of an ordinary slice (`PLAIN`).
+/// The factor by which the timeline's axis shrinks a long period without events, compared with an ordinary period of
+/// the same duration.
 const FOLDED: f64 = 0.1;
 const PLAIN: f64 = 1.0;
 const NOTABLE_SHARE: f64 = 0.35;
@@ -41,9 +42,11 @@ impl Scale {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Returns the time at which the timeline's axis ends. This is normally `head`, the latest time reached, rounded up
-    /// to the next half second so that the axis does not shift on every frame. If the playback position `now` would
-    /// then be off the axis, which spans at most `LONGEST_US`, returns an earlier end that keeps it visible.
+    /// Returns the time at the right end of the timeline's axis. `now` is the playback position, and `head` is the
+    /// latest time reached.
+    ///
+    /// The result is `head` rounded up to the next half second, so that the axis does not shift on every frame. If
+    /// `now` is more than `LONGEST_US` before that, the result is an earlier time that keeps `now` visible.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {

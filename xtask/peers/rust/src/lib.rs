@@ -20,8 +20,11 @@ impl<E: Display> From<E> for Failed {
 
 pub type Answer = Result<Value, Failed>;
 
-/// Runs a test client: prints `library` and `version`, then reads one JSON command per line until standard input is
-/// closed. `answer` receives each command's name and JSON, and its result is printed as one JSON line.
+/// Runs a test client's command loop until standard input is closed. It first prints the name (`library`) and `version`
+/// of the Kafka client library under test.
+///
+/// Each input line is a JSON command. The handler `answer` is called with the command's name and its JSON, and the
+/// result is printed as one JSON line.
 pub async fn serve(library: &str, version: &str, answer: impl AsyncFn(&str, &Value) -> Answer) {
     println!("{}", json!({ "library": library, "version": version }));
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
@@ -56,7 +59,8 @@ pub fn headers(record: &Value) -> impl Iterator<Item = (&str, Option<&str>)> {
     pairs.iter().map(|pair| (pair[0].as_str().unwrap_or_default(), pair[1].as_str()))
 }
 
-/// Converts a consumed record to JSON.
+/// Returns a consumed record as a JSON object with the fields `key`, `value` and `headers`. Bytes are converted to
+/// strings as lossy UTF-8.
 pub fn read<'a>(
     key: Option<&[u8]>,
     value: Option<&[u8]>,

@@ -141,7 +141,8 @@ impl Drop for Chromium {
     }
 }
 
-/// Chromium's WebDriver extension that runs a command of the DevTools protocol.
+/// A WebDriver request that runs one Chrome DevTools Protocol command. The JSON value holds the command's name and
+/// parameters.
 #[derive(Debug)]
 struct DevToolsCommand(Value);
 

@@ -136,10 +136,9 @@ const MANY_SEEDS: &str = "
     between.sort((x, y) => x - y);
     return {seconds, between: [.5, .95].map(q => +between[Math.floor(between.length * q)].toFixed(1))};";
 
-/// JavaScript that plays the simulation for five seconds and measures its animation frames. It returns [median, p95] in
-/// milliseconds for `between`, the time from one frame to the next, and for `work`, the time that a frame spends on
-/// script, style, layout and paint. `work` ends when a message posted at the frame's start is delivered, which happens
-/// once the page is idle.
+/// JavaScript that plays the simulation for five seconds and returns its frame timings. The result's `between` field is
+/// the time from one frame to the next. Its `work` field is the time from a frame's start until the page is idle again,
+/// which covers script, style, layout and paint. Each is a (median, p95) pair in milliseconds.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
     for (let i = 0; i < 200 && !window.lab; i++) await new Promise(r => setTimeout(r, 50));
