@@ -186,7 +186,8 @@ impl Replay<'_> {
         Input::JobDone { token, result: job.map_or(result, |job| job.run()) }
     }
 
-    /// Describes an input for an error message.
+    /// Returns a description of the next input for an error message: its number in the recording, its kind and its
+    /// time, as in `input 7 (a command, at 250 ms)`.
     fn name(&self, input: &Input, now: Now) -> String {
         let what = match input {
             Input::Wake => "a wake".into(),

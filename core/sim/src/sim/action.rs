@@ -200,7 +200,8 @@ impl<'a> Arguments<'a> {
     }
 }
 
-/// Percent-encodes all but letters, digits, `-`, `_`, `.` and `,`.
+/// Percent-encodes `text` so that it can be an argument of an action in a shareable link. Only ASCII letters, digits,
+/// hyphens, underscores, periods and commas are left unchanged.
 pub(super) fn escape(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for byte in text.bytes() {

@@ -47,7 +47,8 @@ pub fn visible(event: &Event) -> bool {
     !event.kind.is_background()
 }
 
-/// Whether an event is worth jumping to: a fault, election, ISR change or error.
+/// Whether a trace event is significant enough for a user to skip ahead to it: a fault, an election, an ISR change or
+/// an error.
 pub fn interesting(event: &Event) -> bool {
     event.kind.is_interesting()
 }

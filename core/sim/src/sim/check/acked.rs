@@ -61,7 +61,8 @@ impl Acked {
         order.keep_last(10_000);
     }
 
-    /// Checks that a newly elected leader has every acknowledged batch.
+    /// Checks that each newly elected leader among broker `id`'s `changed` replicas has every batch that was
+    /// acknowledged with acks=all. Adds any violation to `found`.
     pub(super) fn check(
         &mut self,
         id: NodeId,

@@ -43,15 +43,17 @@ pub(super) struct Committed {
     /// step down between two checks, which would otherwise look as if a follower had advanced it.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
-    /// Records written by consume-transform-produce applications whose transactions have ended since the last
-    /// `take_outputs`, as (output partition, record, whether the transaction committed).
+    /// The result records of consume-transform-produce applications, queued for the exactly-once checker once their
+    /// transaction has ended. Each is (output partition, record, whether the transaction committed). `take_outputs`
+    /// drains the queue.
     outputs: Vec<(TopicPartition, Output, bool)>,
 }
 
 /// The canonical committed history of a partition.
 #[derive(Clone, Debug, Default)]
 struct CommittedLog {
-    /// Batch identities by base offset.
+    /// The identifying header fields of each committed batch, such as its leader epoch, checksum and producer id, by
+    /// base offset.
     batches: SharedMap<i64, BatchIdentity>,
     end: i64,
     /// The newest epoch of each producer id, and the last sequence number in that epoch.
@@ -100,8 +102,8 @@ impl BatchIdentity {
         }
     }
 
-    /// Whether this can be the same batch as `known`. If the log is `compacted`, the checksum and timestamp are
-    /// ignored, because compaction rewrites them.
+    /// Whether this batch has the same identifying header fields as the committed batch `known`. If `compacted` is
+    /// true, the checksum and timestamp are ignored, because compaction rewrites them.
     fn matches(&self, known: &Self, compacted: bool) -> bool {
         let Self { crc, timestamp, .. } = if compacted { *known } else { *self };
         Self { crc, timestamp, ..*self } == *known
@@ -242,8 +244,9 @@ impl Committed {
         self.names.get(partition).copied()
     }
 
-    /// Returns the first offset at or after `from` that a consumer must receive, skipping batches that are hidden at
-    /// its isolation level (`read_committed`). Returns `i64::MAX` for a compacted log, where any record may be gone.
+    /// Returns the first offset at or after `from` that a consumer must receive. Transaction markers are skipped, and
+    /// so are open and aborted transactions if `read_committed` is true. Returns `i64::MAX` for a compacted log,
+    /// because any of its records may have been removed.
     pub(super) fn next_to_read(&self, partition: &TopicPartition, mut from: i64, read_committed: bool) -> i64 {
         let Some(log) = self.names.get(partition).and_then(|key| self.logs.get(key)) else { return from };
         if log.is_compacted {
@@ -263,7 +266,8 @@ impl Committed {
         self.logs.get(&key).is_some_and(|log| log.transactions.is_uncommitted(batch))
     }
 
-    /// The producer id of the committed batch that ends at this offset.
+    /// Returns the producer id of the committed batch that ends at `last_offset` in partition `key`, or `None` if no
+    /// committed batch ends there.
     pub(super) fn producer_at(&self, key: PartitionKey, last_offset: i64) -> Option<i64> {
         let (_, batch) = self.logs.get(&key)?.batches.before(last_offset + 1)?;
         (batch.last_offset == last_offset).then_some(batch.producer_id)
@@ -283,11 +287,12 @@ impl Committed {
         }
     }
 
-    /// Checks that `delivery`, a batch acknowledged at `base_offset` with acks=all, is already below the high watermark
-    /// (`DelayedProduce`).
+    /// Checks that a batch acknowledged with acks=all is in the partition's committed history at `base_offset`
+    /// (`DelayedProduce`). Adds a violation to `found` if not, unless an unclean election or a topic deletion explains
+    /// its absence.
     ///
-    /// Returns whether the caller should also check the batch's durability and order. Returns `false` if the batch is
-    /// not in the committed history, or if the leader had lost the producer's state when it appended the batch.
+    /// Returns whether the caller should go on to check the batch's durability and order. That requires the batch to be
+    /// committed, and its leader to have still had the producer's state when appending it.
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,

@@ -31,8 +31,9 @@ struct History {
     producers: BTreeMap<i64, i64>,
     /// The offsets of the tombstones that each replica had after its last cleaning.
     tombstones: BTreeMap<NodeId, Vec<i64>>,
-    /// The last unclean election, as (new leader epoch, first offset that may be lost). Earlier offsets are no longer
-    /// checked, because compaction may have removed their records when newer values, now lost, superseded them.
+    /// The last unclean election that affected this history, as (new leader epoch, first offset that it may have lost).
+    /// Records before that offset are no longer checked: compaction may have removed them in favor of newer values that
+    /// the election then lost.
     cut: Option<(i32, i64)>,
 }
 
@@ -126,8 +127,9 @@ impl History {
         }
     }
 
-    /// Checks that each producer's last batch is retained, since a replica that copies the log later derives the next
-    /// sequence number from it.
+    /// Checks that compaction on broker `id` has kept the last batch of each non-transactional producer, and adds any
+    /// violation to `found`. A replica that copies the log later needs that batch to learn the producer's next sequence
+    /// number.
     fn compare_producers(
         &self,
         id: NodeId,
@@ -147,8 +149,9 @@ impl History {
         }
     }
 
-    /// Checks that the compacted part of broker `id`'s log has only the newest record of each key, and no value whose
-    /// tombstone has since expired. `there` holds the records now in that log, by offset.
+    /// Checks the compacted part of a replica's log on broker `id`, and adds any violation to `found`. Each key must
+    /// appear at most once, and a deleted value must not remain after its tombstone is removed. The `there` map holds
+    /// the records now in that log, by offset.
     fn check_cleaned(
         &mut self,
         id: NodeId,

@@ -160,7 +160,7 @@ struct PartitionFingerprint {
     cleaned_to: Option<i64>,
     first_segment: Option<i64>,
     truncations: u32,
-    /// `retention.ms` and `retention.bytes`.
+    /// The partition's retention settings, as (`retention.ms`, `retention.bytes`).
     retention: (i64, i64),
 }
 
@@ -211,8 +211,9 @@ impl Checks {
         }
     }
 
-    /// Returns the metadata log's high watermark if this controller is the leader and has just advanced it. The caller
-    /// must then pass it to `quorum_disks`, which checks that a majority has it on disk.
+    /// Returns the metadata log's high watermark if `controller` leads the quorum and that offset has not been checked
+    /// for durability yet. The caller must then pass it to `quorum_disks`, which checks that a majority of the voters
+    /// have the log on disk up to there.
     pub fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
         let raft = controller.raft();
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
@@ -274,7 +275,8 @@ impl Checks {
         }
     }
 
-    /// Returns the broker's partitions that changed since its last check.
+    /// Returns the replicas on broker `id` whose role, leader epoch, offsets or retention settings have changed since
+    /// the last call. Also makes the checkers drop the replicas that the broker no longer hosts.
     fn changed<'a>(&mut self, id: NodeId, broker: &'a Broker) -> Vec<&'a Partition> {
         let before = self.looked_at_partitions.entry(id).or_default();
         let (mut changed, mut count) = (Vec::new(), 0);
@@ -302,9 +304,9 @@ impl Checks {
         changed
     }
 
-    /// Handles each of the `changed` partitions for which broker `id` is the first leader after an unclean election.
-    /// Its log becomes the committed history, and the records that it lacks are reported in `found` as permitted
-    /// losses, not violations.
+    /// Updates the checkers after an unclean election, for each replica in `changed` that has just become leader
+    /// through one. That replica's log, on broker `id`, becomes the partition's committed history. Committed records
+    /// that it lacks are reported in `found` as permitted losses, not as violations.
     fn accept_unclean_losses(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
         for p in changed.iter().filter(|p| p.leadership().is_some()) {
             let leader_epoch = p.leader_epoch();
@@ -381,12 +383,13 @@ impl Checks {
         self.quorum.vote_once(voter, epoch, candidate, found);
     }
 
-    /// Whether a restarted consumer has rejoined its group and the group has not rebalanced since.
+    /// Whether consumer `id` has restarted and rejoined its group, and the group has not rebalanced since it rejoined.
     pub fn has_just_returned(&self, id: NodeId) -> bool {
         self.groups.has_just_returned(id)
     }
 
-    /// Checks a consumer's assignment after it handled an input.
+    /// Checks consumer `id` after it has handled an input, and adds any violations to `found`. A partition must have at
+    /// most one owner per group generation, and only the newest generation may commit offsets.
     pub fn consumer(&mut self, id: NodeId, consumer: &Consumer, found: &mut Findings) {
         self.groups.consumer(id, consumer, &self.losses, found);
         if let Some((.., owned)) = consumer.ownership() {
@@ -394,13 +397,15 @@ impl Checks {
         }
     }
 
-    /// Records that a consumer was told to seek in this partition, so its position and committed offset may go back.
+    /// Tells the checkers that a consumer was asked to seek in `partition`. They then allow read positions and
+    /// committed offsets in that partition to move backwards.
     pub fn sought(&mut self, partition: &TopicPartition) {
         self.groups.sought(partition);
         self.reads.sought(partition);
     }
 
-    /// Records a manual leader election, which may be unclean regardless of the topic's configuration.
+    /// Tells the checkers that an administrator requested a leader election. From then on they accept unclean
+    /// elections, even for topics that do not enable them.
     pub fn election_requested(&mut self) {
         self.losses.asked_for = true;
     }
