@@ -80,8 +80,9 @@ pub fn is_fault_free(view: &ClusterView) -> bool {
     view.nodes.iter().all(runs) && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
 }
 
-/// Whether the cluster is quiescent: nothing is pending that will complete on its own, such as an abandoned
-/// transaction.
+/// Whether the cluster is quiescent, meaning that nothing more will happen without user input. This requires that no
+/// fault is active, no producer has records waiting, no transaction is open, and every running group consumer has
+/// joined a stable group.
 pub fn is_quiescent(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
     // A live producer with an open transaction will still commit or abort it.
@@ -103,8 +104,9 @@ pub fn is_quiescent(view: &ClusterView) -> bool {
         && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
 }
 
-/// Returns the state of a broker's session with the controller, in milliseconds: (time until it expires, time since the
-/// last heartbeat, session timeout). Returns `None` if the broker is fenced or no active controller tracks it.
+/// Returns the timing of a broker's session with the active controller, as three durations in milliseconds: the time
+/// until the session expires, the time since the last heartbeat, and the session timeout. Returns `None` if the broker
+/// is fenced or no active controller tracks it.
 pub fn countdown(view: &ClusterView, broker: NodeId) -> Option<(u64, u64, u64)> {
     // Only an active controller tracks sessions.
     let active = view.active_controller().filter(|node| node.process == ProcessState::Alive)?;

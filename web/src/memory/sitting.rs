@@ -11,7 +11,8 @@ use super::Answer;
 #[serde(default)]
 pub struct Sitting {
     pub rounds: Vec<Turn>,
-    /// The index of the current question. `second` is whether its follow-up is on screen.
+    /// The index in `rounds` of the current interview question. The `second` field is true while that question's
+    /// follow-up is on screen.
     pub at: usize,
     pub second: bool,
     /// The answers to simulation-based questions. Release 0.2.0 stored only these, and no `outcomes`.
@@ -109,7 +110,8 @@ impl Sitting {
         !self.second && self.turn().is_some_and(has_one)
     }
 
-    /// Moves to the follow-up if there is one and it is wanted, and otherwise to the next question.
+    /// Moves to the current question's follow-up if it has one and `wants_follow_up` is true. Otherwise moves to the
+    /// next question.
     pub(crate) fn advance(&mut self, wants_follow_up: bool) {
         self.second = wants_follow_up && self.has_follow_up();
         self.at = self.rounds.len().min(self.at + usize::from(!self.second));

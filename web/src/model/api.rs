@@ -2,8 +2,8 @@
 
 use lab_core::wire::api::ApiKey;
 
-/// Returns (two-letter abbreviation, API family) for the marker that represents a message in the diagrams. The family
-/// determines the marker's shape; an unknown API gets two dots.
+/// Returns the two-character abbreviation and the family of the API with key `api_key`. The diagrams draw a message as
+/// a marker with that abbreviation, in a shape that depends on the family. An unknown API is abbreviated as `··`.
 pub fn api_mark(api_key: i16) -> (&'static str, Family) {
     ApiKey::from_code(api_key).and_then(mark).unwrap_or(("··", Family::Data))
 }

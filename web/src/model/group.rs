@@ -38,8 +38,8 @@ pub struct Member {
     /// The node id of the member's consumer process, which the page can stop, kill or start. `None` for an external
     /// client, which the page cannot control.
     pub consumer: Option<NodeId>,
-    /// Whether the consumer is part of a consume-transform-produce application. Its buttons are then on the
-    /// application's box in the diagram.
+    /// Whether the consumer is part of a consume-transform-produce application. If so, the diagram shows the consumer's
+    /// control buttons on the application's box instead.
     pub is_application: bool,
     pub process: ProcessState,
     /// The time that the consumer spends processing each record.
@@ -88,8 +88,8 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     ids.into_iter().map(of).collect()
 }
 
-/// Returns the key by which the page orders the consumer group `id`: the index of its first consumer among all
-/// consumers, then the id. A new group therefore does not reorder the others.
+/// Returns the sort key of the consumer group `id` in the page's list of groups. Groups are ordered by where their
+/// first consumer appears among all consumers, then by id, so that adding a group does not reorder the others.
 fn sort_key<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
     let first = view.consumers().position(|c| c.group_id.as_deref() == Some(id));
     (first.unwrap_or(usize::MAX), id)
@@ -333,7 +333,8 @@ impl Reader<'_> {
     }
 }
 
-/// Returns the total lag of the partitions that have a committed offset.
+/// Returns the total consumer lag of the partitions in `shares`. Partitions without a committed offset are ignored.
+/// Returns `None` if no partition has one.
 pub fn lag<'a>(shares: impl IntoIterator<Item = &'a PartitionProgress>) -> Option<i64> {
     shares.into_iter().filter_map(PartitionProgress::lag).reduce(|a, b| a + b)
 }

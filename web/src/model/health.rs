@@ -30,8 +30,9 @@ pub(crate) struct Health {
 }
 
 impl Health {
-    /// Returns the cluster's most serious problem, or a healthy status. Among equally affected partitions, `focus` is
-    /// reported first.
+    /// Returns the cluster's health: its most serious problem, or a healthy status. `focus` is the partition on screen.
+    /// An outage of that partition takes precedence over other problems, and it is named first if a problem affects
+    /// several partitions.
     pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
         if view.nodes.is_empty() {
             return Self::new(Level::Outage, "Not connected", "no node has reported its state");
@@ -285,7 +286,8 @@ fn is_under_min(partition: &PartitionView) -> bool {
     (partition.isr.len() as i32) < partition.min_insync_replicas
 }
 
-/// Formats the first affected partition and the number of `others`, as in `orders-0` or `orders-0 and 2 more`.
+/// Returns a label for a set of affected partitions, such as `orders-0` or `orders-0 and 2 more`. `first` is the
+/// partition to name, and `others` is the number of further partitions.
 fn names(first: &PartitionView, others: usize) -> String {
     if others == 0 { first.name.to_string() } else { format!("{} and {others} more", first.name) }
 }

@@ -1,7 +1,8 @@
 //! The colour and letter of a record key, which are the same in every scene and in the Sandbox.
 
-/// Maps the first letter of a record key, A to Z, to one of six colours, written as an ASCII digit. The digits mostly
-/// cycle. The exceptions ensure that the keys of each built-in scenario get different colours.
+/// A lookup table from the initial letter of a record key (A to Z) to the index of its colour, as an ASCII digit from 0
+/// to 5. The colours mostly repeat in order, with exceptions so that the keys in each built-in scenario get different
+/// colours.
 const BY_INITIAL: &[u8; 26] = b"01234501234531234501234505";
 const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"];
 

@@ -22,9 +22,9 @@ pub struct LifecycleStage {
 /// it.
 const MAX_CAUSE_DEPTH: usize = 4;
 
-/// Returns the stages that the record `id` has passed, from buffering to consumption, oldest first. `story` is the
-/// event history to search, and `event` looks up by ID an event that it omits. The list is empty if the record's append
-/// is not in `story`.
+/// Returns the lifecycle stages that the record `id` has passed, from buffering to consumption, oldest first. `story`
+/// is the event history to search. The `event` callback looks up by ID any event that the history omits. Returns an
+/// empty list if the history lacks the record's append.
 pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -42,9 +42,9 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// Returns the stages of the record `id` in its producer, as far as they are known: `buffered`, then `sent`. `story` is
-/// the event history, and `appended` is the index of the leader's append in it. `event` looks up by ID an event that
-/// `story` omits.
+/// Returns the producer-side lifecycle stages of the record `id`: `buffered` and `sent`, omitting any that cannot be
+/// found. `story` is the event history, and `appended` is the index in it of the leader's append of the record. The
+/// `event` callback looks up by ID any event that the history omits.
 fn sent(
     id: &RecordId,
     story: &[Event],
@@ -78,9 +78,9 @@ fn sent(
     handed_over.into_iter().chain([LifecycleStage { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Finds the Produce request that caused the append event `appended`. Returns (node ID of the producer, ID of the
-/// request's event). Each cause is searched for in the earlier events, `before`, and then with the lookup function
-/// `event`.
+/// Returns the producer's node ID and the Produce request's event ID for the append event `appended`, or `None` if they
+/// cannot be found. Follows the append's chain of causes, searching for each cause first in `before`, the earlier
+/// events, and then with the `event` callback.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..MAX_CAUSE_DEPTH {
@@ -111,8 +111,8 @@ struct RecordTracker<'a> {
 }
 
 impl RecordTracker<'_> {
-    /// Updates the tracker with `event`. Returns the name of the record's lifecycle stage that it represents, such as
-    /// `replicated`, or `None` if it is not one.
+    /// Processes the next `event` of the record's partition. If the event marks a stage in the tracked record's
+    /// lifecycle, returns that stage's name, such as `replicated`. Otherwise returns `None`.
     fn of(&mut self, event: &Event) -> Option<&'static str> {
         let offset = self.id.offset;
         match &event.kind {
@@ -163,7 +163,8 @@ mod tests {
         (node, EventKind::Appended { partition, base_offset: offset, last_offset: offset, leader_epoch, as_leader })
     }
 
-    /// Returns the node, stage and time of each lifecycle event of a record in `orders-0`.
+    /// Returns the lifecycle stages of the record with this `offset` and leader `epoch` in `orders-0`, as found in the
+    /// event history `story`. Each stage is (node id, stage name, time).
     fn stages(story: &[Event], offset: i64, epoch: i32) -> Vec<(i32, &'static str, u64)> {
         let id = RecordId { partition: TopicPartition::new("orders", 0), offset, epoch };
         let stations = lifecycle(&id, story, |id| story.iter().find(|event| event.id == id).cloned());

@@ -35,8 +35,8 @@ fn admin_operation(command: &AdminCommand) -> String {
     }
 }
 
-/// Joins the descriptions of pending requests into one phrase, such as `a record with key alice for orders, and 2
-/// more`.
+/// Joins `wishes`, the descriptions of the user's pending requests, into one phrase. If there are more than two, it
+/// gives only the first and a count, as in `a record for orders, and 2 more`.
 pub fn summarize(wishes: &[String]) -> String {
     match wishes {
         [one] => one.clone(),

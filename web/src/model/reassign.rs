@@ -26,7 +26,8 @@ pub(crate) fn action(partition: &PartitionView, from: NodeId, to: NodeId) -> Act
     Action::Admin { command: AdminCommand::Reassign { partition: partition.name.clone(), replicas } }
 }
 
-/// Returns `adding` or `removing` if a reassignment is adding or removing the broker's replica.
+/// Returns the label `"adding"` or `"removing"` if a reassignment of `partition` is adding or removing the replica on
+/// `broker`. Otherwise returns `None`.
 pub(crate) fn state(partition: &PartitionView, broker: NodeId) -> Option<&'static str> {
     let adding = partition.adding.contains(&broker).then_some("adding");
     adding.or(partition.removing.contains(&broker).then_some("removing"))

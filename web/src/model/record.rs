@@ -43,7 +43,8 @@ impl Record {
     }
 }
 
-/// Describes a record's role in a transaction, if it has one.
+/// Returns the tooltip text for a record's transaction state, such as `its transaction is open`, or `None` for a
+/// non-transactional record.
 pub fn transaction_description(of: InTransaction) -> Option<&'static str> {
     Some(match of {
         InTransaction::None => return None,
