@@ -96,8 +96,8 @@ impl<T> Links<T> {
         self.network.version::<R>(NodeId(peer), limit)
     }
 
-    /// Returns the highest version of request type `R`, at most `limit`, that the broker `peer` supports too. Unlike
-    /// [`Self::version`], sets [`Self::request_error`] if the connection is ready but no version is usable
+    /// Like [`Self::version`], returns the highest version of request type `R`, up to `limit`, that this client and the
+    /// broker `peer` share. If the connection is ready but they share none, also sets [`Self::request_error`]
     /// (`UnsupportedVersionException`).
     pub(crate) fn negotiate<R: Request>(&mut self, peer: Peer, limit: i16) -> Option<i16> {
         let version = self.version::<R>(peer, limit);
@@ -114,8 +114,8 @@ impl<T> Links<T> {
         self.request_error.as_deref().or(self.network.encode_error())
     }
 
-    /// Returns an error message with the address that last refused a connection, or `None` if that address has accepted
-    /// a connection since.
+    /// Returns a `cannot connect to HOST:PORT` message for the server that last refused a connection. Returns `None` if
+    /// there is none or it has responded since. For a bootstrap address, a response from any server clears the error.
     pub(crate) fn connect_error(&self) -> Option<String> {
         self.unreachable.map(|peer| format!("cannot connect to {}", self.address(peer)))
     }
@@ -156,8 +156,8 @@ impl<T> Links<T> {
         self.network.send_without_response(ctx, NodeId(peer), version, request);
     }
 
-    /// Passes a network input, such as a received frame or a closed connection, to the `NetworkClient`. Collect the
-    /// results with `take_events`.
+    /// Passes a network input, such as a received frame or a closed connection, to the `NetworkClient`. Call
+    /// `take_events` afterwards to get the resulting responses and disconnects.
     pub(crate) fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         self.network.handle(&mut in_ms(ctx), input);
     }

@@ -33,7 +33,7 @@ pub(super) struct Metadata {
     not_before_ms: u64,
 }
 
-/// A topic that the client uses. It has no partitions until its metadata arrives.
+/// The cached metadata of a topic that the client uses. `partitions` is empty until the metadata arrives.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Topic {
     pub(super) id: Uuid,
@@ -214,8 +214,9 @@ impl Metadata {
         }
     }
 
-    /// Updates a partition's cached leader from the `leader` and leader `epoch` named in an error response (KIP-951).
-    /// Returns `false` and changes nothing unless the partition is known and the epoch is newer.
+    /// Applies the new-leader hint in a Produce or Fetch error response (KIP-951): caches the broker `leader` as the
+    /// partition's leader in the leader epoch `epoch`. Returns whether the cache changed. It does not change if the
+    /// partition is unknown, the hint names no leader, or the epoch is not newer.
     pub(super) fn hint(&mut self, ctx: &mut Ctx<'_>, topic: &str, partition: i32, leader: Peer, epoch: i32) -> bool {
         let Some(known) = self.topics.get_mut(topic).and_then(|t| t.partitions.get_mut(partition as usize)) else {
             return false;

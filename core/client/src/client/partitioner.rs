@@ -29,9 +29,9 @@ pub fn partition_for_key(key: &[u8], partitions: usize) -> usize {
     (murmur2(key) & 0x7fff_ffff) as usize % partitions
 }
 
-/// The state of the sticky partitioner (KIP-794), which sends keyless records to one partition for about a batch and
-/// then picks again. Every partition with a leader is equally likely to be picked. Kafka also takes queue lengths into
-/// account.
+/// The state of the sticky partitioner (KIP-794). It sends about one batch of keyless records to one partition, then
+/// picks the next partition at random among those with a leader. Unlike Kafka's, it does not weight the choice by queue
+/// length.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sticky {
     partition: Option<usize>,
@@ -39,7 +39,7 @@ pub(super) struct Sticky {
 }
 
 impl Sticky {
-    /// The current sticky partition, or `None` if the next record chooses a new one.
+    /// Returns the partition that currently receives keyless records, or `None` if one is yet to be picked.
     pub(super) fn partition(&self) -> Option<usize> {
         self.partition
     }
@@ -63,9 +63,9 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// Adds `bytes` to the amount appended to the sticky partition, and releases that partition once it has had enough
-    /// (`BuiltInPartitioner.updatePartitionInfo`). The limit is `batch_size` bytes if `all_full` is set, and twice that
-    /// otherwise. `all_full` means that the partition has no partly filled batch.
+    /// Counts `bytes` as appended to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). Once the total
+    /// reaches a limit, the next keyless record picks a partition again. The limit is `batch_size` if `all_full` is
+    /// set, meaning that the partition has no partly filled batch. Otherwise it is twice `batch_size`.
     pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {

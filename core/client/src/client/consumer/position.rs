@@ -16,8 +16,8 @@ const EARLIEST: i64 = -2;
 pub(super) struct Position {
     /// The offset of the next fetch. `None` if it must be looked up.
     pub(super) fetch_offset: Option<i64>,
-    /// The timestamp to send in ListOffsets when `fetch_offset` is unknown: `EARLIEST`, `LATEST` or a Unix time. `None`
-    /// if `auto.offset.reset` is `none`.
+    /// The timestamp with which ListOffsets looks up the position while `fetch_offset` is unknown: `EARLIEST`, `LATEST`
+    /// or a Unix time in milliseconds. `None` if `auto.offset.reset` is `none`.
     pub(super) reset_to: Option<i64>,
     /// The offset requested by the Fetch request in flight, or `None` if there is no such request.
     pub(super) asked: Option<i64>,
@@ -102,8 +102,8 @@ impl Position {
         self.records.clear();
     }
 
-    /// Handles OFFSET_OUT_OF_RANGE by resetting the position. If the reset policy is an explicit offset or timestamp,
-    /// the earliest offset is used instead.
+    /// Handles OFFSET_OUT_OF_RANGE: clears the position, so that it is looked up again according to the `reset` policy.
+    /// If the policy is a fixed offset or timestamp, falls back to the earliest offset. `now_ms` is the Unix time.
     pub(super) fn out_of_range(&mut self, reset: OffsetReset, now_ms: i64) {
         self.fetch_offset = None;
         (self.last_epoch, self.given_epoch) = (-1, -1);
@@ -118,7 +118,7 @@ impl Position {
         self.reset_to = Some(LATEST);
     }
 
-    /// Whether the partition has no position and `auto.offset.reset` is `none`.
+    /// Whether the partition has no position and cannot get one, because `auto.offset.reset` is `none`.
     pub(super) fn is_lost(&self) -> bool {
         self.fetch_offset.is_none() && self.reset_to.is_none()
     }

@@ -72,9 +72,9 @@ impl Membership {
         }
     }
 
-    /// Leaves the group if `max.poll.interval.ms` has passed since the last poll, at `since_ms`. The member rejoins at
-    /// its next poll. Otherwise heartbeats would let a stuck application keep its partitions (KIP-62,
-    /// `AbstractCoordinator.HeartbeatThread`).
+    /// Leaves the group if `max.poll.interval.ms` has passed since `since_ms`, the time of the last poll. This stops a
+    /// stuck application from keeping its partitions through background heartbeats (KIP-62,
+    /// `AbstractCoordinator.HeartbeatThread`). The member rejoins at its next poll.
     pub(super) fn leave_unless_polled(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer, since_ms: u64) {
         let is_member = matches!(self.stage, Stage::Syncing | Stage::Stable);
         if is_member && ctx.ms() >= since_ms + self.config.max_poll_interval_ms {

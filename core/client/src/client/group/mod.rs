@@ -37,7 +37,8 @@ use super::{
 /// A change to the consumer's assignment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Change {
-    /// Read this partition from its committed offset, or else according to `auto.offset.reset`.
+    /// The consumer must start reading this partition. The second field is its committed offset; if that is `None`,
+    /// `auto.offset.reset` applies.
     Assigned(TopicPartition, Option<OffsetAndEpoch>),
     /// Stop reading these partitions.
     Revoked(Vec<TopicPartition>),
@@ -58,8 +59,8 @@ pub(super) enum Poll {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The number of the last offset commit that the coordinator accepted, counting all sent commits from 1. Equal to
-    /// `sent` if the latest commit was accepted.
+    /// The value of `sent` when the coordinator last accepted an offset commit, or 0 if it has accepted none. Equal to
+    /// `sent` if the latest commit succeeded.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
@@ -111,8 +112,8 @@ pub(super) struct Membership {
     assignor: Option<Assignor>,
     /// Whether the member must rejoin as soon as possible.
     rejoin: bool,
-    /// Whether the member has already tried to commit its offsets before the upcoming rejoin, revocation or leave. It
-    /// tries only once each time.
+    /// Whether the offset commit that precedes a rejoin, a revocation or leaving the group was already attempted. That
+    /// commit is attempted only once.
     prepared: bool,
     /// The API version and bytes of a JoinGroup response, kept until the application is next inside `poll()`.
     join_answer: Option<(i16, Bytes)>,
@@ -121,9 +122,8 @@ pub(super) struct Membership {
     /// Whether the member lost its partitions, and the application has not been notified yet.
     lost: bool,
     owned: BTreeSet<TopicPartition>,
-    /// The (member ID, generation) that this member had when it was assigned the partitions in `owned`. The member ID
-    /// is needed because a generation number can be reused: a generation without an assignment is never persisted, so a
-    /// new coordinator does not know it.
+    /// The (member ID, generation) under which the partitions in `owned` were assigned. The generation alone is not
+    /// unique: one that never got an assignment is not persisted, so a new coordinator may reuse its number.
     owned_as: (String, i32),
     /// The partitions that the member owned before its last eager revocation, and their generation. Sticky assignors
     /// try to restore them.
@@ -207,8 +207,8 @@ impl Membership {
         self.generation
     }
 
-    /// Returns (member ID, generation, owned partitions) for the current assignment. A static member returns its
-    /// instance ID instead, because it keeps its assignment when it rejoins under a new member ID (KIP-345).
+    /// Returns (member ID, generation, owned partitions) for the current assignment. For a static member, the first
+    /// element is the instance ID, because its member ID can change while it keeps the assignment (KIP-345).
     pub(super) fn owned(&self) -> (&str, i32, impl Iterator<Item = &TopicPartition>) {
         let member = self.config.group_instance_id.as_ref().unwrap_or(&self.owned_as.0);
         (member, self.owned_as.1, self.owned.iter())

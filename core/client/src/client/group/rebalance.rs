@@ -139,10 +139,10 @@ impl Membership {
         self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
-    /// Runs `assignor` as the group leader, and returns each member's assignment for the SyncGroup request
-    /// (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if `response` says to skip the assignment, as it
-    /// does when a static leader rejoins (KIP-814). In both cases, remembers the topics' partition counts to detect
-    /// later changes.
+    /// Computes the group's assignment with `assignor`, and returns each member's share for the leader's SyncGroup
+    /// request (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if the JoinGroup `response` sets
+    /// `skip_assignment`, as it does when a static leader rejoins (KIP-814). Always stores the topics' partition
+    /// counts, so that a later change triggers a rebalance.
     fn perform_assignment(
         &mut self,
         assignor: Assignor,
@@ -205,9 +205,10 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// Applies the assignment received in a SyncGroup response, if any (`ConsumerCoordinator.onJoinComplete`). Owned
-    /// partitions that are no longer assigned are revoked. If the application commits on revocation, `positions` is
-    /// committed first, and a later call applies the assignment. Called only inside `poll()`.
+    /// Applies the assignment from the last SyncGroup response, if one is pending
+    /// (`ConsumerCoordinator.onJoinComplete`). Revokes the partitions that this member no longer owns. If the
+    /// application commits on revocation, first commits the offsets in `positions`, and leaves the assignment for a
+    /// later call. Call this only inside `poll()`.
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();

@@ -56,8 +56,9 @@ enum Tag {
     EndTxn,
     /// A Produce request, with the topic, partition and `Batch::serial` of each of its batches.
     Produce(Vec<(String, i32, u64)>),
-    /// An ApiVersions request sent after an `acks=0` Produce request. Its response proves that the broker has read the
-    /// listed batches, each given as (topic, partition, `Batch::serial`).
+    /// An ApiVersions request that follows an `acks=0` Produce request on the same connection. Brokers handle requests
+    /// in order, so its response proves that the broker has read the Produce request. Holds the (topic, partition,
+    /// `Batch::serial`) of each batch in it.
     Confirmation(Vec<(String, i32, u64)>),
 }
 
@@ -82,8 +83,8 @@ pub struct Producer {
     identity_failures: u32,
     identity_not_before_ms: u64,
     transactions: Transactions,
-    /// The result of the last transaction that ended with an EndTxn response, as ((producer ID, epoch), whether it
-    /// committed).
+    /// The outcome of the last transaction that an EndTxn response completed. Holds the transaction's (producer ID,
+    /// epoch), and `true` if it committed.
     last_verdict: Option<((i64, i16), bool)>,
     /// Whether `init_transactions` was called. If so, the producer requests its producer ID without waiting for the
     /// first record.
@@ -154,9 +155,9 @@ impl Producer {
         producer
     }
 
-    /// Buffers one record and returns a handle (0, 1, 2, ... in call order) that identifies it in its delivery report.
-    /// Nothing is sent until the next input or deadline, so the caller must check [`Machine::deadline`] again
-    /// afterwards.
+    /// Buffers `record` and returns a handle that identifies it in its delivery report. Handles count up from 0. The
+    /// record goes out on a later input or timer, so the caller must read [`Machine::deadline`] again after this call.
+    /// Fails if the producer is fenced, the record is too large or the buffer is full.
     pub fn send(&mut self, ctx: &mut Ctx<'_>, record: Record) -> Result<u64, SendError> {
         if self.is_fenced() {
             return Err(SendError::Fenced);
