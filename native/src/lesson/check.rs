@@ -133,7 +133,7 @@ fn layout(dir: &Path, scenario: &Scenario, port: u16) -> Outcome<Layout> {
     Ok(layout)
 }
 
-/// Runs a script against a real cluster as a learner would.
+/// Runs one of a lesson's solution scripts against a real cluster, and tracks progress towards the lesson's goals.
 struct ScriptRunner<'a> {
     lesson: &'a Lesson,
     handle: Handle,

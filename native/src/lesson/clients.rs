@@ -29,7 +29,7 @@ use crate::{
 
 pub use crate::deprecated::lesson_clients::*;
 
-/// The interval at which traffic is produced and events are reported.
+/// The interval at which a lesson's clients produce any background records that are due, and report their events.
 const TICK: Duration = Duration::from_millis(50);
 
 /// A periodic report from the producers and consumers that a lesson runs on a real cluster. It carries their new events
@@ -47,7 +47,7 @@ pub struct ClientsReport {
 pub type Order = (Action, oneshot::Sender<Result<(), String>>);
 
 /// Starts the scenario's producers and consumers on a new thread, connected to the cluster at `bootstrap`. The thread
-/// calls `tell` regularly with their new events and current state.
+/// regularly passes their new events and current state to the `tell` callback.
 ///
 /// Returns a channel for sending them actions, such as producing a record. Dropping the channel stops the clients, and
 /// the consumers leave their groups.
@@ -76,7 +76,8 @@ struct LessonClients {
     scenario: Scenario,
     bootstrap: String,
     producers: BTreeMap<NodeId, RunningProducer>,
-    /// Consumers and applications.
+    /// The scenario's consumers and applications (clients that consume and then process records), by client ID.
+    /// Includes those that are not running.
     consumers: BTreeMap<NodeId, Member>,
     /// For each of the scenario's background traffic sources: when its next record is due, and how many records it has
     /// sent.
@@ -161,8 +162,8 @@ impl LessonClients {
         }
     }
 
-    /// Generates the scenario's background load. Each traffic definition whose interval has elapsed sends one record,
-    /// using its producers in round-robin order.
+    /// Produces the scenario's background load. Each traffic source whose next record is due sends one record. A source
+    /// with several producers uses them in round-robin order.
     async fn make_traffic(&mut self) {
         for (i, traffic) in self.scenario.traffic.iter().enumerate() {
             let (due, count) = &mut self.traffic[i];

@@ -17,11 +17,12 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use super::check::ScratchDir;
 use crate::failure::{Outcome, While};
 
-/// The time limit for one shell command of an exercise. It is longer than the 90 seconds of `kafka-lab practice
-/// --until`, so that such a command times out first and prints its own error.
+/// The time limit for one shell command of an exercise. It is longer than the 90-second limit of the `--until` option
+/// of `kafka-lab practice`, so that such a command times out first and prints its own error.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
-/// The text that the shell prints after each command, followed by the exit status.
+/// The text that marks the end of a command's output. The shell prints it after each command, followed by that
+/// command's exit status.
 const MARKER: &str = "\n[exit status of the step: ";
 /// The number of trailing output lines that are shown when a command fails.
 const TAIL_LINES: usize = 15;
@@ -53,7 +54,7 @@ pub(crate) fn run(lesson: &str, exercise: &Exercise, transcript: bool) -> Outcom
 struct Shell {
     process: Child,
     home: PathBuf,
-    /// How many bytes of the output belong to earlier commands.
+    /// The position in the shell's output file at which the next command's output starts, in bytes.
     read: usize,
 }
 

@@ -21,7 +21,7 @@ pub(super) struct Member {
     client: Option<RunningClient>,
     /// The deadline of a requested stop, after which the client is killed.
     ends: Option<Instant>,
-    /// The client's last known view, which is retained after it stops.
+    /// The client's last known state, as shown on the web page. It is retained after the client stops.
     view: ClientView,
     numbering: Numbering,
     /// Traced events that have not been reported yet.
@@ -81,8 +81,9 @@ impl Member {
         Ok(())
     }
 
-    /// Appends this client's new events and current state to the report `told`. Also completes a shutdown: if the
-    /// client has exited or has missed its shutdown deadline, it is dropped and a `Stopped` event is reported.
+    /// Appends this client's new events and current state to `told`, the report for the supervisor.
+    ///
+    /// If the client has exited or has missed its shutdown deadline, this also drops it and reports a `Stopped` event.
     pub(super) fn poll(&mut self, told: &mut ClientsReport) {
         if let Some(client) = &self.client {
             client.discard_results();

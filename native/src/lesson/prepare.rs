@@ -22,7 +22,7 @@ pub use crate::deprecated::lesson_prepare::*;
 /// The maximum time to wait for a lesson's consumer groups to become empty. A consumer killed in an earlier run stays a
 /// member until `session.timeout.ms` expires, so this is slightly longer than that timeout.
 const MEMBER_EXPIRY_TIMEOUT: Duration = Duration::from_secs(50);
-/// The interval between checks for remaining members.
+/// The interval between attempts to delete a lesson's consumer groups while they still have members.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Creates the scenario's topics that do not exist yet. Blocks.
@@ -66,8 +66,8 @@ pub fn delete_groups(bootstrap: &str, scenario: &Scenario) -> Outcome {
     }
 }
 
-/// Deletes those consumer groups named in `ours` that have no members, on every broker. Returns the names of those that
-/// still have members.
+/// Deletes each consumer group whose ID is in `ours`, unless it has members. Returns the IDs of the groups that could
+/// not be deleted because they still have members.
 fn delete_empty_groups(bootstrap: &str, ours: &BTreeSet<&str>) -> Outcome<Vec<String>> {
     let mut occupied = Vec::new();
     for broker in Client::connect(bootstrap)?.metadata(Some(&[]))?.brokers {

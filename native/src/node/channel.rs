@@ -99,8 +99,8 @@ impl Lines {
 }
 
 impl Report {
-    /// Fills in the replicas, groups and partitions from the previous report, `before`, if this report omits them. Does
-    /// nothing to a full report.
+    /// Copies the lists of replicas, groups and partitions from the previous report, `before`, if this report omitted
+    /// them. Does nothing if this report includes them.
     pub fn complete_from(&mut self, before: Self) {
         if self.whole {
             return;

@@ -26,8 +26,9 @@ pub fn read_config(path: &Path) -> Outcome<ServerConfig> {
     read_with(path, &[])
 }
 
-/// Reads the `server.properties` at `path`, if one is given, and overrides it with `variables`, the settings from
-/// `KAFKA_*` environment variables. They are ignored for a node created by `kafka-lab up`.
+/// Builds a node's configuration from the `server.properties` at `path`, if one is given, and from `variables`, the
+/// settings taken from `KAFKA_*` environment variables. The variables override the file, but are ignored for a node
+/// created by `kafka-lab up`.
 pub(crate) fn read_with_variables(path: Option<&Path>, variables: &[(String, String)]) -> Outcome<ServerConfig> {
     let Some(path) = path else {
         return properties::read(&environment::merge(None, variables)).map_err(|error| {
@@ -89,11 +90,11 @@ pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
-/// Returns the `server.properties` content `bytes` with its absolute `log.dirs` made relative, so that the cluster
-/// directory can be moved. Releases up to 0.2.0 wrote an absolute path.
+/// Rewrites an absolute `log.dirs` as a relative path, so that the cluster directory can be moved. Releases up to 0.2.0
+/// wrote an absolute path. `bytes` is the content of a `server.properties`, and the new content is returned.
 ///
-/// `recorded` is the node's directory as stored in `cluster.json`. Nothing is changed unless `log.dirs` is the `data`
-/// subdirectory of `recorded`.
+/// `recorded` is the node's directory according to `cluster.json`. The content is changed only if `log.dirs` is the
+/// `data` subdirectory of that directory.
 pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.
@@ -119,7 +120,9 @@ pub(crate) fn node_id_of(dir: &Path) -> Option<u32> {
     digits.parse().ok().filter(|id: &u32| id.to_string() == digits)
 }
 
-/// Returns the node's directory as recorded in the cluster's `cluster.json`, which is next to `node_dir`.
+/// Returns the path that the cluster's `cluster.json` stores for the node in `node_dir`. The two paths can differ if
+/// the cluster directory was moved. Returns `None` if there is no readable `cluster.json` next to `node_dir`, or it
+/// does not list the node.
 pub(crate) fn recorded_dir(node_dir: &Path) -> Option<PathBuf> {
     let id = node_id_of(node_dir)?;
     let file: serde_json::Value =

@@ -31,8 +31,10 @@ pub(super) struct Journal {
 }
 
 impl Journal {
-    /// Writes the event `kind` to the node's log, and counts ISR changes and quorum elections. `node` is the ID and
-    /// role (broker or controller) of the event's source. `address_of` looks up another node's address for the message.
+    /// Writes an event to the node's log, and counts ISR changes and quorum elections.
+    ///
+    /// `kind` is the event, and `node` is the ID and role (broker or controller) of its source. The `address_of`
+    /// closure looks up the address of another node that the log line mentions.
     pub(super) fn write(
         &mut self,
         node: (NodeId, NodeKind),
@@ -72,7 +74,8 @@ impl Journal {
     }
 }
 
-/// Returns the advice to append to the log line for a controller's `error`, or an empty string if there is none.
+/// Returns troubleshooting advice for the Kafka error code `error`, with which a controller rejected a broker. The text
+/// is appended to the log line. It is empty if there is no advice for that code.
 fn advice(error: i16) -> &'static str {
     match ErrorCode::from_code(error) {
         ErrorCode::DuplicateBrokerRegistration => {

@@ -48,7 +48,8 @@ impl DirLock {
         dir.join(LOCK_FILE).exists().then(|| Self::take(dir)).transpose()
     }
 
-    /// Takes the POSIX lock again. A process loses it whenever it closes any descriptor of the file.
+    /// Acquires the POSIX lock on the lock file again. This is needed after the file was read elsewhere in the process,
+    /// because closing any descriptor of a file releases the process's POSIX locks on it.
     pub(super) fn renew(&self) -> Outcome {
         if self.holds_posix_lock {
             fcntl_lock(&self.file, EXCLUSIVE).map_err(|error| self.failure(error))?;

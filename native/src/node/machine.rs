@@ -122,13 +122,15 @@ pub(super) struct Plan {
 pub(super) struct Running {
     pub(super) name: &'static str,
     pub(super) asks: mpsc::UnboundedSender<MachineRequest>,
-    /// Receives the result of the startup.
+    /// The channel on which the thread reports whether its broker or controller started successfully. `None` once a
+    /// caller has taken it to wait for the result.
     pub(super) started: Option<oneshot::Receiver<Result<(), StartError>>>,
     /// Signalled when the state machine has exited, on its own or on request.
     pub(super) done: oneshot::Receiver<()>,
 }
 
-/// Spawns a thread that runs the state machine created by `start`.
+/// Spawns a thread that runs a broker or controller, and returns a handle to it. The `start` closure creates the state
+/// machine, and `plan` supplies its disk, clock and ports.
 pub(super) fn spawn<M: Viewed>(
     plan: Plan,
     start: impl FnOnce(&mut Ctx<'_>) -> Result<M, StartError> + Send + 'static,
@@ -224,8 +226,9 @@ fn metrics_report(counters: Counters, requests: &Requests, journal: &Journal) ->
     }
 }
 
-/// Builds the callback that sees every frame sent or received. It updates the request metrics in `requests`, and passes
-/// the frame to `watch`, the web page's frame sampler, if there is one.
+/// Builds the driver callback that observes every frame sent or received. The callback updates the request metrics in
+/// `requests`. If `watch` is given, it also passes each frame to that sampler, which selects the frames that the web
+/// page shows.
 fn tap(requests: &Rc<RefCell<Requests>>, watch: Option<&Rc<RefCell<Watch>>>) -> Tap {
     let (requests, watch) = (Rc::clone(requests), watch.cloned());
     Box::new(move |passing| {

@@ -70,7 +70,8 @@ const REPORT_IDLE: Duration = Duration::from_millis(2000);
 pub struct Options {
     /// Whether standard input is a socket to a supervisor.
     pub supervised: bool,
-    /// The cluster's time origin on the host's monotonic clock.
+    /// The reading of the host's monotonic clock, in microseconds, that counts as time zero. All nodes of a cluster
+    /// share it, so that their times are comparable. With `None`, time zero is this node's start.
     pub origin_us: Option<u64>,
     /// The cluster ID that the data directory must have.
     pub cluster_id: Option<String>,
@@ -213,7 +214,8 @@ async fn run_async(
 /// parent process that manages the cluster).
 struct Supervised {
     machines: Vec<Running>,
-    /// `None` if there is no supervisor to report to.
+    /// The channel for sending messages to the supervisor. `None` if the node has no supervisor, or after a write to it
+    /// has failed or timed out.
     writer: Option<LineWriter>,
     next_report: Instant,
     /// Whether a browser has the cluster's page open. If so, the node reports more often and in full detail.
@@ -283,8 +285,8 @@ type UnixStreamStd = std::os::unix::net::UnixStream;
 /// Starts the node's broker, its controller or both, each on its own thread, and returns their handles. They listen on
 /// `ports` and send their trace events to `events`.
 ///
-/// `lock` is the data directory's lock. It is acquired again first, because reading the directory for a recording
-/// releases a POSIX lock.
+/// `lock` is the data directory's lock, which is renewed before the threads start. Starting a recording opens and
+/// closes the lock file, and closing it releases a POSIX lock.
 fn start(
     config: &ServerConfig,
     ports: Ports,
