@@ -120,7 +120,8 @@ impl ClientConfig {
         }
     }
 
-    /// Returns a setting in the format that [`Self::set`] accepts.
+    /// Returns the value of the setting `name`, as text that [`Self::set`] accepts. Returns an empty string if the
+    /// setting is unknown or unset.
     pub fn get(&self, name: &str) -> String {
         match self {
             Self::Producer(config) => config.get(name),
@@ -138,8 +139,8 @@ impl ClientConfig {
         }
     }
 
-    /// Returns the state to display for a client that has not started yet: its ID and settings, with the process shown
-    /// as down.
+    /// Returns the state that the UI displays for this client before it starts: its ID and settings, with its process
+    /// marked as down.
     pub fn waiting_view(&self) -> ClientView {
         match self {
             Self::Producer(config) => ClientView::Producer(waiting_producer(config)),

@@ -99,7 +99,8 @@ pub const INTERRUPT: &str = "\u{3}";
 /// The Ctrl+D character, which signals the end of input.
 pub const END_OF_INPUT: &str = "\u{4}";
 
-/// The maximum size of the console's screen in bytes. Beyond it, the oldest lines are dropped.
+/// The maximum number of bytes of output that the web page's console keeps for a console producer or consumer. Beyond
+/// it, the older half of the output is dropped.
 const KEPT_BYTES: usize = 64 << 10;
 
 struct Spec {
@@ -107,12 +108,13 @@ struct Spec {
     about: &'static str,
     /// The arguments, as `--help` summarizes them.
     usage: &'static str,
-    /// The names of the flags that the tool accepts, separated by spaces, such as `"list topic= config*"`. A suffix
-    /// gives each flag's [`flags::Kind`].
+    /// The names of the flags that the tool accepts, separated by spaces. A suffix gives each flag's [`flags::Kind`].
+    /// For example, `"list topic= config*"` declares `--list` with no value, `--topic` with one value, and a repeatable
+    /// `--config`.
     flags: &'static str,
     run: Run,
-    /// Formats an error in the way that this tool prints it. The second argument is the command line after the tool's
-    /// name.
+    /// The function that formats an error message as this tool prints it. It takes the error and the tool's
+    /// command-line arguments as one string.
     refused: fn(&ToolError, &str) -> String,
 }
 
@@ -123,11 +125,12 @@ impl Spec {
 }
 
 enum Run {
-    /// An admin tool, which sends requests, prints the result and exits.
+    /// An admin tool, which sends requests, prints the result and exits. Holds the tool's main function.
     Asks(fn(&Flags, &mut Cluster<'_, '_>, &mut Out) -> Result<(), Stop>),
     Produces,
     Consumes,
-    /// A tool that works on local files and is implemented by the driver. See [`is_storage_tool`].
+    /// A tool that needs local files, so the native binary implements it instead of this crate. See
+    /// [`is_storage_tool`].
     OnFiles,
 }
 
@@ -162,7 +165,8 @@ enum Work {
     Done,
 }
 
-/// Whether the line begins with a tool's name: `kafka-topics`, `bin/kafka-topics.sh`.
+/// Whether the command in `line` starts with the name of a supported Kafka tool. The name may have a directory and
+/// `.sh`, as in `bin/kafka-topics.sh`.
 pub fn is_tool(line: &str) -> bool {
     let (command, _) = input::parts(line);
     command.split_whitespace().next().is_some_and(|word| find(word).is_some())
@@ -209,9 +213,9 @@ impl Tool {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// Like [`Self::start`], but for a console that is connected to a real cluster instead of a simulated one. A
-    /// bootstrap address on a local port that is not one of this cluster's is rejected, because it may belong to
-    /// another cluster.
+    /// Like [`Self::start`], but for a web console that is connected to a real cluster instead of a simulated one. The
+    /// tool rejects a `localhost` bootstrap address whose port is neither a broker's port nor 9092 to 9094, because
+    /// that port may belong to another cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
@@ -238,7 +242,7 @@ impl Tool {
         !matches!(self.work, Work::Done)
     }
 
-    /// The exit status of a finished tool: 1 after any error, as with Kafka's tools.
+    /// Returns the exit status of a finished tool: 0 on success and 1 after any error, as with Kafka's tools.
     pub fn status(&self) -> u8 {
         self.out.failed.into()
     }
@@ -250,9 +254,9 @@ impl Tool {
         if matches!(self.work, Work::Asks(_)) { None } else { self.out.take() }
     }
 
-    /// Tells the tool whether the caller managed to write a chunk from [`Self::take_output`] to standard output. After
-    /// a failure, the tool treats standard output as closed. The caller may also report a failure when it has no chunk
-    /// to write.
+    /// Reports whether the caller wrote the last chunk from [`Self::take_output`] to standard output. If `succeeded` is
+    /// false, the tool treats standard output as closed from then on. The caller may report such a failure at any time,
+    /// even with no chunk pending.
     pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
         if !succeeded {
             self.out.close_stdout();
@@ -380,8 +384,9 @@ impl Tool {
         Ok(())
     }
 
-    /// Advances an admin tool by running its main function again from the start. Requests that earlier runs made get
-    /// their cached responses. The run ends when the tool finishes, or at the first request that has no response yet.
+    /// Runs an admin tool's main function again from the start, so that it can use a newly arrived response. Requests
+    /// that an earlier run already made are served from the response cache. The run stops when the tool finishes, or at
+    /// the first request with no cached response.
     fn rerun(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
         self.out = answers.warnings.clone();
@@ -403,8 +408,9 @@ impl Tool {
         }
     }
 
-    /// Moves pending output to the text shown in the web page's console. Does nothing if the tool runs as a program.
-    /// The console producer's and consumer's oldest lines are dropped beyond `KEPT_BYTES`.
+    /// Appends the tool's pending output to `screen`, the text of the web page's console. Does nothing if the tool runs
+    /// as a standalone program. For the console producer and consumer, drops the older half of the text when it exceeds
+    /// `KEPT_BYTES`.
     fn show(&mut self) {
         let Some(screen) = &mut self.screen else { return };
         while let Some((_, chunk)) = self.out.take() {
@@ -454,7 +460,9 @@ impl Machine for Tool {
     }
 }
 
-/// The `HOST:PORT` addresses that the command names. As in Kafka, `--bootstrap-server` overrides `bootstrap.servers`.
+/// Returns the bootstrap servers that the command specifies, as `HOST:PORT`, or an empty list if it specifies none. As
+/// in Kafka, `--bootstrap-server` overrides the `bootstrap.servers` property. Fails if the value is blank or names a
+/// protocol other than PLAINTEXT.
 fn addresses(flags: &Flags) -> Result<Vec<&str>, Stop> {
     let Some(list) = flags.value("bootstrap-server").or_else(|| properties::get(flags, "bootstrap.servers")) else {
         return Ok(Vec::new());

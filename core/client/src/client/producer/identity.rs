@@ -63,10 +63,10 @@ impl Producer {
         self.identity_not_before_ms = ctx.ms() + backoff_ms(base, max, self.identity_failures, &mut self.rng);
     }
 
-    /// Recovers after a failed or expired batch left a gap in a partition's sequence numbers. Once that partition has
-    /// no batch in flight, bumps the producer epoch and restarts its sequence at 0. Each other partition moves to the
-    /// new epoch once its batches from the old epoch have completed. A transactional producer aborts its transaction
-    /// instead.
+    /// Recovers from a gap in a partition's sequence numbers, left by a failed or expired batch. Once that partition
+    /// has no batch in flight, bumps the producer epoch and restarts the partition's sequence at 0. Other partitions
+    /// switch to the new epoch when their batches from the old one have completed. A transactional producer aborts its
+    /// transaction instead.
     pub(super) fn resolve_sequences(&mut self) {
         let Some(mut identity) = self.identity else { return };
         if self.config.transactional_id.is_some() {

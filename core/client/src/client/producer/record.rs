@@ -33,7 +33,8 @@ pub struct Delivery {
     pub partition: TopicPartition,
     /// The handle that [`Producer::send`](super::Producer::send) returned for each record, in order.
     pub handles: Vec<u64>,
-    /// The base offset (-1 if it is unknown), or Kafka's error code.
+    /// The offset of the batch's first record if it was delivered, or Kafka's error code if it failed. The offset is -1
+    /// if unknown, as with `acks=0`.
     pub result: Result<i64, i16>,
     /// The producer ID, or -1 if the producer is not idempotent.
     pub producer_id: i64,

@@ -120,9 +120,9 @@ impl Producer {
         self.report(partition, batch, Ok(base_offset));
     }
 
-    /// Handles a failed attempt to send the in-flight batch identified by `serial`: queues it for a retry, or fails it
-    /// if `error` is not retriable or no retries are left. `why` explains the error in the trace. `moved` means that
-    /// the response named a new leader, so the retry needs no backoff.
+    /// Queues a failed in-flight batch for a retry, or fails it permanently if `error` is not retriable or no retries
+    /// are left. `serial` is the batch's ID, and `why` is the error text for the trace. Set `moved` if the response
+    /// named a new leader; the retry then skips the backoff.
     #[expect(clippy::too_many_arguments)]
     pub(super) fn retry_or_fail(
         &mut self,

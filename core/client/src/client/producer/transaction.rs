@@ -15,8 +15,8 @@ pub(super) struct Transactions {
     phase: Phase,
     /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
-    /// Whether the application has called `begin` or `end` for the current transaction, and which it called last.
-    /// `None` if it has called neither, in which case a timer ends the transaction.
+    /// The application's most recent call, `begin` or `end`, in the current transaction. `None` if it has made neither
+    /// call; a timer then ends the transaction.
     by_hand: Option<ManualTransaction>,
     ended: u64,
     /// Whether the last transaction committed. Cleared when the application takes the result.
@@ -37,8 +37,8 @@ enum Phase {
     Open {
         since_ms: u64,
     },
-    /// The application is blocked in `commitTransaction()` or `abortTransaction()`. In-flight requests must complete
-    /// first.
+    /// The transaction is committing or, if `committed` is false, aborting. EndTxn is sent once no batches or offsets
+    /// are outstanding. In Java, the application would be blocked in `commitTransaction()` or `abortTransaction()`.
     Ending {
         committed: bool,
     },
@@ -63,8 +63,9 @@ impl Producer {
         matches!(self.transactions.phase, Phase::Begun | Phase::Fenced)
     }
 
-    /// Records that a batch or offsets were sent in the current transaction, so that ending it requires EndTxn. Opens
-    /// the transaction at `now_ms` if it is not open yet. Does nothing without a transactional ID.
+    /// Marks the current transaction as known to the brokers, so that ending it requires EndTxn. Call this after
+    /// sending a batch or offsets. Also opens the transaction at `now_ms` if none is open. Does nothing if the producer
+    /// is not transactional.
     pub(super) fn begin_transaction(&mut self, now_ms: u64) {
         self.transactions.is_known = self.config.transactional_id.is_some();
         if self.transactions.is_known && self.transactions.phase == Phase::Begun {
@@ -72,7 +73,8 @@ impl Producer {
         }
     }
 
-    /// `beginTransaction`: starts a transaction that the application ends explicitly.
+    /// Starts a transaction (`KafkaProducer.beginTransaction`). It has no commit timer, so the application must call
+    /// `end` to commit or abort it.
     pub fn begin(&mut self, now_ms: u64) {
         (self.transactions.by_hand, self.transactions.outcome) = (Some(ManualTransaction::Begun), None);
         self.transactions.phase = Phase::Open { since_ms: now_ms };
@@ -90,8 +92,8 @@ impl Producer {
         self.transactions.outcome.take()
     }
 
-    /// Returns the result of the last transaction that ended with an EndTxn response, as ((producer ID, epoch), whether
-    /// this producer considers it committed). Returns `None` if no transaction has ended that way.
+    /// Returns the outcome of the last transaction that an EndTxn response completed, or `None` if there is none yet.
+    /// The outcome is the transaction's (producer ID, epoch), and `true` if this producer considers it committed.
     pub fn last_verdict(&self) -> Option<((i64, i16), bool)> {
         self.last_verdict
     }
@@ -138,8 +140,8 @@ impl Producer {
         }
     }
 
-    /// Advances the transaction. Decides to commit or abort once its timer expires or the application asks, and sends
-    /// EndTxn after all its records and offsets have completed.
+    /// Moves the open transaction toward its end. Starts the commit or abort when the transaction's timer expires or
+    /// the application has called `end`. Sends EndTxn once no batches or offsets are outstanding.
     pub(super) fn drive_transaction(&mut self, ctx: &mut Ctx<'_>) {
         let (now_ms, aborts) = (ctx.ms(), self.config.aborts);
         if let Phase::Open { since_ms } = self.transactions.phase {
@@ -273,9 +275,10 @@ impl Producer {
         self.find_coordinator(ctx, CoordinatorType::Transaction, &transactional_id)
     }
 
-    /// Aborts the transaction if a partition has a gap in its sequence numbers. Only a new epoch can close the gap, and
-    /// a transactional producer gets one only when its transaction ends. Also restarts the sequence at 0 in partitions
-    /// that do not use `identity`, the current (producer ID, epoch), yet.
+    /// Aborts the transaction if a partition has a gap in its sequence numbers. Recovery needs a new producer epoch,
+    /// which a transactional producer gets only by ending its transaction. `identity` is the current (producer ID,
+    /// epoch). Partitions still on an older one switch to it and restart at sequence 0, once their earlier batches have
+    /// completed.
     pub(super) fn resolve_in_transaction(&mut self, identity: (i64, i16)) {
         let mut has_gap = false;
         for queue in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {

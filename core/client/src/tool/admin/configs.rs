@@ -20,8 +20,9 @@ pub const DEFAULT_CONFIG: i8 = 5;
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 
-/// Returns every setting of the topic or broker `name`, in the broker's order. `resource_type` is `TOPIC` or `BROKER`.
-/// With `include_synonyms`, each setting also lists the other sources that define it.
+/// Returns all settings of the topic or broker called `name`, in the order of the DescribeConfigs response.
+/// `resource_type` is `TOPIC` or `BROKER`. With `include_synonyms`, each setting also lists its value at each level
+/// that defines it, such as the broker's default.
 pub fn describe_configs<C: Transport>(
     cluster: &mut C,
     resource_type: i8,

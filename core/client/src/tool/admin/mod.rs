@@ -26,12 +26,10 @@ pub trait Transport {
     /// The error returned when a request gets no response.
     type Error;
 
-    /// Sends a request and returns its response.
-    ///
-    /// - `limit` is the highest version to negotiate.
-    /// - `call` is the operation's name in Kafka's admin client.
-    /// - `request` builds the request for the negotiated version.
-    /// - `error` extracts the error code that may cause a retry, for example after a leader change.
+    /// Builds a request, sends it to the destination `to`, and returns the response. The closure `request` builds it
+    /// for the negotiated API version, which is at most `limit`. The function `error` reads the response's error code,
+    /// so that a transient error can be retried. `call` names the operation in error messages, using its name in
+    /// Kafka's admin client, such as `describeConfigs`.
     fn request_with<R: Request>(
         &mut self,
         limit: i16,
@@ -41,8 +39,9 @@ pub trait Transport {
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Self::Error>;
 
-    /// Sends a request that is the same in every API version, and returns its response. `call` is the operation's name
-    /// in Kafka's admin client, and `error` extracts the response's error code, which may cause a retry.
+    /// Sends `request` to the destination `to` in the highest supported API version, and returns the response. The
+    /// function `error` reads the response's error code, so that a transient error can be retried. `call` names the
+    /// operation in error messages, such as `describeConfigs`.
     fn request<R: Request + Clone>(
         &mut self,
         call: &str,
@@ -53,16 +52,15 @@ pub trait Transport {
         self.request_with(i16::MAX, call, to, |_| request.clone(), error)
     }
 
-    /// Fetches the metadata of `topics`, or of all topics if `None`, and updates the known broker addresses. `call` is
-    /// the operation's name in Kafka's admin client.
+    /// Returns the cluster's metadata for `topics`, or for all topics if `None`, and updates the known broker
+    /// addresses. `call` names the calling operation in error messages, such as `listTopics`.
     fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Self::Error>;
 
     /// Registers the address of a broker that the last metadata may not have listed.
     fn add_broker(&mut self, id: i32, host: &str, port: i32);
 
-    /// Decides what happens when a response has no entry for the requested resource. Return an error to fail the
-    /// operation, or `Ok` to continue with an empty result. `subject` is the kind of resource, such as `topic` or
-    /// `group`.
+    /// Called when a response has no entry for the requested resource. Returns an error to fail the operation, or `Ok`
+    /// to let it continue with a default result. `subject` is the kind of resource, such as `topic` or `group`.
     fn missing_result(subject: Option<&str>) -> Result<(), Self::Error>;
 }
 
@@ -71,8 +69,8 @@ pub trait Transport {
 pub enum Destination {
     /// Any broker, which handles the request or forwards it to the controller.
     Any,
-    /// The controller. With KRaft, any broker forwards the request. With ZooKeeper, only the broker that is the
-    /// controller accepts it.
+    /// The cluster's controller. In a KRaft cluster any broker will do, because it forwards the request. In a ZooKeeper
+    /// cluster the request must go to the broker that is the controller.
     Controller,
     Broker(i32),
 }
@@ -106,9 +104,9 @@ fn check<E>(code: i16, message: Option<String>, context: impl FnOnce() -> String
     if code == 0 { Ok(()) } else { Err(AdminError::Rejected { context: context(), code, message }) }
 }
 
-/// Returns the first of `results`, from a request about a single resource. If there is none,
-/// `Transport::missing_result` decides between an error and a default value. `subject` is the kind of resource, such as
-/// `topic`.
+/// Returns the first entry of `results`, which come from a request about one resource. If the list is empty, returns
+/// the error from `Transport::missing_result`, or a default value if that returns `Ok`. `subject` is the kind of
+/// resource, such as `topic`.
 fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> Result<T, C::Error> {
     match results.into_iter().next() {
         Some(result) => Ok(result),
@@ -116,8 +114,7 @@ fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> R
     }
 }
 
-/// Applies `of` to the first element of `all` and returns the result. Returns the default value of `U` if `all` is
-/// empty.
+/// Maps the first element of the slice `all` with the closure `of`. Returns `U::default()` if the slice is empty.
 pub(super) fn first<T, U: Default>(all: &[T], of: impl FnOnce(&T) -> U) -> U {
     all.first().map(of).unwrap_or_default()
 }
