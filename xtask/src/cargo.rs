@@ -10,13 +10,13 @@ use xshell::{Cmd, Shell, cmd};
 /// for mutation testing, but enables none of them.
 pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask", "--features=kafka-lab/zoo"];
 
-/// The name and value of the environment variable that tells `native/build.rs` that xtask builds the web page. All
-/// commands must pass the same value, because a change makes Cargo recompile the native package.
+/// The (name, value) of an environment variable for Cargo commands. It tells `native/build.rs` that xtask provides the
+/// web page, and in which directory. Every command must set the same value, or Cargo recompiles the native package.
 pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
 
-/// Returns the `cargo build` command for the workspace's `checked` profile. The command also builds an example, so that
-/// Cargo enables the same dependency features as it does for tests. A later `cargo test` can then reuse the compiled
-/// core crates.
+/// Returns the command that builds the workspace with the Cargo profile named `checked`. It also builds an example,
+/// because that makes Cargo enable the same dependency features as for tests. A later `cargo test` therefore does not
+/// recompile the core crates.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo build --profile checked {HOST...} --example schemas").envs([PAGE]).quiet()
 }

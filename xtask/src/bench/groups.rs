@@ -54,9 +54,10 @@ pub fn groups(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The results of the consumer group benchmark, all in seconds. `silence` is how long a crashed member's partitions go
-/// unread. `seconds` is the duration of a rebalance, and `cpu` is the broker CPU time that it costs. `None` means that
-/// the measurement was skipped.
+/// The results of the consumer group benchmark, all in seconds. A field is `None` if its measurement was skipped.
+///
+/// `silence` is the failover time, during which a crashed member's partitions are not consumed. `seconds` is the
+/// duration of a rebalance, and `cpu` is the broker CPU time per rebalance.
 #[derive(Default)]
 struct Metrics {
     silence: Option<f64>,
@@ -95,7 +96,7 @@ fn lines(out: ChildStdout) -> Receiver<(Instant, String)> {
     told
 }
 
-/// A kcat group member that prints the partition of each record it reads.
+/// A consumer group member, run as a `kcat` process that prints the partition number of each record that it consumes.
 struct Reader {
     process: Process,
     read: Receiver<(Instant, String)>,
@@ -180,9 +181,11 @@ fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64
     Ok(Some(silences[GROUPS / 2]))
 }
 
-/// Measures the rebalance caused by one more consumer joining a group of 100. Returns its mean duration and the mean
-/// extra CPU time that it costs the brokers, both in seconds. `members` is the program that runs the consumers, `pids`
-/// are the brokers' process ids, and `who` names the cluster in the output.
+/// Measures the rebalance that occurs when a consumer joins a group of 100 members. Returns (mean duration, mean extra
+/// broker CPU time), both in seconds.
+///
+/// `members` is the path of the program that runs the consumers. `pids` lists the brokers' process ids, and `who` is
+/// the cluster's name in the printed result.
 fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &[u32]) -> Result<(f64, f64)> {
     let partitions = MEMBERS + 2 * REBALANCES;
     create_topic(binary, bootstrap, "many", partitions, 3)?;

@@ -42,9 +42,9 @@ pub fn startup(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Produces and consumes one record on a cluster that has just become ready. `began` is when the cluster was launched.
-/// Returns three numbers: the seconds from `began` until the cluster was ready, the seconds from `began` until the
-/// record was read, and the resident memory of the processes `pids` in MiB.
+/// Produces and consumes one record on a cluster that has just become ready. Returns the time until the cluster was
+/// ready, the time until the record was read, and the resident memory in MiB of the processes in `pids`. Both times are
+/// in seconds since `began`, the moment at which the cluster was launched.
 fn first_record(began: Instant, bootstrap: &str, pids: &[u32]) -> Result<[f64; 3]> {
     let ready = began.elapsed().as_secs_f64();
     let output = Command::new("sh").args(["-c", ROUND_TRIP, bootstrap]).output()?;

@@ -18,7 +18,8 @@ pub struct Batch {
     pub magic: i8,
     pub crc_is_wrong: bool,
     pub codec: Codec,
-    /// Attribute bits other than the codec.
+    /// The batch's attribute bits, such as the transactional flag. The compression bits are added from `codec` when the
+    /// batch is encoded.
     pub attributes: i16,
     pub last_offset_delta: Option<i32>,
     pub base_timestamp: i64,
@@ -28,8 +29,8 @@ pub struct Batch {
     pub base_sequence: i32,
     pub count: Option<i32>,
     pub records: Vec<Record>,
-    /// The corruptions to apply to the encoded records before they are compressed. Those in the `packed` field are
-    /// applied to the compressed bytes.
+    /// The corruptions to apply to the encoded records before compression. The next field, `packed`, lists those to
+    /// apply after compression.
     pub plain: Vec<Damage>,
     pub packed: Vec<Damage>,
 }
@@ -61,7 +62,7 @@ pub enum Damage {
     Cut(usize),
     Append(Vec<u8>),
     Prepend(Vec<u8>),
-    /// Appends a second copy of the bytes.
+    /// Corrupts the data by repeating it, so that all its bytes occur twice.
     Twice,
     /// Flips one bit of the data. The first number selects the byte, in thousandths of the data's length (500 is the
     /// middle). The second is the bit's index in that byte.
@@ -146,8 +147,8 @@ impl Batch {
         out
     }
 
-    /// Returns copies of this batch that each have one record or corruption removed, or one field reset to normal. They
-    /// are the candidates for minimizing a failing test case.
+    /// Returns simplified variants of this batch, for shrinking a failing test case. Each variant has one change: a
+    /// record or a corruption is removed, or a field is reset to its default.
     pub fn simpler(&self) -> Vec<Self> {
         let mut all = Vec::new();
         let mut offer = |change: &dyn Fn(&mut Self)| {

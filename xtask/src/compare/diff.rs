@@ -112,9 +112,11 @@ impl Diff<'_> {
     }
 }
 
-/// Returns an identifying key for each item of a response array, so that Kafka's and Kafka Lab's items can be paired
-/// regardless of order. The key is the item's first identifying field, such as a name or index; error, boolean and
-/// nested fields are skipped.
+/// Returns a key for each item of a response array, so that the items from Apache Kafka and Kafka Lab can be matched
+/// regardless of order. `element` is the items' type.
+///
+/// The key is normally the item's first scalar field, such as a topic name or partition index. Error and boolean fields
+/// are not used. The keys are empty if the items are not structs.
 fn keys(element: &Kind, items: &[Value]) -> Vec<String> {
     let Kind::Struct(fields) = element else { return vec![String::new(); items.len()] };
     let naming = |field: &Field| {

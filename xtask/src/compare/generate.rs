@@ -12,8 +12,9 @@ use super::{
     value::Value,
 };
 
-/// The short names of the topics created for each comparison run. A topic's index here determines the placeholder that
-/// stands for its id. Requests also name a topic `u`, which is never created.
+/// The names, without the test round's prefix, of the topics that each round of differential testing creates. A topic's
+/// index in this array is also the number of its placeholder topic id. The name `u` is reserved for a topic that does
+/// not exist.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 pub struct Generator<'a> {
@@ -291,8 +292,8 @@ impl Generator<'_> {
     }
 }
 
-/// Replaces `config`, a configuration entry or a bare key, with a random one for `resource_type`, which is Kafka's
-/// `ConfigResource.Type` id (2 for a topic).
+/// Overwrites `config` with a random setting for the given type of resource. `config` is either a struct with a key and
+/// a value, or just a key. `resource_type` is Kafka's `ConfigResource.Type` id, such as 2 for a topic.
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {
