@@ -119,8 +119,10 @@ impl GroupCoordinator {
         }
     }
 
-    /// Handles OffsetCommit by passing it to the group's `__consumer_offsets` partition. `response` is prefilled with
-    /// the request's partitions in the same order, and those that already have an error are not committed.
+    /// Handles OffsetCommit by routing it to the coordinator state of the group's `__consumer_offsets` partition.
+    ///
+    /// The caller passes a `response` with one entry per requested partition, in request order. A partition whose entry
+    /// already has an error is skipped.
     pub fn offset_commit(
         &mut self,
         ctx: &mut Ctx,

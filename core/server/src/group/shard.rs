@@ -47,11 +47,11 @@ impl Shard {
         &self.offsets
     }
 
-    /// Removes the group `id` and returns it, or `None` if it does not exist.
+    /// Removes the group with the given id and returns it, or `None` if it does not exist.
     ///
-    /// If offsets of the group remain, an empty group takes its place, so that expiration and DeleteGroups can still
-    /// find them. Logs written by release 0.2.0 can contain such offsets, because it could delete a group with offsets
-    /// in an open transaction.
+    /// If the group still has offsets, it is replaced by an empty group, so that offset expiration and DeleteGroups can
+    /// find them. This can happen with logs from Kafka Lab 0.2.0, which could delete a group while an open transaction
+    /// held offsets for it.
     fn remove_group(&mut self, id: &str, now_ms: i64) -> Option<ClassicGroup> {
         if self.offsets.partitions_of(id).is_empty() {
             self.groups.remove(id)

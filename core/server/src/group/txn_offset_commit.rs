@@ -20,8 +20,8 @@ use super::{
 };
 use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 
-/// Identifies one marker write of a pending WriteTxnMarkers request. `conn` is the request's connection, and `part` is
-/// the index of the write within the request.
+/// A handle that matches the result of writing one transaction marker to the WriteTxnMarkers request that is waiting
+/// for it. `conn` is the request's connection, and `part` is the index of this write among the request's writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerPart {
     pub conn: ConnId,
@@ -29,11 +29,11 @@ pub struct MarkerPart {
 }
 
 impl GroupCoordinator {
-    /// Handles TxnOffsetCommit by passing it to the group's `__consumer_offsets` partition.
+    /// Handles TxnOffsetCommit by routing it to the coordinator state of the group's `__consumer_offsets` partition.
     ///
-    /// `response` is prefilled with the request's partitions in the same order. Those that already have an error are
-    /// skipped. `guard` is `Some` if the transaction coordinator has verified that the `__consumer_offsets` partition
-    /// is part of the transaction.
+    /// The caller passes a `response` with one entry per requested partition, in request order. A partition whose entry
+    /// already has an error is skipped. `guard` is the verification guard, if any: a token that shows the log that the
+    /// transaction coordinator has confirmed that this `__consumer_offsets` partition is part of the transaction.
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,

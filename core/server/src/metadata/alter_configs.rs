@@ -116,8 +116,9 @@ alter_request!(incremental::IncrementalAlterConfigsRequest, IncrementalAlterConf
     .config_operation);
 alter_request!(whole::AlterConfigsRequest, AlterConfigsResponse, true, |_c| SET);
 
-/// Whether an error message exceeds the protocol's maximum string length, as when it quotes a very long value. Kafka
-/// cannot serialize such a response, and reports every resource as failed, whatever its actual result.
+/// Whether an error message is longer than the protocol's limit for a string (32767 bytes), for example because it
+/// quotes a very long config value. Kafka cannot serialize a response with such a message, so it reports the whole
+/// request as failed.
 pub fn is_message_too_long(message: Option<&String>) -> bool {
     message.is_some_and(|text| text.len() > i16::MAX as usize)
 }

@@ -88,9 +88,9 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
     }
 }
 
-/// Returns the value that the topic or group config `key` has without an override, and the source of that value: the
-/// broker's configuration or Kafka's default. Time units are converted to those of `key`, but the text is not parsed
-/// into its canonical form.
+/// Returns the value that a topic or group inherits for the config `key` if it does not override it, together with the
+/// source of that value. The source is one of the broker's configs, or else Kafka's default. A time is converted to the
+/// unit of `key`. Unlike `inherited`, this does not normalize the text.
 pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
     let (broker, cluster) = (ConfigResource::broker(node.node_id), ConfigResource::cluster());
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
@@ -109,10 +109,12 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// Converts the value `text` of a broker config to the unit of the config that inherits it, for example from
-/// `log.retention.hours` to `retention.ms`. `synonym` names the broker config and gives the factor. A negative
-/// retention time, or a negative time in a coarser unit, becomes -1, which means unlimited (Kafka:
-/// `logRetentionTimeMillis`).
+/// Converts a broker config value to the unit of the topic or group config that inherits it, for example
+/// `log.retention.hours` to `retention.ms`. `text` is the value, and `synonym` holds the broker config's name and the
+/// multiplier.
+///
+/// The result is -1 (unlimited) for a negative retention time, and for any negative value that would need multiplying
+/// (Kafka: `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -235,8 +237,9 @@ impl<'a> Layers<'a> {
         all.into_iter().skip_while(|candidate| candidate.name != name).collect()
     }
 
-    /// If `key` is `group.TYPE.assignment.interval.ms`, clamps `value` to the configured minimum and maximum for that
-    /// group type. Returns any other key's value unchanged (Kafka: `GroupCoordinatorConfig.clampDynamicConfigs`).
+    /// Returns `value`, clamped to the configured minimum and maximum if `key` is a group assignment interval, such as
+    /// `group.consumer.assignment.interval.ms`. Values of other keys are returned unchanged (Kafka:
+    /// `GroupCoordinatorConfig.clampDynamicConfigs`).
     fn clamped(&self, key: &ConfigKey, value: String) -> String {
         let kind = key.name.strip_prefix("group.").and_then(|name| name.strip_suffix(".assignment.interval.ms"));
         let Some(kind) = kind.filter(|kind| !kind.contains('.')) else { return value };

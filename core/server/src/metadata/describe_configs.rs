@@ -127,9 +127,9 @@ fn entries(
     }
 }
 
-/// Checks that the requested resource `name` is this node's id, because a broker can describe only its own
-/// configuration. `or` is extra text for the error message that names any other accepted value, such as the empty
-/// string.
+/// Checks that `name`, the resource name in a DescribeConfigs request, is this node's id. A node can describe only its
+/// own configuration. The parameter `or` is inserted into the error message after the expected id, to name another
+/// accepted value, such as " or empty string,".
 fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),

@@ -68,9 +68,9 @@ pub(super) fn require(holds: bool, why: impl Into<String>) -> Result<(), String>
     if holds { Ok(()) } else { Err(format!("requirement failed: {}", why.into())) }
 }
 
-/// Returns a duration in milliseconds that can be configured in several units, such as `log.roll.ms` and
-/// `log.roll.hours`. `names` pairs each config name with the milliseconds in its unit. The first config that has a
-/// value wins (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
+/// Returns, in milliseconds, a broker setting that has a config for each of several time units, such as `log.roll.ms`
+/// and `log.roll.hours`. `names` lists (config name, milliseconds per unit) in order of precedence. Returns `None` if
+/// none of them has a value (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
 fn time_ms(layers: &Layers<'_>, names: &[(&str, i64)]) -> Option<i64> {
     names.iter().find_map(|(name, unit_ms)| layers.number(name).map(|number| number.saturating_mul(*unit_ms)))
 }
@@ -241,14 +241,15 @@ fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Rejects a listener connection limit of zero (Kafka: `ConnectionQuotas.ListenerConnectionQuota`).
+/// Fails if `number`, the new value of the connection limit config `name` (such as `max.connections`), is zero (Kafka:
+/// `ConnectionQuotas.ListenerConnectionQuota`).
 fn check_connections(name: &str, number: Option<i64>) -> Result<(), String> {
     if number == Some(0) { Err(format!("Invalid {name} 0")) } else { Ok(()) }
 }
 
-/// Validates a change of the thread count config `name` from `old` to `new`. The new count must be positive, and
-/// between half and double the old one (Kafka: `DynamicThreadPool.validateReconfiguration`). `what` is a prefix for the
-/// error message.
+/// Checks that a thread count changes to a positive number between half and double its `old` value (Kafka:
+/// `DynamicThreadPool.validateReconfiguration`). `name` is the config, such as `num.io.threads`, and `what` is the text
+/// that starts the error message.
 fn check_threads(name: &str, old: Option<i64>, new: Option<String>, what: &str) -> Result<(), String> {
     let (Some(old), Some(new)) = (old, new.and_then(|new| value::integer(value::trim(&new)))) else { return Ok(()) };
     let refuse = |why: String| Err(format!("{what} update validation failed for {name}={new}, {why}"));
@@ -306,8 +307,9 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the list that an APPEND or SUBTRACT on the broker config `name` starts from. This is its value in `set`, the
-/// current dynamic configs, or else Kafka's default. `what` is the operation's name, for the error message.
+/// Returns the current value of the list-typed broker config `name`, before an APPEND or SUBTRACT changes it. The value
+/// comes from the dynamic configs in `set`, or else is Kafka's default. `what` is the operation's name, used in the
+/// error message.
 ///
 /// # Errors
 /// The key is unknown or is not a list. As in Kafka, a required key that is unset fails without a message.

@@ -49,11 +49,12 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// Returns the per-listener connection limits and network thread counts in the `new` configuration, as (key, value)
-/// pairs. Only the non-controller listeners of the `old` configuration are considered.
+/// Returns the connection limits and network thread counts that the `new` configuration sets for individual listeners,
+/// as (key, value) pairs. For example, `listener.name.external.max.connections` is returned under the key
+/// `max.connections`.
 ///
-/// Each key is returned without its `listener.name.NAME.` prefix. `NAME` matches only in lowercase (Kafka:
-/// `ListenerName.configPrefix`).
+/// Only listeners that exist in `old` and are not controller listeners are included. The listener name in a key must be
+/// lowercase (Kafka: `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
@@ -173,8 +174,9 @@ fn protocol_map(layers: &Layers<'_>, listeners: &[&str]) -> Result<BTreeMap<Stri
     Ok(map)
 }
 
-/// Parses `text`, of the form `KEY:VALUE,KEY:VALUE`, into pairs (Kafka: `AbstractKafkaConfig.getMap`). An item without
-/// a colon fails with Kafka's error message, which names the config `property`.
+/// Parses a config value of the form `KEY:VALUE,KEY:VALUE` into (key, value) pairs (Kafka:
+/// `AbstractKafkaConfig.getMap`). Fails if an item has no colon. `property` is the name of the config, used in the
+/// error message.
 pub(super) fn pairs<'a>(property: &str, text: &'a str) -> Result<Vec<(&'a str, &'a str)>, String> {
     let mut pairs = Vec::new();
     let items = items(text);
