@@ -73,11 +73,12 @@ impl ProducerEntry {
         self.batches.back().map_or(NO_SEQUENCE, |batch| batch.last_sequence)
     }
 
-    /// Checks that a transaction marker may be appended for this producer (`ProducerAppendInfo.appendEndTxnMarker`).
-    /// Rejects a marker whose producer epoch or coordinator epoch is stale.
+    /// Checks that the transaction marker in `header` and `records` may be appended for this producer
+    /// (`ProducerAppendInfo.appendEndTxnMarker`). Fails if the marker's producer epoch or coordinator epoch is stale.
     ///
-    /// `origin` carries the transaction version. From version 2, the marker must also bump the producer epoch, unless
-    /// it is a retry for a transaction that has already ended.
+    /// `origin` gives the marker's transaction version. From version 2, the marker's producer epoch must be higher than
+    /// the current one. An equal epoch is accepted only if no transaction is open, as with a retried marker, or if it
+    /// is `i16::MAX`.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
@@ -183,12 +184,12 @@ impl ProducerStates {
         }
     }
 
-    /// Checks the batch's sequence number while its transaction is being verified with the coordinator
-    /// (`ProducerAppendInfo.checkSequence`). `last` is the producer's last sequence number in this partition, or
-    /// `NO_SEQUENCE`.
+    /// Checks a client batch's sequence number against the producer's pending verification, the check with the
+    /// coordinator that this partition is in its transaction (`ProducerAppendInfo.checkSequence`). Succeeds if none is
+    /// pending. `last` is the producer's last sequence number in this partition, or `NO_SEQUENCE`.
     ///
-    /// Rejects the batch if one with a lower sequence arrived during the verification. If the producer bumps its epoch
-    /// per transaction and has no earlier sequence here, also rejects a batch that does not start at 0.
+    /// Fails as out of order if a batch with a lower sequence arrived during the verification. If the producer bumps
+    /// its epoch per transaction and has no earlier sequence here, the batch must also start at sequence 0.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {
@@ -287,7 +288,8 @@ impl ProducerStates {
         Self::decode(&disk.read(&snapshot_path(dir, offset)).ok()?)
     }
 
-    /// Encodes the state in Kafka's `ProducerSnapshot` schema, version 1. The checksum covers the bytes after it.
+    /// Returns the content of a `.snapshot` file for this producer state, in Kafka's `ProducerSnapshot` schema, version
+    /// 1. The layout is the version, a CRC-32C of the remaining bytes, and the array of producer entries.
     fn encode(&self) -> Vec<u8> {
         let mut body = (self.entries.len() as i32).to_be_bytes().to_vec();
         for (producer_id, entry) in &self.entries {

@@ -24,7 +24,7 @@ pub struct Fetched {
     pub next_offset: i64,
 }
 
-/// The result of a ListOffsets lookup.
+/// The record that a lookup by timestamp found for ListOffsets: its timestamp, offset and leader epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimestampOffset {
     pub timestamp: i64,
@@ -42,11 +42,12 @@ pub enum Backlog {
 }
 
 impl Log {
-    /// Returns how much data is available to a delayed fetch between `offset` and the exclusive offset `end`, without
-    /// reading records (`DelayedFetch.tryComplete`).
+    /// Returns how much data a delayed fetch could read from `offset` up to the exclusive offset `end`, without reading
+    /// records (`DelayedFetch.tryComplete`). The result is a byte count, or `SpansSegments` if `end` lies in a later
+    /// segment than the fetch.
     ///
-    /// `was_at_end` says whether the fetch was at the log end when it began to wait. If so, and a new segment has since
-    /// started at `offset`, the available data counts as spanning segments.
+    /// `was_at_end` says whether the fetch was at the log end when it began to wait. Such a fetch still belongs to the
+    /// old segment if the log has since rolled at `offset`.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));
@@ -233,12 +234,13 @@ impl Log {
     }
 }
 
-/// Selects how much of a compressed batch a lookup decodes, and so whether it detects corruption in later records.
+/// Selects how much of a compressed batch a lookup by timestamp decodes. Only a full decode detects corrupt records
+/// after the matching one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DecodeMode {
-    /// Decodes every record (`DefaultRecordBatch.iterator`).
+    /// Decodes every record of the batch, even after a match is found, like Kafka's `DefaultRecordBatch.iterator`.
     All,
-    /// Stops at the first match (`DefaultRecordBatch.streamingIterator`).
+    /// Decodes the batch only up to the first matching record, like Kafka's `DefaultRecordBatch.streamingIterator`.
     UpToIt,
 }
 

@@ -31,7 +31,8 @@ pub struct OpenFrom {
 pub struct Recovery {
     /// Number of segments in which every batch was read and validated.
     pub segments_recovered: usize,
-    /// Number of bytes truncated; `reason` gives the cause.
+    /// The number of bytes that recovery removed from the end of the log, including whole segments. If an invalid batch
+    /// was the cause, `reason` holds its error message.
     pub cut_bytes: u64,
     pub reason: Option<String>,
     pub log_end_offset: i64,
@@ -101,9 +102,11 @@ impl Log {
         Ok((log, recovery))
     }
 
-    /// Opens the log's segments, recovering those that may be damaged, and truncates the log at the first invalid
-    /// batch. `bases` lists each segment as (base offset, whether its index files exist). A segment with valid indexes
-    /// skips recovery if the checkpoints in `from` show that it is durable.
+    /// Opens the log's segments in order, and returns a summary of the recovery. `bases` lists each segment as (base
+    /// offset, whether its index files exist).
+    ///
+    /// A segment is read and validated in full, unless its indexes are valid and the checkpoints in `from` show that it
+    /// is durable. The log is truncated at the first invalid batch, and later segments are deleted.
     fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
         // Set once a segment is truncated, because later segments no longer continue it.
@@ -157,9 +160,11 @@ impl Log {
     }
 }
 
-/// Loads a synced segment using its indexes, and returns `false` if it is inconsistent and needs full recovery.
-/// `active` says whether it is the log's last segment, `end` is the next segment's base offset, and `clean` says
-/// whether the last shutdown was clean.
+/// Loads `segment` from its indexes, without validating every batch. Returns `true` on success, or `false` if the
+/// segment is inconsistent and needs full recovery. Use it only for a segment that is known to be durable.
+///
+/// `active` says whether this is the log's last segment. `end` is the next segment's base offset, if there is one.
+/// `clean` says whether the last shutdown was clean.
 fn load(segment: &mut Segment, disk: &mut dyn Disk, active: bool, end: Option<i64>, clean: bool) -> DiskResult<bool> {
     let last_fits = segment.offsets.last().is_none_or(|last| u64::from(last.position) < segment.size);
     let times_there = segment.size == 0 || active || segment.times.last().is_some() || clean;

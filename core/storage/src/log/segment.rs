@@ -20,7 +20,7 @@ use crate::disk::{Disk, DiskResult, FileId};
 #[derive(Clone, Debug)]
 pub(super) struct Segment {
     pub(super) base_offset: i64,
-    /// The offset after its last record.
+    /// The offset after the segment's last record, or its base offset if nothing has been appended to it.
     pub(super) next_offset: i64,
     pub(super) file: FileId,
     pub(super) size: u64,
@@ -40,8 +40,8 @@ pub(super) struct Segment {
     bytes_since_index: u64,
     /// Whether the file was preallocated, and so may extend past the last batch.
     is_preallocated: bool,
-    /// Whether the log directory has been synced since this segment was created or truncated. Until then, a power loss
-    /// may remove the segment, or restore the later segments that the truncation deleted.
+    /// Whether the log directory has been synced since this segment was created or truncated. If not, a power loss may
+    /// undo the creation of its file, or bring back later segments that the truncation deleted.
     pub(super) name_synced: bool,
     /// Whether the final contents of this segment's offset and time indexes are durable, so that later flushes can skip
     /// them.
@@ -164,7 +164,8 @@ impl Segment {
         too_large || too_old || index_full || too_far
     }
 
-    /// Preallocates the file. Called before the first append if the topic enables `preallocate`.
+    /// Preallocates the segment's log file to `bytes` bytes. Called before the first append if the topic sets
+    /// `preallocate=true`.
     pub(super) fn preallocate(&mut self, disk: &mut dyn Disk, bytes: u32) -> DiskResult<()> {
         self.is_preallocated = true;
         disk.preallocate(self.file, bytes.into())
@@ -239,8 +240,9 @@ impl Segment {
         self.aborted.write(disk)
     }
 
-    /// Loads the segment, trusting its indexes and scanning only the headers from the last index entry on. Fails at the
-    /// first invalid batch.
+    /// Restores the segment's in-memory state, such as its end offset and largest timestamp, from its files. Trusts the
+    /// indexes, and scans only the batch headers from the last offset index entry on. Fails if one of those headers is
+    /// invalid or out of order; checksums are not verified.
     pub(super) fn load(&mut self, disk: &mut dyn Disk) -> Result<(), ScanError> {
         if let Some(last) = self.times.last() {
             self.max_timestamp = last.timestamp;
@@ -341,11 +343,11 @@ impl Segment {
         Ok(entry.map(|entry| self.base_offset + i64::from(entry.last_offset)))
     }
 
-    /// Finds the end of the last complete batch that a read from byte `from` to byte `limit` would return. A batch must
+    /// Finds where the last complete batch ends within the byte range `from..limit` of the segment file. A batch must
     /// start at `from`.
     ///
-    /// Returns (the byte position after that batch, the offset from which to continue reading). If no batch fits, the
-    /// position is `from` and the offset must be ignored.
+    /// Returns that byte position, and the offset from which the next read should continue. If not even one batch fits,
+    /// the position is `from` and the offset is meaningless.
     pub(super) fn boundary_before(&self, disk: &dyn Disk, from: u64, limit: u64) -> DiskResult<(u64, i64)> {
         if limit >= self.size {
             return Ok((self.size, self.next_offset));

@@ -23,7 +23,8 @@ pub(super) struct Verification {
     pub producer_epoch: i16,
     /// The lowest sequence number of all batches received during the verification.
     pub lowest_sequence: i32,
-    /// Whether the client bumps its epoch for each transaction, and so starts each at sequence 0.
+    /// Whether the producer bumps its epoch for each transaction (transaction version 2). If so, each of its
+    /// transactions starts at sequence number 0.
     pub epoch_bump: bool,
     /// Whether this verification is marked for expiry. Each periodic expiry check removes the marked verifications and
     /// marks the rest; a new request from the producer clears the mark.
@@ -100,12 +101,12 @@ impl Transactions {
         self.verifications.get(&producer_id)
     }
 
-    /// Clears the producer's pending transaction verification after one of its batches is appended
-    /// (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch if it is a transaction marker, and
-    /// `None` otherwise.
+    /// Removes the producer's pending verification (the check that this partition is in its transaction) after one of
+    /// its batches was appended (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch if the
+    /// batch is a transaction marker, and `None` otherwise.
     ///
-    /// If the producer bumps its epoch per transaction, a verification at `marker_epoch` belongs to its next
-    /// transaction and is kept.
+    /// The verification is kept if the producer bumps its epoch per transaction and the verification's epoch equals
+    /// `marker_epoch`. It then belongs to the transaction after the one that the marker ends.
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {

@@ -51,8 +51,10 @@ impl Log {
         if bug!(TruncatedBatchesRemembered) { Ok(()) } else { self.rebuild_producers(disk, end) }
     }
 
-    /// Removes the leader epochs that start at or after the log end offset, and so have no records, for example after a
-    /// power loss. Use it only on a log whose leaders do not register their epoch before appending a record.
+    /// Removes the leader epochs that start at or after the log end offset, and so have no records. A power loss can
+    /// leave such epochs behind.
+    ///
+    /// Do not call it on a log that uses `assign_epoch`: there, a new leader's epoch validly has no records yet.
     pub fn forget_epochs_without_records(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         self.epochs.truncate_from_end(disk, self.log_end_offset())
     }
@@ -79,7 +81,9 @@ impl Log {
         Ok(())
     }
 
-    /// Rebuilds producer state from the latest snapshot at or before `trusted`, replaying the batches after it.
+    /// Rebuilds the producer state by loading the latest valid snapshot at or before offset `trusted`, and replaying
+    /// the later batches. Without such a snapshot, replays from the log start offset. Also deletes the snapshots after
+    /// `trusted`, and rebuilds the transaction indexes for the replayed range.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.log_start_offset;
@@ -105,8 +109,8 @@ impl Log {
         Ok(())
     }
 
-    /// Replays segment `at` into the producer state, starting at offset `from`. Returns the transactions aborted in
-    /// that range.
+    /// Applies the batches of the segment with index `at` to the producer state, starting at offset `from`. Returns the
+    /// transactions that the markers among those batches abort.
     fn replay_producers(&mut self, disk: &dyn Disk, at: usize, from: i64) -> DiskResult<Vec<AbortedTxn>> {
         let mut aborted = Vec::new();
         let segment = &self.segments[at];
