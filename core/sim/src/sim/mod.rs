@@ -47,8 +47,8 @@ pub fn visible(event: &Event) -> bool {
     !event.kind.is_background()
 }
 
-/// Whether a trace event is significant enough for a user to skip ahead to it: a fault, an election, an ISR change or
-/// an error.
+/// Whether a trace event is significant enough for a user to skip to it on the timeline, such as a fault, an election,
+/// an ISR change or an error.
 pub fn interesting(event: &Event) -> bool {
     event.kind.is_interesting()
 }
