@@ -107,8 +107,9 @@ impl ExactlyOnce {
         }
     }
 
-    /// Whether an unclean election may have lost data that exactly-once processing by `group` relies on: the `input`
-    /// partition, the group's offsets, its output topics or its transaction state.
+    /// Whether an unclean election may have broken exactly-once processing for consumer group `group`. That is so if it
+    /// may have lost records of the `input` partition or the output topics, the group's committed offsets, or its
+    /// producers' transaction state.
     fn has_lost(&self, group: &str, input: &TopicPartition, losses: &Losses) -> bool {
         let mut writers = self.writers.get(group).into_iter().flatten();
         losses.affects_partition(input)
@@ -124,8 +125,9 @@ impl ExactlyOnce {
         self.rewound.insert(group.to_owned());
     }
 
-    /// Checks that the groups coordinated by `broker` have committed exactly the input offsets for which they wrote a
-    /// result record. Call only once the cluster is quiescent.
+    /// Checks that committed offsets and results agree for each exactly-once application whose group `broker`
+    /// coordinates. Every input record before the group's committed offset must have a result record, and no later one
+    /// may. Adds any violation to `found`. Call only once the cluster is quiescent.
     pub(super) fn check_quiescent(&self, broker: &Broker, checks: &Checks, found: &mut Findings) {
         let Checks { committed, groups, reads, losses, .. } = checks;
         for (_, context) in broker.groups().contexts().filter(|(_, context)| context.is_active()) {

@@ -27,7 +27,8 @@ use super::{Exemption, Findings, losses::Losses};
 pub(super) struct Groups {
     /// The id of the member that owns each partition, keyed by (group, generation, partition).
     owners: BTreeMap<(String, i32, TopicPartition), String>,
-    /// The highest durable offset commit by group and partition, as (coordinator's leader epoch, offset).
+    /// For each group and partition, the highest committed offset that has been replicated, as (leader epoch of the
+    /// coordinator that had it, offset).
     committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
     /// Partitions in which a consumer was deliberately rewound.
     sought: BTreeSet<TopicPartition>,
@@ -108,7 +109,7 @@ impl Groups {
         self.returned.insert(id, None);
     }
 
-    /// Whether a restarted consumer has rejoined its group and the group has not rebalanced since.
+    /// Whether consumer `id` has restarted and rejoined its group, and the group has not rebalanced since it rejoined.
     pub(super) fn has_just_returned(&self, id: NodeId) -> bool {
         self.returned.get(&id).is_some_and(Option::is_some)
     }
@@ -134,8 +135,9 @@ impl Groups {
         self.sought.contains(partition) || self.repeated.contains(group)
     }
 
-    /// Checks that a group's committed offsets never go back, even after a coordinator change. This holds because
-    /// members commit only their progress. A deposed coordinator may be behind and is exempt.
+    /// Checks that the committed offsets of the groups that broker `id` coordinates never decrease, even across a
+    /// coordinator change. Adds any violation to `found`. A deposed coordinator is exempt because it may be behind, and
+    /// so are offsets after a seek, a resent commit or a loss in an unclean election.
     pub(super) fn broker(&mut self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
         for (_, CoordinatorContext { shard, leader_epoch, .. }) in
             broker.groups().contexts().filter(|(_, c)| c.is_active())
@@ -168,7 +170,8 @@ impl Groups {
         }
     }
 
-    /// Checks, in a quiescent cluster, that the coordinator's state equals a replay of its log.
+    /// Checks that the in-memory groups and offsets of the coordinator on broker `id` equal the result of replaying its
+    /// `__consumer_offsets` partitions. Adds any violation to `found`. Call only once the cluster is quiescent.
     pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for (partition, context) in broker.groups().contexts().filter(|(_, c)| c.is_active()) {
             let name = TopicPartition::new(OFFSETS_TOPIC, partition);

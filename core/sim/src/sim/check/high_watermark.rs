@@ -73,9 +73,9 @@ impl HighWatermark {
         }
     }
 
-    /// Checks that leader `id` was allowed to advance the high watermark of `p`: the ISR meets `min.insync.replicas`,
-    /// and each in-sync follower has the records. `read` is the offset up to which the leader has applied the metadata
-    /// log.
+    /// Checks that broker `id`, the leader of partition `p`, was allowed to advance its high watermark. The ISR must
+    /// meet `min.insync.replicas`, and each in-sync follower must have the records. The `read` argument is the leader's
+    /// metadata offset, which determines the `min.insync.replicas` value that it knew.
     fn check_advance(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
         let high_watermark = p.high_watermark();
         let (min_isr, known) = (ledger.min_isr(&p.name.topic, read), ledger.at(p.key, p.registration.partition_epoch));

@@ -49,9 +49,9 @@ pub(super) struct Ledger {
     names: BTreeMap<Uuid, String>,
     /// The state of each broker, as (fenced, in controlled shutdown).
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The broker that the current metadata batch unfences, if any. That batch may elect the broker leader even if it
-    /// is in controlled shutdown. This happens when a delayed heartbeat unfences it (`brokerToAdd` of
-    /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+    /// The broker that the metadata batch being replayed unfences, if any. It counts as eligible in that batch's
+    /// elections even if it is in controlled shutdown, because Kafka elects such a broker when a delayed heartbeat
+    /// unfences it (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
     /// The history of `min.insync.replicas` by topic, as (metadata offset of the change, new value). The empty topic
     /// name holds the cluster default.
@@ -247,7 +247,8 @@ fn initial_state(r: PartitionRecord) -> PartitionState {
 }
 
 impl PartitionState {
-    /// Returns the state after applying a change record (`PartitionRegistration.merge`).
+    /// Returns the partition's state after applying the metadata record `r`. The partition epoch is always bumped, and
+    /// the leader epoch only if the record sets the leader (`PartitionRegistration.merge`).
     fn after(&self, r: PartitionChangeRecord) -> Self {
         let leads_anew = r.leader != NO_LEADER_CHANGE;
         Self {

@@ -29,8 +29,8 @@ pub(in crate::sim) struct Losses {
     /// The unclean elections of each partition, as (new leader epoch, offset from which records of earlier epochs may
     /// be lost).
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// For each partition name, the offsets from which unclean elections may have lost records. Indexed by name as well
-    /// as by topic id, because clients and coordinators know a partition only by name.
+    /// For each partition name, one offset per unclean election: the first that the election may have lost. This
+    /// repeats the offsets in `cuts`, because clients and coordinators know a partition only by name.
     lost: BTreeMap<TopicPartition, Vec<i64>>,
     /// The partition counts of `__consumer_offsets` and `__transaction_state`.
     offsets_partitions: i32,
@@ -42,8 +42,9 @@ pub(in crate::sim) struct Losses {
 }
 
 impl Losses {
-    /// Records the unclean elections in the metadata that `controller` has newly committed. Adds a violation to `found`
-    /// if a replica with every committed record was available, unless unclean elections were enabled or requested.
+    /// Detects new unclean elections in the committed metadata of `controller`, and records them so that the other
+    /// checkers permit their losses. Adds a violation to `found` if such an election passed over a replica with every
+    /// committed record, unless unclean elections were enabled or requested.
     pub(super) fn controller(&mut self, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         let count = |name| image.topic(name).map_or(0, |topic| topic.partitions.len() as i32);
@@ -83,7 +84,7 @@ impl Losses {
         }
     }
 
-    /// The offsets from which unclean elections may have lost records of this partition.
+    /// Returns one offset for each unclean election of `partition`: the first offset that the election may have lost.
     pub(in crate::sim) fn lost_from(&self, partition: &TopicPartition) -> impl Iterator<Item = i64> {
         self.lost.get(partition).into_iter().flatten().copied()
     }

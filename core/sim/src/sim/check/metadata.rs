@@ -11,7 +11,8 @@ use lab_storage::disk::MemDisk;
 
 use super::{Findings, log_matching::LogMatching, shared_map::SharedMap};
 
-/// The number of recent images kept for comparison.
+/// The number of recent metadata images that are kept, to check that all nodes have the same image at the same metadata
+/// offset.
 const KEPT_IMAGES: usize = 1000;
 
 #[derive(Clone, Debug, Default)]
@@ -25,7 +26,7 @@ pub(super) struct MetadataCheck {
     /// The last quorum epoch for which Raft's leader completeness was checked. The check runs once per epoch.
     led: i32,
     images: SharedMap<i64, MetadataImage>,
-    /// The offset of the last image checked, by node.
+    /// For each node, the metadata offset of its last checked metadata image.
     seen: BTreeMap<NodeId, i64>,
 }
 

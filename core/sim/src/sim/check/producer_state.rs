@@ -51,8 +51,9 @@ impl ProducerStateHistory {
         leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
     }
 
-    /// Returns the offset below which `leader` may have lost its producer state. Returns `None` if its state goes back
-    /// to the first record, or if the leader is unknown.
+    /// Returns the offset below which the replica `leader` may know nothing about producers, because it reset its log
+    /// or reloaded its producer state. Returns `None` if its producer state covers the log from offset 0, or if
+    /// `leader` is `None`.
     pub(super) fn begin(&self, leader: Option<NodeId>) -> Option<i64> {
         self.begins.get(&leader?).copied().filter(|begin| *begin > 0)
     }

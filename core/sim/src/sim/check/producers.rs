@@ -17,9 +17,9 @@ pub(super) struct Producers {
 }
 
 impl Producers {
-    /// Records that the batch `delivery` failed after being sent, so the idempotence guarantees no longer cover this
-    /// producer's earlier records for that partition. `records` is the number of records that the producer has accepted
-    /// so far.
+    /// Records that a producer's batch, reported in `delivery`, failed and may or may not have been stored. The
+    /// idempotence guarantees then cover only the records that the producer accepts later for that partition. `records`
+    /// is the number that it has accepted so far. A batch without a sequence number is ignored.
     pub(super) fn batch_failed(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
             self.unsure.insert((delivery.producer_id, delivery.partition.clone()), now_ms);
@@ -33,15 +33,16 @@ impl Producers {
         self.records.retain(|(node, _), _| *node != producer);
     }
 
-    /// Whether the idempotence guarantees (ordered, stored once) apply to a record that this producer created at
-    /// `made_ms` (Unix milliseconds). They apply only to records created after its last failed batch for `partition`.
+    /// Whether a record is guaranteed to be stored once and in order, judging by its creation time `made_ms` (Unix
+    /// milliseconds). The guarantee holds only for records created after the producer's last failed batch for
+    /// `partition`, if there was one.
     pub(super) fn covers_timestamp(&self, producer_id: i64, partition: &TopicPartition, made_ms: i64) -> bool {
         self.unsure.get(&(producer_id, partition.clone())).is_none_or(|&since| made_ms > since)
     }
 
-    /// Whether the idempotence guarantees (ordered, stored once) apply to a record. `handle` numbers the producer's
-    /// records in the order it accepted them, and only those accepted after its last failed batch for `partition`
-    /// qualify.
+    /// Whether a record is guaranteed to be stored once and in order, judging by `handle`, its position among the
+    /// records that the producer accepted. The guarantee holds only for records accepted after the producer's last
+    /// failed batch for `partition`, if there was one.
     pub(super) fn covers_record(&self, producer: NodeId, partition: &TopicPartition, handle: u64) -> bool {
         self.records.get(&(producer, partition.clone())).is_none_or(|&records| handle >= records)
     }

@@ -72,8 +72,8 @@ impl Retention {
         self.starts.get(&key).copied().unwrap_or(0)
     }
 
-    /// Returns the highest log start offset that this replica may move to without meeting a retention limit: one that
-    /// another replica has reached, or that a DeleteRecords request named.
+    /// Returns the offset below which this replica may delete records even if they have not expired. It is the highest
+    /// log start offset of any replica, or the highest offset of a DeleteRecords request if that is greater.
     pub(super) fn allowed_start(&self, partition: &Partition) -> i64 {
         self.highest_start(partition.key).max(self.trimmed.get(&partition.name).copied().unwrap_or(0))
     }
