@@ -33,12 +33,12 @@ const FRAME_MS: f64 = 12.0;
 /// messages.
 pub(crate) struct Pace {
     speed: f64,
-    /// The factor by which simulated time runs faster than real time while no message is in flight, at a playback
-    /// `speed` of 1.
+    /// The ratio of simulated time to real time while no message is in flight. It is multiplied by the playback speed
+    /// in the `speed` field.
     waiting: f64,
     hop_ms: f64,
-    /// The simulated time until which messages are animated slowly, because a notable event has just happened. After
-    /// it, a message crosses the screen in `ROUTINE_HOP_MS`.
+    /// The simulated time until which messages are animated slowly, so that the user can follow a notable event. After
+    /// this time, each message crosses the screen in the shorter `ROUTINE_HOP_MS`.
     attention_until: Time,
 }
 

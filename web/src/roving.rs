@@ -38,9 +38,9 @@ pub fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
     true
 }
 
-/// Returns the index in `items` of the grid cell that an arrow key moves to from `items[at]`, or -1 if there is none.
-/// `by` is 1 for down and -1 for up. The target is the cell with the nearest column in the next non-empty row,
-/// according to the `data-cell="row,column"` attributes.
+/// Returns the index of the grid cell that the up or down arrow key moves to from `items[at]`, or -1 if there is none.
+/// `by` is 1 for down and -1 for up. Picks the nearest column in the next non-empty row, reading each item's position
+/// from its `data-cell="row,column"` attribute.
 fn below(items: &[HtmlElement], at: usize, by: isize) -> isize {
     let place = |item: &HtmlElement| {
         let cell = item.get_attribute("data-cell")?;

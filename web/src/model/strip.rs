@@ -160,7 +160,8 @@ impl Strip {
         self.gaps.iter().any(|&(from, to)| (from..to).contains(&offset))
     }
 
-    /// The colour class of a record's key. A record that the view does not list has the neutral colour.
+    /// Returns the CSS colour class for the key of the record at `offset`. Returns a neutral colour if the record is
+    /// not among the log's newest records, so that its key is unknown.
     pub(crate) fn colour(&self, offset: i64) -> &'static str {
         self.colours.binary_search_by_key(&offset, |(at, _)| *at).map_or("key-none", |i| self.colours[i].1)
     }
@@ -170,7 +171,8 @@ impl Strip {
         found.map_or(InTransaction::None, |i| self.transactions[i].1)
     }
 
-    /// Returns a label such as `HW 12 LEO 14`, preceded by the last stable offset if that is below the high watermark.
+    /// Returns a label with the replica's high watermark and log end offset, such as `HW 12 LEO 14`. If the last stable
+    /// offset is below the high watermark, it comes first: `LSO 10 HW 12 LEO 14`.
     pub fn offsets(&self) -> String {
         let stable = self.stable_word().map(|word| format!("{word} ")).unwrap_or_default();
         format!("{stable}HW {} LEO {}", self.high_watermark, self.log_end)

@@ -12,7 +12,8 @@ pub fn phase_label(phase: TransactionPhase) -> &'static str {
     }
 }
 
-/// Returns a label such as `shop: open, epoch 3, producer 0`, or `None` for a non-transactional producer.
+/// Returns a label with a producer's transactional id, transaction phase, producer epoch and producer id, such as
+/// `shop: open, epoch 3, producer 0`. Returns `None` for a non-transactional producer.
 pub fn transactional_label(producer: &ProducerView) -> Option<String> {
     let id = producer.transactional_id.as_ref()?;
     let who = match producer.producer_id {
@@ -23,7 +24,7 @@ pub fn transactional_label(producer: &ProducerView) -> Option<String> {
     Some(format!("{id}: {phase}, {who}"))
 }
 
-/// Returns a label such as `shop Ongoing`.
+/// Returns a label with the transactional id and the transaction's state at its coordinator, such as `shop Ongoing`.
 pub fn state_label(transaction: &TransactionView) -> String {
     format!("{} {}", transaction.transactional_id, transaction.state)
 }

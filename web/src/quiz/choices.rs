@@ -52,8 +52,8 @@ fn verdict_label(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'
     }
 }
 
-/// Renders the feedback below an answer option after submission: the label `told`, such as "Correct answer", and the
-/// option's explanation.
+/// Renders the feedback below an answer option after submission: a short label, followed by the option's explanation.
+/// `told` is the label's text, such as "Correct answer".
 pub(super) fn reason(option: &AnswerOption, told: &str) -> Html {
     html! { <><span class="verdict">{ told.to_owned() }</span><span class="because">{ filled(&option.why) }</span></> }
 }

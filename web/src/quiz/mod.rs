@@ -125,8 +125,8 @@ fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     button
 }
 
-/// A hook that focuses the element `next` and scrolls it into view once the answer is submitted (`locked`). The "Lock
-/// in" button, which had the focus, disappears then.
+/// A hook that focuses the element `next` and scrolls it into view when `locked` becomes true, which means that the
+/// answer was submitted. This is needed because submitting removes the focused "Lock in" button.
 #[hook]
 fn use_focus_after(locked: bool, next: &NodeRef) {
     let next = next.clone();
@@ -149,8 +149,9 @@ fn use_subject(asked: &ActiveQuestion) {
     });
 }
 
-/// Renders the result of a submitted answer: whether it was correct, where the correct answer comes from, and a button
-/// to watch it happen. `next` is attached to the element that should get the focus.
+/// Renders the result of a submitted answer: whether it was correct, the source of the correct answer, and a button to
+/// watch the outcome if there is one to watch. The `next` ref is attached to that button, or else to the result text,
+/// so that the caller can focus it.
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;

@@ -80,7 +80,8 @@ pub fn Questions(props: &QuestionsProps) -> Html {
     }
 }
 
-/// Groups `questions` by the key that `of` returns. Returns (key, questions) pairs in order of first appearance.
+/// Groups `questions` by a key, which the callback `of` returns for each question. Returns (key, questions) pairs in
+/// the order in which the keys first appear.
 fn grouped<'a>(questions: &[&'a Offered], of: impl Fn(&'a Offered) -> &'a str) -> Vec<(&'a str, Vec<&'a Offered>)> {
     let mut groups: Vec<(&str, Vec<&Offered>)> = Vec::new();
     for question in questions {

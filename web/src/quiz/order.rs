@@ -54,8 +54,9 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     }
 }
 
-/// Renders the button that moves an option of an ordering question down (`later`) or up. If it cannot move (`can` is
-/// false), the button is only `aria-disabled`, so that it keeps the focus.
+/// Renders the button that moves an option of an ordering question: down if `later` is true, and up otherwise. `can` is
+/// whether the move is possible. If not, the button is marked `aria-disabled` rather than `disabled`, so that it keeps
+/// the focus.
 fn arrow(option: &AnswerOption, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
     let way = way(later);
     html! {

@@ -59,8 +59,9 @@ pub(super) fn OnStage(props: &AnswerProps) -> Html {
     }
 }
 
-/// Returns the index of the answer option for the diagram node that contains the clicked element, `pressed`. `nodes`
-/// holds each option's node id. Returns `None` for a click on one of the node's buttons.
+/// Returns the index of the answer option that a click in the diagram selects. `pressed` is the clicked element, and
+/// `nodes` holds each option's node id. Returns `None` if the click was on a node's control button, or not on a node
+/// that is an option.
 fn option_of(pressed: &Element, nodes: &[Option<i64>]) -> Option<usize> {
     if pressed.closest(ACTS).ok()?.is_some() {
         return None;

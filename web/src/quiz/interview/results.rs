@@ -115,8 +115,9 @@ fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
     }
 }
 
-/// Renders the "Review next" list: at most `limit` lessons for the questions on which points were missed. `is_kept`
-/// adds a note that the results are saved in this browser.
+/// Renders the "Review next" list, which links to the lessons for the questions on which the learner missed points.
+/// Shows only the last `limit` lessons. If `is_kept` is true and browser storage works, adds a note that the results
+/// are saved.
 fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
     let mut rows: Vec<(&Outcome, &Entry)> = Vec::new();
     for outcome in outcomes.iter().filter(|outcome| !outcome.is_complete()) {
