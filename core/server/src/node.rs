@@ -108,8 +108,9 @@ impl MetaProperties {
     }
 }
 
-/// Formats the directory: durably writes the bootstrap checkpoint, then `meta.properties`. The directory id is the
-/// configured one, or is generated from the node's seed.
+/// Formats a node's data directory, and returns the `meta.properties` that it wrote. First writes the bootstrap
+/// checkpoint, which holds the cluster's initial feature levels. The directory id comes from `config`, or is generated
+/// from `config.seed` if unset. Fails if the directory is already formatted.
 pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties, StartError> {
     if let Some(there) = MetaProperties::read(disk)? {
         return Err(StartError::AlreadyFormatted { node: there.node_id, cluster_id: there.cluster_id });

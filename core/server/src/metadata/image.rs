@@ -55,8 +55,8 @@ impl ResourceType {
         }
     }
 
-    /// Returns the ACL resource that authorizes describing or altering the configs of the resource `name`
-    /// (`ConfigHelper`, `ControllerApis`).
+    /// Returns the ACL resource to check before describing or altering the configs of a resource with this type and
+    /// `name`. That is the topic or group itself, or the cluster for any other type (`ConfigHelper`, `ControllerApis`).
     pub const fn authorized_as(self, name: &str) -> Resource<'_> {
         match self {
             Self::Topic => Resource::Topic(name),
@@ -327,7 +327,8 @@ impl MetadataImage {
         self.features.get(name).copied().unwrap_or(0)
     }
 
-    /// Returns the finalized features epoch reported to clients, which is the image's offset.
+    /// Returns the value of `FinalizedFeaturesEpoch` in ApiVersions responses, which lets clients tell which feature
+    /// levels are newer. It is the offset of the last record applied to this image.
     pub fn features_epoch(&self) -> i64 {
         self.offset
     }

@@ -36,11 +36,12 @@ impl Loggers {
         std::mem::take(&mut self.news)
     }
 
-    /// Applies the log level `changes` of an IncrementalAlterConfigs request, either all or none. The request's
-    /// resource name `resource` must be this `node`'s id. With `validate_only`, nothing is changed.
+    /// Changes this node's log levels for an IncrementalAlterConfigs request. Either all `changes` are applied or none.
+    /// `resource` is the resource name in the request, which must equal `node`, this node's id. With `validate_only`,
+    /// the changes are only checked.
     ///
     /// # Errors
-    /// The error for a wrong node id or for the first invalid change.
+    /// The node id is wrong, or a change is invalid.
     pub fn change(
         &mut self,
         node: NodeId,

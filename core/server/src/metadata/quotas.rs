@@ -80,7 +80,7 @@ impl fmt::Display for QuotaEntity {
 /// Quota values by entity and key. Values are stored as `f64` bits, so that NaN equals itself.
 pub type Quotas = BTreeMap<QuotaEntity, BTreeMap<String, u64>>;
 
-/// The entity names that one component of a DescribeClientQuotas filter matches.
+/// A condition in a DescribeClientQuotas filter on the name of one entity type, such as the user.
 enum NameFilter {
     /// Matches only the entity with this name, or the default entity if the name is `None`.
     Exactly(Option<String>),

@@ -59,8 +59,9 @@ impl BrokerRegistration {
         !self.fenced && !self.in_controlled_shutdown
     }
 
-    /// Returns the broker's address on `listener`, or its first address if it has no such listener. The fallback lets
-    /// brokers reach one that runs Kafka Lab 0.2.0 or earlier, which always registers its only listener as `PLAINTEXT`.
+    /// Returns the address at which other brokers reach this broker: the one for `listener`, or its first address if it
+    /// has no such listener. The fallback is for brokers that run Kafka Lab 0.2.0 or earlier, which always register
+    /// their only listener as `PLAINTEXT`.
     pub fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
         self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
     }
@@ -135,10 +136,9 @@ impl BrokerRegistration {
         }
     }
 
-    /// Updates the broker's fenced flag, controlled shutdown flag and log directories from a change record. The
-    /// record's `fenced` is 1 to fence, -1 to unfence and 0 for no change. A change record can start a controlled
-    /// shutdown, but only a new registration ends it (Kafka: `BrokerRegistrationFencingChange`,
-    /// `BrokerRegistrationInControlledShutdownChange`).
+    /// Applies a change record to the broker's registration. It can fence or unfence the broker, start a controlled
+    /// shutdown, and replace the log directories. It cannot end a controlled shutdown, which takes a new registration
+    /// (Kafka: `BrokerRegistrationFencingChange`, `BrokerRegistrationInControlledShutdownChange`).
     pub(super) fn change(&mut self, change: &BrokerRegistrationChangeRecord) {
         match change.fenced {
             1 => self.fenced = true,

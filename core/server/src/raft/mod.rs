@@ -80,9 +80,9 @@ pub struct Raft {
     log: MetadataLog,
 
     role: Role,
-    /// A counter of role transitions, used to detect stale responses. Each request records the counter when it is sent.
-    /// If the counter has changed by the time of the response, only a newer epoch or leader is taken from that
-    /// response.
+    /// The number of times that this replica has changed role, such as from follower to candidate. Each request stores
+    /// the current number, so that a response to a request from an earlier role is recognized as stale. A stale
+    /// response is used only to learn of a newer epoch or leader.
     round: u64,
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
@@ -94,12 +94,14 @@ pub struct Raft {
     held: Vec<HeldResponse>,
     download: Option<SnapshotDownload>,
 
-    /// The next offset to deliver, as a `RaftEvent`, to the controller or broker that embeds this replica.
+    /// The offset of the next committed record to pass, in a `RaftEvent`, to the controller or broker that owns this
+    /// replica.
     delivered: i64,
-    /// Append time of the last delivered record.
+    /// The append time, in Unix milliseconds, of the last committed record that was passed to the controller or broker
+    /// that owns this replica.
     delivered_timestamp: i64,
-    /// Whether more committed records are waiting to be emitted as `RaftEvent`s, because only a limited number of bytes
-    /// is emitted at a time. If so, the replica requests an immediate wakeup.
+    /// Whether some committed records have not been emitted as `RaftEvent`s yet, because each step emits only a limited
+    /// number of bytes. While this is true, the replica requests an immediate wakeup to emit more.
     has_more_to_deliver: bool,
     /// Whether `RaftEvent::BecameLeader` has been emitted for this node's current leadership.
     announced: bool,
@@ -110,7 +112,7 @@ pub struct Raft {
     shutdown_complete: bool,
     /// The fatal error, such as a failed sync of the log, after which this replica no longer participates.
     failure: Option<String>,
-    /// Whether the disk was full at the previous check, so that only a change is traced.
+    /// Whether the disk was full when last checked. Used to emit a trace event only when that state changes.
     was_full: bool,
     /// The current monotonic time, as of the latest input or request.
     now: Time,
@@ -118,8 +120,9 @@ pub struct Raft {
 
 /// The interface for the controller or broker that embeds this replica.
 impl Raft {
-    /// Starts a voter, which must be in `controller.quorum.voters`. `dir` holds its log and `quorum-state`
-    /// (`__cluster_metadata-0`).
+    /// Starts a controller's replica, which votes and can lead. Fails if this node is not in
+    /// `controller.quorum.voters`. `dir` is the directory for the metadata log and the `quorum-state` file, normally
+    /// `__cluster_metadata-0`.
     pub fn voter(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         if !config.voters.iter().any(|v| v.id == config.node_id) {
             return Err(StartError::BadConfig {
@@ -161,7 +164,7 @@ impl Raft {
         understood
     }
 
-    /// Whether this replica opened the connection.
+    /// Whether `conn` is an outbound connection that this replica opened to a voter.
     pub fn owns(&self, conn: ConnId) -> bool {
         self.network.owns(conn)
     }
@@ -212,9 +215,9 @@ impl Raft {
         std::mem::take(&mut self.events)
     }
 
-    /// Writes `records` as a snapshot of the metadata before `end_offset`; `epoch` is the leader epoch of the last
-    /// record that it covers. The log before that offset is deleted once the snapshot is durable. All earlier records
-    /// must have been delivered as [`RaftEvent::Committed`].
+    /// Writes a metadata snapshot. `records` must describe the state that results from the log below `end_offset`, and
+    /// `epoch` is the leader epoch of the last record in that range. The whole range must already have been delivered
+    /// as [`RaftEvent::Committed`]. It is deleted from the log once the snapshot is durable.
     pub fn create_snapshot(&mut self, ctx: &mut Ctx<'_>, end_offset: i64, epoch: i32, records: &[Bytes]) {
         self.write_snapshot(ctx, end_offset, epoch, records);
         self.drive(ctx);
@@ -233,8 +236,8 @@ impl Raft {
         }
     }
 
-    /// Whether [`Self::shutdown`] has finished: another node leads, there is nothing to wait for, or the wait timed
-    /// out.
+    /// Whether the graceful shutdown started by [`Self::shutdown`] has finished. It finishes when another node has
+    /// become leader, when this node has no need to wait for that, or when the wait times out.
     pub fn shutdown_complete(&self) -> bool {
         self.shutdown_complete
     }
