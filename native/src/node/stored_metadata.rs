@@ -35,11 +35,11 @@ pub(super) struct StoredMetadata {
 }
 
 impl StoredMetadata {
-    /// Reads the metadata in `data_dir`. Stops at the first corrupt batch, which the node's own recovery repairs or
-    /// reports.
+    /// Reads the latest snapshot and the metadata log in `data_dir`, and returns their summary. Stops at the first
+    /// corrupt batch, which the node's own recovery repairs or reports.
     ///
-    /// The bootstrap checkpoint is read only for a controller whose log has no `metadata.version` yet (Kafka:
-    /// `ActivationRecordsGenerator`).
+    /// If `is_controller` is set and the log has no `metadata.version` yet, also reads the bootstrap checkpoint, which
+    /// holds the initial records written by formatting (Kafka: `ActivationRecordsGenerator`).
     pub(super) fn read(data_dir: &Path, is_controller: bool) -> Self {
         let mut stored = Self::default();
         let log_dir = data_dir.join(METADATA_DIR);
@@ -59,8 +59,8 @@ impl StoredMetadata {
         stored
     }
 
-    /// Reads the metadata log segment at `path`, and applies its batches from offset `start` on to this summary.
-    /// Returns `None` if the file cannot be read or a batch is damaged.
+    /// Updates this summary with the batches of the metadata log segment at `path`. Batches that end before the offset
+    /// `start` are skipped. Returns `None` if the file cannot be read or a batch is damaged, and `Some(())` otherwise.
     fn apply_segment(&mut self, path: &Path, start: i64) -> Option<()> {
         let file = File::open(path).ok()?;
         let mut left = usize::try_from(file.metadata().ok()?.len()).ok()?;

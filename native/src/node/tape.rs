@@ -44,11 +44,11 @@ impl Sink for Tape {
     }
 }
 
-/// Starts a recording of the inputs of `program`, a broker or controller, for `kafka-lab replay`.
+/// Starts recording the inputs of a broker or controller for `kafka-lab replay`, and returns the recorder. The file is
+/// `path` or, if that exists, `path.2`, `path.3` and so on.
 ///
-/// The recording begins with a copy of the files on `disk`. It also stores `salt`, the number that `program` mixes into
-/// the IDs it generates. It is written to `path` or, if that exists, to `path.2`, `path.3` and so on. Fails if the
-/// files are too large to copy.
+/// The recording begins with the node's role and configuration (`program`), the number that it mixes into generated IDs
+/// (`salt`), and a copy of the files on `disk`. Fails if those files are too large to copy.
 pub(super) fn begin(path: &Path, program: Program, salt: u8, disk: &FileDisk) -> Outcome<Recorder<Tape>> {
     let files = disk.image().doing(|| format!("cannot read {}", disk.root().display()))?;
     let size: usize = files.iter().map(|(_, content)| content.len()).sum();

@@ -24,9 +24,9 @@ use crate::driver::TappedFrame;
 /// The maximum number of requests per second that a broker or controller samples for display on the web page. It is
 /// also the burst size.
 const RATE: u64 = 20;
-/// The number of rate limiter tokens that background requests, such as heartbeats and empty fetches, may not use.
-/// Sampling a request costs one token, so this reserve keeps background traffic from hiding other requests on the web
-/// page.
+/// The number of tokens in the sampling rate limiter that are reserved for foreground requests. Sampling a request for
+/// the web page costs one token. Background traffic, such as heartbeats and empty fetches, cannot use the reserve, so
+/// it cannot crowd out other requests.
 const FOREGROUND_RESERVE: u64 = 10;
 /// The maximum number of bytes retained per frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
@@ -46,7 +46,8 @@ pub(super) struct Watch {
     pub(super) names: TopicNames,
     kept: VecDeque<(EventId, Bytes, u32)>,
     kept_bytes: usize,
-    /// The rate limiter's tokens, in thousandths of a request.
+    /// The tokens available in the token bucket that limits request sampling, multiplied by 1,000. Sampling one request
+    /// subtracts 1,000.
     allowance: u64,
     allowed_at: Time,
     tell: mpsc::Sender<Vec<Event>>,
@@ -124,8 +125,9 @@ impl Watch {
         self.report_frame(passing, response, correlation_id, cause);
     }
 
-    /// Whether the rate limit allows sampling another request; if so, consumes a token. `quiet` marks probable
-    /// background traffic, which may not use the tokens reserved for other requests.
+    /// Tries to take one token from the rate limiter, and returns whether a request may be sampled. Set `quiet` if the
+    /// request is probably background traffic, such as a heartbeat. Such a request cannot use the last
+    /// `FOREGROUND_RESERVE` tokens.
     fn allows(&mut self, now: Time, quiet: bool) -> bool {
         let earned = now.0.saturating_sub(self.allowed_at.0).saturating_mul(RATE) / 1000;
         self.allowance = self.allowance.saturating_add(earned).min(1000 * RATE);
@@ -176,10 +178,10 @@ impl Watch {
     }
 }
 
-/// Returns the ID that represents this connection's client on the web page, or `None` if it is unknown.
+/// Returns the ID under which the web page shows the client that sent or receives a frame, or `None` if it is unknown.
 ///
-/// For a request, the ID is derived from the client ID in the frame `bytes` and from the remote address, and is cached
-/// in `followed`. A response carries no client ID, so the cached value is returned.
+/// For a request, the ID is derived from the remote address and from the Kafka client ID in the request's `bytes`. It
+/// is cached in `followed`, the connection's state. A response has no client ID, so the cached value is returned.
 fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;

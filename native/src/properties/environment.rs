@@ -13,8 +13,8 @@ const ADVERTISED: &str = "advertised.listeners";
 const NOT_SETTINGS: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFORMANCE_OPTS GC_LOG_OPTS JMX_HOSTNAME \
                             LOG4J_ROOT_LOGLEVEL LOG4J_LOGGERS TOOLS_LOG4J_LOGLEVEL";
 
-/// The default settings of a single node for local use. They apply when there is no file and no variable sets
-/// `process.roles`.
+/// The default settings for a local cluster of one node that is both broker and controller. They apply when no
+/// `server.properties` is given and `KAFKA_PROCESS_ROLES` is not set.
 const SINGLE_NODE: &str = "process.roles=broker,controller
 node.id=1
 controller.listener.names=CONTROLLER
@@ -51,11 +51,10 @@ fn key_of(variable: &str) -> Option<String> {
     Some(name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_"))
 }
 
-/// Merges the settings of a properties `file` with `variables`, the settings from the environment, which take
-/// precedence.
+/// Returns the settings of a properties `file`, overridden by `variables`, the settings from the environment. If there
+/// is no file and no variable sets `process.roles`, the defaults for a single-node cluster are used instead of a file.
 ///
-/// If there is no file and no variable sets `process.roles`, defaults for a single-node cluster take the file's place.
-/// If `listeners` is then still unset, the node binds the ports of the `advertised.listeners` variable on all
+/// If a variable sets `advertised.listeners` and nothing sets `listeners`, the result binds the advertised ports on all
 /// interfaces.
 pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pairs {
     let variable = |key: &str| variables.iter().find(|(known, _)| known == key).map(|(_, value)| value);
@@ -75,11 +74,11 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     pairs
 }
 
-/// Returns the default settings for a single-node cluster: [`SINGLE_NODE`], plus listeners unless the user has set them
-/// (`has_listeners`).
+/// Returns the default settings for a single-node cluster, which start from [`SINGLE_NODE`].
 ///
-/// `advertised` is the user's `advertised.listeners`, which defaults to `PLAINTEXT://localhost:9092`. The broker binds
-/// its ports on all interfaces, and the controller binds `localhost:9093`.
+/// Default listeners are added unless `has_listeners` says that the user has set `listeners`. The broker advertises
+/// `advertised`, or `PLAINTEXT://localhost:9092` if that is `None`, and binds the same ports on all interfaces. The
+/// controller binds `localhost:9093`.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = super::parse(SINGLE_NODE);
     if !has_listeners {

@@ -29,7 +29,7 @@ pub(super) struct Entry {
     /// The line on which the entry starts if it contains a malformed `\u` escape, and otherwise `None`. Such an escape
     /// is left undecoded in the key or value.
     malformed: Option<usize>,
-    /// Whether the value has unescaped UTF-8, which Java would decode differently.
+    /// Whether the value contains unescaped non-ASCII characters in UTF-8. Java would misread them as ISO-8859-1.
     pub(super) raw_utf8: bool,
     /// The entry's byte range in the file, without the final line terminator.
     span: Range<usize>,
@@ -57,7 +57,8 @@ pub(super) fn pairs(entries: Vec<Entry>) -> Vec<(String, String)> {
     pairs
 }
 
-/// Formats `key=value` in ASCII so that Java reads the same pair back.
+/// Returns `key=value` as a line of a properties file, without a line break. Special and non-ASCII characters are
+/// escaped, so that Java reads back the same pair.
 pub(crate) fn line(key: &str, value: &str) -> String {
     let mut line = String::new();
     key.chars().for_each(|c| escape(&mut line, c, " =:#!".contains(c)));

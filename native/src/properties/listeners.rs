@@ -174,8 +174,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Checks that the inter-broker listener is an advertised PLAINTEXT listener and not a controller listener.
-    /// `advertised` is `None` on a node without the broker role.
+    /// Checks that the inter-broker listener uses PLAINTEXT and is not a controller listener. On a broker, it must also
+    /// be one of the `advertised` listeners. Pass `None` for a node without the broker role, to skip that check.
     fn check_inter_broker(&self, protocols: &Protocols, advertised: Option<&[Listener]>) -> Result<(), BadValue> {
         let configured = self.get(INTER_BROKER_NAME).map(str::to_uppercase);
         let fail = |why: String| Err(self.bad(INTER_BROKER_NAME, why));

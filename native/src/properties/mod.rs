@@ -37,7 +37,7 @@ pub struct ServerConfig {
     pub broker_listeners: Vec<Endpoint>,
     /// The names of the listeners in `broker_listeners`, in the same order.
     pub broker_listener_names: Vec<String>,
-    /// The addresses that the quorum's voters and observers connect to.
+    /// The addresses that the controller binds, on which it accepts connections from the quorum's voters and observers.
     pub controller_listeners: Vec<Endpoint>,
     /// The address at which other nodes reach this node's controller: its entry in the list of quorum voters. `None` on
     /// a node without the controller role.
@@ -99,15 +99,16 @@ pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     Ok(reader.warnings.pop())
 }
 
-/// The millisecond settings that have fallback keys in coarser units, such as `log.retention.hours` for
-/// `log.retention.ms`. Each entry is the millisecond key and its fallbacks in order of precedence. Each fallback comes
+/// The settings in milliseconds that can also be given in coarser units, such as `log.retention.hours` for
+/// `log.retention.ms`. Each entry lists the millisecond key, then its alternative keys in order of precedence, each
 /// with the number of milliseconds in its unit.
 const COARSE: [(&str, &[(&str, i64)]); 2] = [
     ("log.retention.ms", &[("log.retention.minutes", 60_000), ("log.retention.hours", 3_600_000)]),
     ("log.roll.ms", &[("log.roll.hours", 3_600_000)]),
 ];
 
-/// Returns the warning for a key that is not in the table of Kafka's keys.
+/// Returns the warning that `key` has no effect, for a key that is not a known broker setting. Suggests a known key
+/// with a similar spelling, if there is one.
 fn unknown(key: &str) -> String {
     if security::AUTHORIZER_KEYS.contains(&key) {
         return format!("{key} has no effect without an authorizer: every client is allowed every operation");
@@ -180,7 +181,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Checks Kafka's constraints that span several keys.
+    /// Checks the constraints that Kafka places on combinations of settings, as opposed to single values.
     fn check_together(&self) -> Result<(), BadValue> {
         let nothing = BTreeMap::new();
         let layers = Layers { broker: &nothing, cluster: &nothing, node: &self.node };
