@@ -108,8 +108,8 @@ fn number(rng: &mut Rng, key: &Key) -> String {
     }
 }
 
-/// Returns the values that `keys.txt` allows for this configuration key, or the dummies `a`, `b` and `x` if it does not
-/// enumerate any.
+/// Returns the values to choose from for the configuration `key`: its allowed values, if Kafka's definition enumerates
+/// them, or else the arbitrary strings `a`, `b` and `x`.
 fn allowed_values(key: &Key) -> Vec<&'static str> {
     let words = key.allowed.trim_start_matches("one of ").trim_start_matches("list of ");
     let named = words.len() < key.allowed.len();

@@ -40,9 +40,11 @@ impl Row {
     }
 }
 
-/// Whether the request leaves Apache Kafka and Kafka Lab in different states even if their responses match. There are
-/// two such cases. After a JoinGroup in which every protocol is listed more than once, Kafka's group stays in its
-/// rebalance. Kafka also partly applies a WriteTxnMarkers request that it rejects for a negative producer id or epoch.
+/// Whether the request is known to leave Apache Kafka and Kafka Lab in different states, even if their responses match.
+///
+/// One case is a JoinGroup request that lists each of its protocols more than once, which leaves Kafka's group
+/// rebalancing. The other is a WriteTxnMarkers request with a negative producer id or epoch, which Kafka rejects but
+/// partly applies.
 pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     match api.name() {
         "JoinGroup" => meets_condition("nothing-once", api, request),
@@ -78,8 +80,8 @@ fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
     }
 }
 
-/// Whether two items of the array `value` have the same name. An item's name is its first field, or the type and name
-/// for a config resource.
+/// Whether two items of the array `value` have the same identity. A config resource is identified by its type and name,
+/// any other struct by its first field, and a scalar by its value.
 fn has_duplicates(value: &Value) -> bool {
     let names = names(value);
     names.iter().enumerate().any(|(at, name)| names[..at].contains(name))
@@ -92,8 +94,8 @@ fn has_only_duplicates(value: &Value) -> bool {
     !names.is_empty() && names.iter().all(|name| names.iter().filter(|other| *other == name).count() > 1)
 }
 
-/// Returns the values that identify each item of the array `value`: (type, name) for a config resource, the first field
-/// of any other struct, or else the item itself.
+/// Returns the identity of each item of the array `value`, for detecting duplicates. A config resource is identified by
+/// its type and name, any other struct by its first field, and a scalar by its value.
 fn names(value: &Value) -> Vec<Vec<Value>> {
     let name = |item: &Value| match item {
         Value::Struct(values) => match &values[..] {

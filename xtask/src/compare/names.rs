@@ -62,9 +62,10 @@ impl Names {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Rolls back the id mappings to an earlier point, given by the counts `known` that [`Self::known`] returned then.
-    /// This is needed when the two clusters return different numbers of new ids for a request, because later
-    /// placeholders would otherwise no longer correspond.
+    /// Discards the ids recorded since an earlier call to [`Self::known`], whose result is passed as `known`.
+    ///
+    /// Ids get their placeholders in the order in which they are first seen. If one cluster's response has more new ids
+    /// than the other's, both must discard them to keep the numbering aligned.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);

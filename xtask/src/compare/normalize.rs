@@ -50,9 +50,10 @@ struct Normalizer<'a> {
 }
 
 impl Normalizer<'_> {
-    /// Returns the struct `value` with all nested arrays sorted, and without entries that belong to other test rounds
-    /// on the same cluster. Sorting comes before ids are replaced by placeholders, so that both clusters number them in
-    /// the same order.
+    /// Returns a copy of the struct `value` with all nested arrays sorted. Entries that belong to other test rounds
+    /// running on the same cluster are removed. `fields` is the struct's schema.
+    ///
+    /// Call this before replacing ids with placeholders, which are numbered in order of appearance.
     fn sorted_struct(&self, fields: &[Field], value: &Value) -> Value {
         let Value::Struct(values) = value else { return value.clone() };
         Value::Struct(fields.iter().zip(values).map(|(field, value)| self.sorted(&field.kind, value)).collect())

@@ -23,8 +23,8 @@ pub struct Finding {
     /// The requests that must be sent before `request` to reproduce the difference, as text.
     pub before: Vec<String>,
     pub request: String,
-    /// The request as a line for a regression test in `core/testdata/answers`, or `None` if that syntax cannot express
-    /// it.
+    /// The request in the syntax of the regression tests in `core/testdata/answers`, ready to paste there. `None` if
+    /// that syntax cannot express it.
     pub test: Option<String>,
     pub kafka: String,
     pub lab: String,
@@ -96,8 +96,8 @@ impl Report {
         differences.iter().filter(|one| !is_known(one)).cloned().collect()
     }
 
-    /// Counts an occurrence of a difference with the signature `kind`, and returns whether it is the first, which is
-    /// the only one worth investigating.
+    /// Records one occurrence of a difference, and returns whether it is the first of its kind. `kind` is a signature
+    /// made of the API, the field and the two values. The caller investigates only the first occurrence.
     pub fn is_new(&self, kind: &str) -> bool {
         let mut counts = self.counts();
         let seen = counts.kinds.entry(kind.to_owned()).or_default();

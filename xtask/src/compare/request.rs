@@ -55,7 +55,7 @@ impl Request {
 }
 
 impl Request {
-    /// Formats the request as a command of `core/testdata/answers`, for a regression test. Returns `None` if that
+    /// Formats the request in the syntax of the regression tests in `core/testdata/answers`. Returns `None` if that
     /// syntax cannot express it.
     pub fn as_test(&self, api: &Api) -> Option<String> {
         let plain = Self::new(self.key, self.version, self.body.clone());

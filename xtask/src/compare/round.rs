@@ -13,17 +13,17 @@ use super::{
     value::Value,
 };
 
-/// Returns `name` with the placeholder prefix that, once the request is encoded, makes a topic or group name unique to
-/// the current test round.
+/// Returns the topic or group `name` with the placeholder `PREFIX` in front. When a request is encoded, the placeholder
+/// is replaced with a prefix that is unique to the current test round.
 fn of_round(name: &str) -> String {
     format!("{PREFIX}{name}")
 }
 
-/// Creates the state that generated requests refer to (see the `generate` module):
-/// - topic `a` with two partitions and records, `b` with its first records deleted, compacted `c`, `t` with
-///   `LogAppendTime`, and `x` and `y` for deletion;
-/// - two producers;
-/// - group `g` with one member, and group `e` with only offsets.
+/// Creates, on both clusters, the topics, producers and groups that generated requests refer to.
+///
+/// Topic `a` has two partitions and some records, and `b` has had its first records deleted. Topic `c` is compacted,
+/// `t` uses `LogAppendTime`, and `x` and `y` exist to be deleted. Two producer ids are allocated. Group `g` has one
+/// member, and group `e` has only committed offsets.
 pub fn prepare(pair: &mut Pair, barrier: &mut Barrier) -> Result<()> {
     let topic = |name: &str| {
         let configs = match name {

@@ -17,8 +17,8 @@ use super::{
 
 pub type Served = BTreeMap<i16, (i16, i16)>;
 
-/// The number of random requests in one test round: enough to outweigh the setup time, and few enough that some of the
-/// prepared topics and groups survive.
+/// The number of random requests in one test round. With fewer, setting up the round would dominate the run time. With
+/// more, the requests would destroy most of the prepared topics and groups.
 const REQUESTS: usize = 100;
 const BATCHES: usize = 200;
 
@@ -44,8 +44,9 @@ impl RoundKind {
     }
 }
 
-/// Generates one test round's random requests from `seed`. If `sort` is `Batches`, they are Produce requests with
-/// mostly malformed batches; otherwise they use the APIs and version ranges in `served`.
+/// Generates one test round's random requests from `seed`. `sort` is the kind of round. A `Batches` round gets only
+/// Produce requests, most with malformed batches. Other rounds get requests for the APIs and version ranges in
+/// `served`.
 pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == RoundKind::Batches {
@@ -81,8 +82,9 @@ pub fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Req
     all
 }
 
-/// Rewrites the body of an AlterConfigs or IncrementalAlterConfigs request so that each resource is a random broker,
-/// the cluster default or a broker logger, with configuration keys of that type.
+/// Changes an AlterConfigs or IncrementalAlterConfigs request `body` to target brokers instead of topics. Each resource
+/// is replaced, at random, by a broker, the cluster-wide broker default or a broker logger, and gets configuration keys
+/// of that resource type.
 fn aim_at_brokers(rng: &mut Rng, body: &mut Value) {
     let Value::Struct(values) = body else { return };
     let Value::Array(resources) = &mut values[0] else { return };
@@ -131,8 +133,8 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     request
 }
 
-/// Adds the test round's name prefix to the request's `GroupId` if it lacks it, so that a group created on only one
-/// cluster does not show up in other rounds.
+/// Prepends the test round's name prefix to the request's `GroupId`, unless the id is empty or already has it. Other
+/// rounds ignore groups with this prefix, so they do not see a group that only one cluster has created.
 fn keep_groups_in_round(api: &Api, request: &mut Request) {
     let Value::Struct(values) = &mut request.body else { return };
     for (field, value) in api.request.fields.iter().zip(values) {
@@ -169,8 +171,9 @@ fn mentions_internal(value: &Value) -> bool {
     }
 }
 
-/// Whether an AlterConfigs or IncrementalAlterConfigs request `body` names only resources of the current test round,
-/// recognized by their name prefix. Brokers and cluster defaults never have the prefix.
+/// Whether every resource in an AlterConfigs or IncrementalAlterConfigs request `body` belongs to the current test
+/// round, which means that its name starts with the round's prefix. A request that targets a broker or the cluster-wide
+/// default therefore returns false.
 fn mentions_only_round(body: &Value) -> bool {
     let Value::Struct(values) = body else { return true };
     let of_round = |resource: &Value| match resource {

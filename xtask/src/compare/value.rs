@@ -143,7 +143,8 @@ impl Value {
     }
 }
 
-/// Parses a default value. Kafka writes some in hexadecimal.
+/// Parses the default value of an integer field in a Kafka message schema, in decimal or `0x` hexadecimal. Returns 0 if
+/// `text` is not a number.
 fn number(text: &str) -> i64 {
     let hex = text.strip_prefix("0x").and_then(|digits| i64::from_str_radix(digits, 16).ok());
     hex.or_else(|| text.parse().ok()).unwrap_or(0)
