@@ -16,7 +16,7 @@ pub enum Job {
     /// Decompresses each batch, validates its records as `LogValidator` does, and recompresses them if the topic config
     /// requires it.
     ValidateBatches { batches: Vec<(Bytes, RecordRules)> },
-    /// Runs one CPU-intensive step of log compaction on the batches in the given `Work`.
+    /// Runs one step of log compaction on a chunk of batches: either hashing their keys or removing obsolete records.
     Clean(Work),
 }
 
@@ -39,7 +39,7 @@ impl Job {
         }
     }
 
-    /// Returns the number of bytes to process, from which the simulator computes the job's duration.
+    /// Returns the number of bytes of record batches that the job processes.
     pub fn size(&self) -> usize {
         match self {
             Self::ValidateBatches { batches } => batches.iter().map(|(bytes, _)| bytes.len()).sum(),
