@@ -85,7 +85,8 @@ impl Reply {
         ctx.out.send(self.conn, parts);
     }
 
-    /// Mutes the connection, so that no further request is read until the response is sent.
+    /// Tells the I/O driver to stop reading from this request's connection while the request is delayed. Call `unpark`
+    /// to resume reading.
     pub fn park(&self, ctx: &mut Ctx<'_>) {
         ctx.out.push(Output::Mute { conn: self.conn });
     }

@@ -70,7 +70,8 @@ pub enum Output {
         parts: Vec<Part>,
         cause: Option<EventId>,
     },
-    /// Stop reading from this connection while one of its requests is in progress or delayed, as Kafka does.
+    /// Stop reading from this connection until `Unmute`. As in Kafka, a server mutes a connection while one of its
+    /// requests is in progress or delayed.
     Mute {
         conn: ConnId,
     },
@@ -169,7 +170,8 @@ impl Outbox {
         }
     }
 
-    /// Creates an outbox that continues from saved id counters, with tracing off.
+    /// Creates an empty outbox, with tracing off, whose event ids, connection ids and tokens continue from the counters
+    /// that `numbering` saved from another outbox.
     pub fn resume(node: NodeId, Numbering { event, conn, token }: Numbering) -> Self {
         Self { next_event: event, next_conn: conn, next_token: token, ..Self::new(node, 0, false) }
     }
@@ -202,8 +204,8 @@ impl Outbox {
         self.outputs.is_empty()
     }
 
-    /// Returns a new id for an outbound connection. The driver allocates ids for accepted connections, with the top bit
-    /// clear.
+    /// Returns a new id for an outbound connection. Its top bit is set, so it cannot collide with the ids that the
+    /// driver allocates for inbound connections.
     pub fn new_conn(&mut self) -> ConnId {
         self.next_conn += 1;
         ConnId(ConnId::OUTBOUND | self.next_conn)

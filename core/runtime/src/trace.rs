@@ -59,7 +59,7 @@ pub enum EventKind {
         a: NodeId,
         b: NodeId,
     },
-    /// The node's disk filled up, or has free space again.
+    /// A user injected a full-disk fault on the node (`full` is true), or removed it (`full` is false).
     DiskFull {
         full: bool,
     },
@@ -67,7 +67,8 @@ pub enum EventKind {
     Typed {
         line: String,
     },
-    /// A user sent a broker an admin request, such as `config orders min.insync.replicas 1`.
+    /// A user sent an admin request to the node. `line` is the command as text, such as `config orders
+    /// min.insync.replicas 1`, which sets a config of the topic `orders`.
     AdminAsked {
         line: String,
     },
@@ -169,8 +170,8 @@ pub enum EventKind {
     PartitionChanged {
         partition: TopicPartition,
         leader: i32,
-        /// The reason for the election and for the choice of leader. `None` if no new leader was elected, or if the
-        /// event does not come from the controller that ran the election.
+        /// The event that triggered the leader election, and the reason why the new leader qualified. `None` if no new
+        /// leader was elected, or if this event was not recorded by the controller that ran the election.
         elected: Option<Elected>,
         leader_epoch: i32,
         partition_epoch: i32,
@@ -198,7 +199,8 @@ pub enum EventKind {
         leader_epoch: i32,
         as_leader: bool,
     },
-    /// An idempotent producer's retry was recognized and not stored again (KIP-98).
+    /// The leader recognized a batch from an idempotent producer as a duplicate, and did not append it again (KIP-98).
+    /// The original batch is at `base_offset`.
     DuplicateRecognized {
         partition: TopicPartition,
         producer_id: i64,
@@ -376,7 +378,7 @@ pub enum EventKind {
         error: i16,
         why: String,
     },
-    /// A transactional producer received confirmation that its transaction ended.
+    /// A producer received confirmation that its transaction was committed or aborted.
     TransactionEnded {
         transactional_id: String,
         committed: bool,
@@ -420,7 +422,8 @@ pub enum EventKind {
     },
 
     // Failures that only a node's log can report.
-    /// A node found its disk full, or found free space again.
+    /// A node detected that its disk is full (`full` is true), or that it can write again (`full` is false). By
+    /// contrast, `DiskFull` records the injection of that fault.
     OutOfSpace {
         full: bool,
     },
@@ -431,7 +434,8 @@ pub enum EventKind {
         offset: i64,
         why: String,
     },
-    /// A listener closed the connection from the address `remote` without a response.
+    /// A server closed a client's connection without a response, for example because of a malformed request or a
+    /// connection limit. `remote` is the client's address, and `why` is the reason.
     ConnectionRejected {
         remote: String,
         why: String,
@@ -483,7 +487,8 @@ pub enum ElectionBasis {
     Unclean,
 }
 
-/// The trigger of a leader election (Kafka: the callers of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+/// The event that made the controller elect a partition leader (Kafka: the callers of
+/// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -508,7 +513,7 @@ pub enum ElectionTrigger {
     Reassigned,
     /// The leader requested an ISR change (KIP-497).
     IsrAltered,
-    /// The leader reported that its disk is full (KIP-858).
+    /// The partition's leader reported to the controller that its disk is full (KIP-858).
     DiskFull,
 }
 
@@ -525,13 +530,16 @@ pub struct FrameFacts {
     pub bytes: u32,
     /// The time at which the frame will arrive, unless a network fault drops or delays it.
     pub arrives_at: Time,
-    /// Whether the frame is hidden by default, because it carries no data or new information.
+    /// Whether the frame is routine traffic that the UI hides by default, such as a heartbeat, an empty fetch or a
+    /// metadata poll.
     pub background: bool,
     /// Number of records carried, for Produce requests and Fetch responses.
     pub records: u32,
-    /// The records by partition, for Produce requests, their responses, and Fetch responses.
+    /// A summary of each partition's data, if the frame is a Produce request, a Produce response or a Fetch response.
+    /// Otherwise empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub payloads: Vec<Payload>,
-    /// A short description: "Fetch orders-0 from 42", "answers Fetch: orders-0 records 42-43, high watermark 42".
+    /// A one-line description for display. For example, a request for partition `orders-0` at offset 42 is "Fetch
+    /// orders-0 from 42", and its response is "answers Fetch: orders-0 records 42-43, high watermark 42".
     pub label: String,
 }

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use lab_protocol::wire::{api::Request, api_versions::ApiVersionsResponse};
 
-/// Returns the API version in which to send `R` on a connection that skips ApiVersions negotiation: the latest that
-/// this build supports. Every node in the cluster is assumed to support it (Kafka: `NodeApiVersions.create`). Kafka
-/// differs: its followers derive the version from `metadata.version`, and its quorum and controller channels negotiate
-/// it.
+/// Returns the latest version of request type `R` that this build supports. It is used on connections that skip
+/// ApiVersions negotiation, assuming that every node supports it too (Kafka: `NodeApiVersions.create`).
+///
+/// In Apache Kafka, by contrast, followers derive the version from `metadata.version`, and the quorum and controller
+/// channels negotiate it.
 pub fn assumed_version<R: Request>() -> i16 {
     *R::versions().end()
 }

@@ -60,7 +60,8 @@ impl<T> Connection<T> {
         matches!(self.state, ConnectionState::Ready(_))
     }
 
-    /// Returns the time at which the connection attempt or an in-flight request times out.
+    /// Returns the time of the next timeout: that of the connection attempt while connecting, and afterwards the
+    /// earliest of the in-flight requests. Returns `Time::MAX` if nothing can time out.
     pub(super) fn deadline(&self) -> Time {
         match self.state {
             ConnectionState::Connecting => self.setup_deadline,

@@ -44,7 +44,8 @@ pub struct Connection<C> {
     pub node: Option<NodeId>,
     pub client: C,
     last_active: Time,
-    /// Whether a request is being handled or is delayed.
+    /// Whether the connection's next request must wait, because an earlier request has not completed or the connection
+    /// has not been admitted yet.
     busy: bool,
     muted: bool,
     /// Whether the connection was admitted, and so counts against the connection limits.
@@ -235,9 +236,10 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Sends an encoded response frame for a delayed request that the current trace event has completed. The trace
-    /// shows that event as the response's cause, whereas `respond_with_frame` shows the event saved in `reply`. Does
-    /// nothing if the connection has closed.
+    /// Sends an encoded response frame and marks the request as complete. Does nothing if the connection has closed.
+    ///
+    /// It differs from `respond_with_frame` only in tracing: the response's cause is the current trace event, not the
+    /// one saved in `reply`. Use it when the current event has completed a delayed request.
     pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);
@@ -278,7 +280,8 @@ impl<C: Default> Connections<C> {
         self.conns.iter().filter(|(_, c)| now.ms_since(c.last_active) >= idle_ms).map(|(&id, _)| id).collect()
     }
 
-    /// Returns the earliest time at which a current or future connection can have been idle for `idle_ms`.
+    /// Returns the time of the next check for idle connections: `idle_ms` after the last traffic on the least recently
+    /// used connection, or `idle_ms` after `now` if there are no connections.
     pub fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
         self.conns.values().map(|c| c.last_active).min().unwrap_or(now).plus_ms(idle_ms.max(1))
     }

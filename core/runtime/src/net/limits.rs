@@ -94,8 +94,9 @@ pub(super) struct Quotas {
     pub(super) limits: Limits,
     total: u64,
     by_host: BTreeMap<String, u64>,
-    /// The time up to which the allowance of `max.connection.creation.rate` has been used. Each new connection advances
-    /// it by one second divided by the rate. New connections wait while it is more than `RATE_WINDOW_US` in the future.
+    /// The state of the rate limiter for `max.connection.creation.rate`: the time at which the connections accepted so
+    /// far would be within the rate. Each new connection moves it later by `1 / rate` seconds. New connections wait
+    /// while it is more than `RATE_WINDOW_US` in the future.
     rate_spent_until: Time,
 }
 
@@ -144,7 +145,8 @@ impl Quotas {
         }
     }
 
-    /// The number of connections above `max.connections` (Kafka: `Processor.closeExcessConnections`).
+    /// Returns the number of connections that must be closed to comply with `max.connections`, or 0 if the limit is not
+    /// exceeded (Kafka: `Processor.closeExcessConnections`).
     pub(super) fn excess(&self) -> usize {
         self.limits.server.map_or(0, |max| self.total.saturating_sub(max) as usize)
     }

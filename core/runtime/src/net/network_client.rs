@@ -145,7 +145,8 @@ impl<T> NetworkClient<T> {
         ClientRequest { correlation_id, version, parts: parts.unwrap_or_default() }
     }
 
-    /// Returns the most recent request encoding error.
+    /// Returns the error message for the most recent request that could not be encoded in the negotiated version, or
+    /// `None` if every request could be.
     pub fn encode_error(&self) -> Option<&str> {
         self.encode_error.as_deref()
     }

@@ -95,7 +95,8 @@ impl<T> NetworkClient<T> {
         self.nodes.values().map(|node| node.retry_at).filter(|&at| at > now).min()
     }
 
-    /// Closes the connection and discards the node's in-flight requests and backoff, without emitting events.
+    /// Closes the connection to `node`, drops its in-flight requests and resets its reconnect backoff. Unlike
+    /// `disconnect`, it reports no `NetworkEvent` to the caller.
     pub fn close(&mut self, ctx: &mut Ctx<'_>, node: NodeId) {
         if let Some(connection) = self.nodes.remove(&node).and_then(|node| node.connection) {
             ctx.out.push(Output::Close { conn: connection.conn });

@@ -11,8 +11,8 @@ pub struct Session {
     pub listener: Option<Arc<str>>,
     /// The client's identity, such as `User:alice`.
     pub principal: String,
-    /// The time until which the client is throttled (KIP-219). It is always in the past, because quotas are not
-    /// enforced.
+    /// The time until which a quota would throttle the client (KIP-219). Kafka Lab does not enforce quotas, so this
+    /// time is always in the past.
     pub throttled_until: Time,
 }
 
