@@ -54,7 +54,7 @@ pub struct ClusterView {
     pub violations: Vec<String>,
 }
 
-/// The state of a process, as observed from outside the node.
+/// The run state of a node's or client's process: alive, down, paused or shutting down.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -116,7 +116,7 @@ pub struct ControllerView {
 pub struct MetadataRecordView {
     pub offset: i64,
     pub epoch: i32,
-    /// A two-letter abbreviation of the metadata record's type, such as `PC` for PartitionChange.
+    /// A two-letter label with which the web page marks the record's type, such as `PC` for a PartitionChangeRecord.
     pub mark: String,
     pub text: String,
 }
@@ -137,8 +137,8 @@ pub struct RegistrationView {
     pub last_heartbeat: Time,
     /// When the broker session expires unless a heartbeat arrives.
     pub session_ends: Time,
-    /// The time at which the controller will fence the broker unless a heartbeat arrives. This is its first session
-    /// check after `session_ends`.
+    /// The time at which the controller will fence the broker unless a heartbeat arrives. It can be later than
+    /// `session_ends`, because the controller checks for expired sessions only periodically.
     #[serde(default)]
     pub fences_at: Time,
 }
@@ -178,8 +178,9 @@ pub struct BrokerView {
     pub groups: Vec<GroupView>,
     /// The transactional IDs that this broker coordinates.
     pub transactions: Vec<TransactionView>,
-    /// A description of each delayed request in the broker's purgatory, such as "Produce from 1001, until orders-0 HW
-    /// 44".
+    /// A one-line description of each delayed request in the broker's purgatory. For example, "Produce from 1001, until
+    /// orders-0 HW 44" is a Produce request from client 1001 that waits for the high watermark of `orders-0` to reach
+    /// 44.
     pub parked: Vec<String>,
     /// Open client connections.
     pub clients: Vec<ConnectionView>,
@@ -266,7 +267,7 @@ pub struct MemberView {
     pub id: String,
     pub instance_id: Option<String>,
     pub client_id: String,
-    /// The client's host in Kafka's format: `/127.0.0.1`.
+    /// The member's IP address with a leading slash, as Kafka reports it, such as `/127.0.0.1`.
     #[serde(default)]
     pub host: String,
     /// Whether the member has joined the rebalance and is waiting for the others.
@@ -317,7 +318,7 @@ pub struct ReplicaView {
     pub retention_ms: Option<u64>,
     /// The newest records (at most 64). In a small compacted log, their offsets may be arbitrarily far apart.
     pub tail: Vec<RecordView>,
-    /// Recently truncated records, newest last (at most 16).
+    /// The records that this replica most recently removed by truncating its log, newest last (at most 16).
     pub cut: Vec<RecordView>,
     /// On a leader, each follower's replication progress.
     pub followers: Vec<FollowerView>,
@@ -365,14 +366,15 @@ impl InTransaction {
 }
 
 impl RecordView {
-    /// The maximum number of a replica's newest records in a view.
+    /// The maximum number of records, from the end of a replica's log, that `ReplicaView::tail` shows.
     pub const KEPT: usize = 64;
     /// The maximum number of truncated records in a view.
     pub const CUT: usize = 16;
     /// The maximum number of headers that are shown for one record.
     const HEADERS: usize = 8;
 
-    /// Converts a batch's records for display. Unreadable records are skipped, and markers get a descriptive value.
+    /// Returns a view of each record in `batch`, stopping at the first unreadable record. The value of a transaction
+    /// marker is shown as "transaction committed" or "transaction aborted".
     pub fn of(batch: &Batch) -> impl Iterator<Item = Self> {
         let (epoch, producer_id) = (batch.header.partition_leader_epoch, batch.header.producer_id);
         let (is_control, is_transactional) = (batch.header.is_control(), batch.header.is_transactional());
@@ -443,7 +445,7 @@ pub struct LinkView {
     pub a: NodeId,
     pub b: NodeId,
     pub cut: bool,
-    /// Whether the cut blocks only frames from `a` to `b`.
+    /// Whether the link, if it is cut, blocks only the frames from node `a` to node `b` rather than both directions.
     pub one_way: bool,
     pub extra_ms: u64,
 }

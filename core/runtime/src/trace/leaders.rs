@@ -7,8 +7,8 @@ use lab_common::{
 
 use super::{Event, EventKind};
 
-/// A change of a partition's leader, as (time, new leader). The new leader is `Some((broker id, leader epoch))`, where
-/// the epoch may be unknown. It is `None` if the partition became unavailable.
+/// An entry in a partition's leadership history, as (time of the change, new leader). The new leader is `Some((broker
+/// id, leader epoch if known))`, or `None` if the partition became unavailable at that time.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
 /// Returns the history of a partition's leaders, oldest first, as reconstructed from `events`. The partition counts as

@@ -25,7 +25,7 @@ pub trait Names {
     }
 }
 
-/// Name lookup for a single node, given as (id, kind). Every other id is unknown.
+/// Resolves the display name of a single node, given as (id, kind). Every other id is treated as an external client.
 impl Names for (NodeId, NodeKind) {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {
         (self.0 == id).then_some((self.1, ""))

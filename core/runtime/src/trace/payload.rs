@@ -43,7 +43,7 @@ pub struct Payload {
     pub base_offset: i64,
     /// The number of records, or 0 in a Produce response.
     pub count: u32,
-    /// Kafka's error code, in a Produce response.
+    /// The partition's Kafka error code (0 for success). It is meaningful only in a Produce response.
     pub error: i16,
     /// Previews of the first records, set only for a Produce request. The records of a Fetch response can be looked up
     /// in the leader's log.

@@ -5,8 +5,9 @@ use lab_protocol::wire::error::ErrorCode;
 use crate::trace::{Elected, ElectionBasis, EventKind};
 
 impl EventKind {
-    /// Returns the names of the dynamic topic settings that influenced this event, whether they were set on the topic
-    /// or as a broker default. Empty if none did.
+    /// Returns the names of the topic configs that can explain this event, such as `min.insync.replicas` for an append
+    /// rejected with NOT_ENOUGH_REPLICAS. The result depends only on the event, not on which configs were set. Empty if
+    /// no config applies.
     pub fn settings(&self) -> &'static [&'static str] {
         match self {
             Self::PartitionChanged { leader: ..0, .. } => UNCLEAN,

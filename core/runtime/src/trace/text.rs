@@ -410,8 +410,8 @@ mod tests {
     use super::*;
     use crate::trace::{Elected, ElectionBasis, ElectionTrigger};
 
-    /// A test implementation of `Names` that shows that display names depend on a node's kind, not on its id. Its
-    /// brokers 150 and 1001 have ids that Kafka Lab normally gives to controllers or clients.
+    /// A fixed cluster for testing that display names depend on a node's kind, not on its id. Its brokers have the ids
+    /// 150 and 1001, which Kafka Lab normally gives to controllers or clients.
     struct Cluster;
 
     impl Names for Cluster {

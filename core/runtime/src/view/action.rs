@@ -68,8 +68,8 @@ pub enum Action {
         node: NodeId,
         ms: u64,
     },
-    /// Sends `node` a duplicate of a request that it received earlier, as a client might after reconnecting. `back`
-    /// selects the request: it counts backward from the newest one with this `api_key`.
+    /// Sends `node` a duplicate of a request that it received earlier, as a client might after reconnecting. The field
+    /// `back` selects among the requests with this `api_key`: 0 is the newest, 1 the one before it, and so on.
     Repeat {
         node: NodeId,
         api_key: i16,

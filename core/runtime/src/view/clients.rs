@@ -10,8 +10,8 @@ use strum::IntoStaticStr;
 
 use super::{PendingBatch, PositionView, ProcessState};
 
-/// The displayed state of one producer, consumer or read-process-write application. A new kind of client needs a
-/// variant here, and an entry in [`Self::who`] and in [`by_kind`].
+/// The displayed state of one producer, consumer or read-process-write application. When adding a variant, also handle
+/// it in the method [`Self::who`] and in the JSON serialization in [`by_kind`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum ClientView {
@@ -55,7 +55,8 @@ impl ClientView {
     }
 }
 
-/// Serializes clients as three JSON lists: `producers`, `consumers` and `applications`.
+/// A `#[serde(with)]` module that serializes and deserializes a list of `ClientView`s as three lists, one per kind:
+/// `producers`, `consumers` and `applications`.
 pub(super) mod by_kind {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -129,13 +130,13 @@ pub struct ProducerView {
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum TransactionPhase {
-    /// Nothing has been written since the last transaction.
+    /// No transaction is open: the producer has sent nothing since its last commit or abort.
     #[default]
     None,
     Open,
     Committing,
     Aborting,
-    /// Another producer has taken over its transactional id.
+    /// The producer is fenced, because another producer has taken over its transactional ID.
     Fenced,
 }
 
@@ -152,13 +153,15 @@ pub enum ApplicationPhase {
     #[default]
     Polling,
     Processing,
-    /// Adding the consumed offsets to the transaction (`sendOffsetsToTransaction`).
+    /// The application is adding the consumed offsets to its transaction (`sendOffsetsToTransaction`).
     SendingOffsets,
     CommittingTransaction,
     AbortingTransaction,
-    /// Without transactions: waiting for the output records to be acknowledged.
+    /// The application is waiting for its output records to be acknowledged. Only a non-transactional application has
+    /// this phase.
     Flushing,
-    /// Without transactions: committing the consumed offsets with `commitSync`.
+    /// The application is committing the consumed offsets with `commitSync`. Only a non-transactional application has
+    /// this phase.
     CommittingOffsets,
     Closing,
 }

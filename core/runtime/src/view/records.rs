@@ -12,7 +12,7 @@ pub struct PendingBatch {
     #[serde(flatten)]
     pub name: TopicPartition,
     pub count: u32,
-    /// Whether it was sent and awaits a response.
+    /// Whether the producer has sent the batch and is waiting for the response.
     pub in_flight: bool,
     /// The number of times that the batch has been sent.
     pub attempts: u32,

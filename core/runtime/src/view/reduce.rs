@@ -11,7 +11,8 @@ use super::{
 };
 use crate::trace::Names;
 
-/// A partition's summary: its state according to the active controller, with its leader's offsets.
+/// A summary of one partition: its replicas, ISR and leader according to the active controller, and the high watermark
+/// and log end offset that the leader reports. Both offsets are -1 if the leader's state is unknown.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Headline {
     pub partition: PartitionView,
@@ -28,8 +29,8 @@ impl Names for ClusterView {
 }
 
 impl ClusterView {
-    /// Returns the active controller. If several nodes claim the role, prefers one that is not down, and then the one
-    /// with the highest quorum epoch. This excludes a deposed leader.
+    /// Returns the active controller, or `None` if no node claims that role. A deposed controller may still claim it,
+    /// so among several this prefers one that is not down, and then the highest quorum epoch.
     pub fn active_controller(&self) -> Option<&NodeView> {
         let active = |n: &&NodeView| n.controller.as_ref().is_some_and(|c| c.active.is_some());
         let epoch = |n: &&NodeView| (n.process != ProcessState::Down, n.controller.as_ref().map_or(-1, |c| c.epoch));

@@ -23,7 +23,8 @@ use crate::transaction::{EPOCH_BUMP, Producer, Requester, add_partitions::Add};
 const FIRST_BROKER_VERSION: i16 = 4;
 const FENCED_SINCE: i16 = 2;
 
-/// A request that is waiting for writes to the transaction log.
+/// An AddPartitionsToTxn request whose response is delayed until the coordinator has written each of its transactions
+/// to the transaction log.
 #[derive(Clone, Debug)]
 pub struct PendingAddPartitions {
     reply: Reply,
@@ -70,11 +71,12 @@ impl Api for AddPartitionsToTxnRequest {
 }
 
 impl Broker {
-    /// Validates one transaction, `asked`, of an AddPartitionsToTxn request. `of_client` is true if a client sent the
-    /// request, and false if a broker did.
+    /// Checks one transaction of an AddPartitionsToTxn request: the sender must be authorized and the partitions must
+    /// exist. For a verify-only transaction, also checks that the partitions were already added. `of_client` is true if
+    /// a client sent the request, and false if a broker did.
     ///
-    /// Returns (error code of each partition so far, partitions that the coordinator must add). The second is `None` if
-    /// validation failed or the request only asks for verification.
+    /// Returns the error code of each partition so far, and the operation that the coordinator must still perform. The
+    /// operation is `None` if a check failed or the transaction is verify-only.
     fn check_partitions(
         &self,
         reply: &Reply,
