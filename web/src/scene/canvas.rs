@@ -81,8 +81,8 @@ impl Canvas {
         self.cards.push(card);
     }
 
-    /// Adds a label or marker at `rect`, in the layer above the connecting lines. `part` is its unique identifier, by
-    /// which lessons highlight it. It moves smoothly when `rect` changes.
+    /// Adds a label or marker with `content` at `rect`, drawn above the diagram's connecting lines. `part` is a unique
+    /// identifier by which lessons can highlight the marker. The marker moves smoothly when its position changes.
     pub(super) fn mark(&mut self, cx: &Cx<'_>, part: &str, rect: Rect, class: &'static str, content: Html) {
         self.marks.push(html! {
             <div key={part.to_owned()} class={classes!("sc-placed", class, cx.lit(part))} style={rect.style()} data-part={part.to_owned()}>{ content }</div>
@@ -115,9 +115,9 @@ impl Canvas {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// Draws `content` as a message travelling along the connecting line `wire`, on a route that extends beyond the
-    /// line. The message starts at the points `before`, follows the line, and then continues to `end`, if given. Only
-    /// `wire` itself is drawn as a line.
+    /// Draws the connecting line `wire`, and `content` as a message moving along a longer route that includes it. The
+    /// route passes through the points in `before`, follows the line, and then continues to the point `end`, if given.
+    /// `flight` gives the message's progress. If animation is off, draws only the line.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,

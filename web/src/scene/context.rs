@@ -37,7 +37,7 @@ pub(super) struct Cx<'a> {
     /// buttons.
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
-    /// Records that a group skipped or processed twice.
+    /// The records that a consumer group skipped or processed twice, which the diagram marks.
     pub mishaps: &'a [ProcessingAnomaly],
     pub has_motion: bool,
     pub lab: &'a Lab,
@@ -62,8 +62,9 @@ impl<'a> Cx<'a> {
         self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
     }
 
-    /// Returns the first diagram element of this `kind`, such as `group`, that the lesson step highlights. It ignores
-    /// the hovered element, because the result may decide what is drawn, and hovering must not change that.
+    /// Returns the first diagram element of the given `kind`, such as `group`, that the lesson step highlights, or
+    /// `None`. An element that is only hovered over does not count, because callers use the result to decide what to
+    /// draw.
     pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
         self.highlights.iter().find(|part| part.kind == kind)
     }
@@ -74,8 +75,8 @@ impl<'a> Cx<'a> {
         self.is_lit(part).then_some("is-lit")
     }
 
-    /// Applies key highlighting to a record's tile (`chip`). The tile is faded if the lesson step highlights only other
-    /// keys, and highlighted if its key is hovered.
+    /// Returns `chip`, the tile that represents a record, with highlighting for the record's key applied. The tile is
+    /// faded if the lesson step highlights only other keys, and emphasized if the user is hovering over its key.
     pub(super) fn styled(&self, chip: Chip) -> Chip {
         let is_its = |part: &Part| part.kind == "key" && part.name.is_some() && part.name == chip.key;
         let mut keys = self.highlights.iter().filter(|part| part.kind == "key").peekable();
@@ -147,8 +148,8 @@ impl<'a> Cx<'a> {
         if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
     }
 
-    /// Returns the log offset towards which the Produce request `flight` is animated. That is the offset of its first
-    /// record if the broker has already appended it, and otherwise the log end offset.
+    /// Returns the log offset at which the animation of the Produce request `flight` ends. If the broker has already
+    /// appended the records, this is the first record's offset. Otherwise it is the log end offset.
     pub(super) fn destination(&self, flight: &Flight) -> i64 {
         let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
         let first = flight.payload.records.first().filter(|_| flight.is_past);
@@ -173,8 +174,9 @@ impl<'a> Cx<'a> {
             && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
     }
 
-    /// Returns the index in `among` of the consumer that receives the Fetch response `flight`. If the recipient's id is
-    /// unknown, as on a live cluster, picks the consumer that reads the response's partition.
+    /// Returns the index, in the consumer list `among`, of the recipient of the Fetch response `flight`, or `None` if
+    /// it is not listed. If the recipient's id is unknown, as on a live cluster, picks the first consumer that reads
+    /// the response's partition.
     pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
         let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
         let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);

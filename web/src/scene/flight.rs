@@ -20,8 +20,8 @@ const METADATA_TOPIC: &str = "__cluster_metadata";
 const MAX_FLIGHTS: usize = 24;
 /// The fraction of its path that an animated message travels before it stops, if the network link is cut.
 const BEFORE_CUT: f64 = 0.35;
-/// The maximum number of messages that a diagram animates one after another for one record, such as produce, replicate
-/// and acknowledge. It bounds how far back the event history is searched for messages to animate.
+/// The length of the longest sequence of messages that a diagram animates for one record, such as produce, replicate,
+/// acknowledge. Messages that were sent more than this many animation durations ago are no longer drawn.
 const MAX_HOPS: f64 = 3.0;
 
 /// The kind of a protocol message that a lesson diagram animates, such as a Produce request or a Fetch response to a
@@ -78,9 +78,9 @@ impl Subject {
         }
     }
 
-    /// Classifies the network message `frame` for this diagram, or returns `None` if the diagram does not animate it.
-    /// Returns the kind of message and its index in `hops`, which is its place in the animation order. `brokers` is
-    /// needed to tell follower fetches from consumer fetches.
+    /// Returns the kind of the network message `frame` and its position in this diagram's animation order, as listed by
+    /// `hops`. Returns `None` if the diagram does not animate the message. `brokers` lists the broker ids, which
+    /// distinguish follower fetches from consumer fetches.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
@@ -132,9 +132,9 @@ impl Flight {
     }
 }
 
-/// Returns the messages that the diagram `subject` should animate now. `events` is the history up to now, and `speed`
-/// is the ratio of cluster time to real time between messages. On a live cluster (`is_live`), time cannot be slowed, so
-/// messages are animated after they have arrived.
+/// Returns the messages to animate now in the diagram that `subject` specifies, each with its progress. `events` is the
+/// history up to now. `speed` is cluster time divided by real time while no message is in flight. If `is_live` is true,
+/// the cluster is real and cannot be slowed, so messages are animated after they have arrived.
 pub(super) fn flights(
     subject: &Subject,
     view: &ClusterView,

@@ -185,8 +185,9 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
     }
 }
 
-/// Renders the partitioner's box, which shows how the newest record's partition was chosen. `last` is that record's
-/// (key, partition), and `partitions` is the topic's partition count.
+/// Renders the contents of the partitioner's box, which explain how the producer chose the newest record's partition.
+/// `last` holds that record's key and partition, or `None` if there is no record yet. `partitions` is the topic's
+/// partition count.
 fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, partitions: usize) -> Html {
     let title = widgets::title("split", "Partitioner", Html::default());
     let Some((key, name)) = last else { return html! { <>{ title }<small>{ "No record yet" }</small></> } };

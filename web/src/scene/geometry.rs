@@ -101,13 +101,13 @@ impl Wire {
         Self(steps(24).map(at).collect())
     }
 
-    /// A curve that leaves and arrives horizontally.
+    /// Creates an S-shaped connecting line between the points `from` and `to` that is horizontal at both ends.
     pub(super) fn across(from: Point, to: Point) -> Self {
         let middle = f64::midpoint(from.0, to.0);
         Self::curve([from, (middle, from.1), (middle, to.1), to])
     }
 
-    /// A curve that leaves and arrives vertically.
+    /// Creates an S-shaped connecting line between the points `from` and `to` that is vertical at both ends.
     pub(super) fn down(from: Point, to: Point) -> Self {
         let middle = f64::midpoint(from.1, to.1);
         Self::curve([from, (from.0, middle), (to.0, middle), to])
@@ -117,7 +117,8 @@ impl Wire {
         Self(self.0.iter().rev().copied().collect())
     }
 
-    /// Returns a copy of the wire with the points `before` prepended and the point `after` appended.
+    /// Returns an extended copy of this line. The points in `before` are added at its start, and the point `after`, if
+    /// given, at its end.
     pub(super) fn between(&self, before: &[Point], after: Option<Point>) -> Self {
         Self(before.iter().chain(&self.0).copied().chain(after).collect())
     }
@@ -150,7 +151,7 @@ impl Wire {
         self.0.first().copied().unwrap_or_default()
     }
 
-    /// Returns the line as the `d` attribute of an SVG path, in tenths of a pixel.
+    /// Returns this line as SVG path data, for a `path` element's `d` attribute. Coordinates are in tenths of a pixel.
     pub(super) fn path(&self) -> String {
         let mut data = String::new();
         for (index, (x, y)) in self.0.iter().enumerate() {

@@ -54,8 +54,9 @@ impl Progress<'_> {
         (self.log.high_watermark - self.next()).max(0)
     }
 
-    /// Styles the tile (`chip`) of the record at `offset` by the group's progress. The tile is highlighted during
-    /// processing, grey afterwards, and tagged if the record was lost or processed twice.
+    /// Returns `chip`, the tile for the record at `offset`, styled to show the consumer group's progress. The tile is
+    /// highlighted while the record is being processed, and grey afterwards. It gets a label if the group skipped the
+    /// record or processed it twice.
     fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
         let is_its =
             |it: &&ProcessingAnomaly| it.offset == offset && it.partition == self.log.name && it.group == self.group;
@@ -225,8 +226,9 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-/// Draws the line from the box (`card`) of partition `name` to the member of `group` that owns it, with any records in
-/// flight. `is_focus` is whether the partition boxes show this group's progress.
+/// Draws the line from partition `name` to the member of `group` that owns it, with any records in flight. `card` is
+/// the partition's box. `is_focus` is whether this is the group whose progress the diagram shows. If no running member
+/// owns the partition, that group gets a broken line and other groups get none.
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);
