@@ -50,7 +50,7 @@ pub struct Side {
 /// A value that differs between the two branches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// The entity that differs, such as "orders-0".
+    /// The name of the partition, node or client that differs between the branches, such as "orders-0" for a partition.
     pub subject: String,
     /// The property that differs, such as "leader".
     pub what: &'static str,
@@ -200,7 +200,8 @@ fn leader_of<'a>(view: &'a ClusterView, headline: &Headline) -> Option<&'a Repli
     view.replica(NodeId(headline.partition.leader), &headline.partition.name)
 }
 
-/// Returns the first offset at which the replicas hold different records. Only the newest records are compared.
+/// Returns the first offset at which both replicas have a record but its key or value differs, or `None` if there is no
+/// such offset. Only the newest records are compared, because a replica view holds no others.
 fn first_other_record(left: &ReplicaView, right: &ReplicaView) -> Option<i64> {
     let same = |offset: i64, of: &ReplicaView| of.tail.iter().find(|r| r.offset == offset).cloned();
     left.tail.iter().find_map(|record| {

@@ -30,8 +30,9 @@ pub struct ConnFacts {
     /// Whether the last Fetch response had nothing new. If so, the next Fetch request is displayed as background
     /// traffic.
     idle: bool,
-    /// The progress of this connection's Fetch responses for each (topic id, partition). Used to display a new high
-    /// watermark only when it commits records that were displayed.
+    /// For each (topic id, partition) fetched on this connection: the last high watermark sent, and the end offset of
+    /// the last displayed records. An advance of the high watermark counts as background traffic unless it commits
+    /// displayed records.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 

@@ -57,7 +57,8 @@ pub struct Outcome {
     pub frames: u64,
     /// Batches acknowledged with acks=all.
     pub acknowledged: usize,
-    /// Committed records that unclean elections lost, as Kafka would.
+    /// The number of committed records lost in unclean elections. Kafka permits these losses, so they are not
+    /// violations.
     pub records_lost: u64,
     /// The names of the exemptions used in this run, such as "hanging transaction". An exemption skips a check in a
     /// case where Kafka makes no guarantee.
@@ -65,7 +66,8 @@ pub struct Outcome {
     pub hash: u64,
     /// Invariant violations; empty if the run passed.
     pub violations: Vec<String>,
-    /// A session link that replays the run when opened as `/#s=LINK`.
+    /// The encoded session of this run. To replay the run, open the web page at `/#s=LINK`, with this string in place
+    /// of `LINK`.
     pub link: String,
 }
 
@@ -148,8 +150,8 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     })
 }
 
-/// Runs the fuzzer once with `seed` on the named scenario, and returns its coverage: the situations that the run
-/// reached. Fails if the name is invalid.
+/// Runs the fuzzer once with `seed` on the named scenario, and returns its coverage: how often each event kind, API
+/// error code and invariant case occurred. Fails if the scenario name is invalid.
 pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     let mut fuzz = Fuzz::new(seed, scenario, Time::MAX)?;
     fuzz.world.reach = Some(Box::default());
@@ -192,8 +194,8 @@ impl Fuzz {
         Self { until: Time::MAX, rng, world, faults: 0, filled: Vec::new(), any: false }
     }
 
-    /// Undoes all injected faults, waits for the cluster to recover, and runs the final checks. Stops early once
-    /// `enough` returns true. The error describes what did not recover.
+    /// Undoes all injected faults, waits for the cluster to recover, and runs the final invariant checks. The `enough`
+    /// callback ends the run early, with `Ok`, by returning true. The error describes what did not recover.
     fn heal_and_converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         self.heal();
         self.converge(&enough)?;
@@ -288,8 +290,9 @@ impl Fuzz {
         }
     }
 
-    /// Runs the simulation until the cluster has recovered from its faults or `enough` returns true, restarting
-    /// processes that exit. The error describes the problem that outlasted its deadline.
+    /// Runs the simulation until the cluster has recovered from its faults, or until the `enough` callback returns
+    /// true. Meanwhile it acts as an operator would, for example by restarting processes that exit. Fails with a
+    /// description of the remaining problem if recovery takes too long.
     fn converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         let (mut since, mut before) = (self.world.now(), String::new());
         let limit = since.plus_ms(SLOWEST_MS);

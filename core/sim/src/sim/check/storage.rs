@@ -106,11 +106,12 @@ pub(super) fn audit(id: NodeId, partition: &Partition, disk: &MemDisk, found: &m
     }
 }
 
-/// Checks a follower that fell behind its leader's log start offset and reset its log
+/// Checks a follower that reset its log because it fell behind its leader's log start offset
 /// (`AbstractFetcherThread.fetchOffsetAndTruncate`). The new log must be empty, have no producer state, and start no
-/// later than the highest log start offset seen on any replica.
+/// later than the highest log start offset of any replica.
 ///
-/// `before` is the replica's state before the truncation. Does nothing unless the log now starts after `before.end`.
+/// `before` is the replica's state before the truncation. If the log does not now start beyond its old end offset, the
+/// truncation was not a reset and nothing is checked.
 fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention: &Retention, found: &mut Findings) {
     let (name, log, start) = (&partition.name, &partition.log, partition.log.log_start_offset());
     if start <= before.end {
@@ -126,8 +127,9 @@ fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention:
     }
 }
 
-/// Checks that a retention limit justified each segment deleted from the start of a log, given the replica's state
-/// `before` and `after` a change. Deleting offsets below `allowed` needs no justification.
+/// Checks that each segment deleted from the start of a replica's log had exceeded `retention.ms` or `retention.bytes`,
+/// and adds any violation to `found`. `before` and `after` are the replica's states around the change. Records below
+/// the offset `allowed` may be deleted regardless of retention.
 fn check_deletions(
     id: NodeId,
     partition: &Partition,

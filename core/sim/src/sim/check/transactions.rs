@@ -21,8 +21,9 @@ pub(super) type Verdict = ((i64, i16), bool);
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
-    /// Records whether the transaction `of` (producer id, epoch) committed, and adds a violation to `found` if an
-    /// earlier report disagrees. `who` names the partition or producer that reports the outcome.
+    /// Records a transaction's outcome (commit or abort), and adds a violation to `found` if a different one was
+    /// reported earlier, unless an unclean election may have lost its state. `of` holds the transaction's producer id
+    /// and epoch. `who` names the partition or producer that reports the outcome.
     pub(super) fn compare(
         &mut self,
         who: &dyn Display,
@@ -49,8 +50,8 @@ pub(super) struct Transactions {
     /// marker offset.
     decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
-    /// The outcome of each batch whose transaction marker a new leader has in its log, but which is not yet known to be
-    /// replicated. Maps the batch's base offset to `true` for a commit and `false` for an abort.
+    /// The outcomes of transactions that a new leader already treats as ended, although their markers are not yet known
+    /// to be replicated. Maps the base offset of each of their batches to `true` for a commit and `false` for an abort.
     inherited: BTreeMap<i64, bool>,
     /// The transaction outcomes seen since the last `take_ended`.
     ended: Vec<Verdict>,
@@ -83,11 +84,12 @@ impl Transactions {
         }
     }
 
-    /// Records the transactions that a new leader may treat as ended, although their markers are not yet known to be
-    /// replicated. `rest` holds the batches that the leader reloaded beyond the end of the committed log.
+    /// Records which transactions a new leader may treat as ended before their markers are replicated, so that this is
+    /// not reported as a violation. `rest` holds the batches beyond the committed log from which the leader reloaded
+    /// its producer state.
     ///
-    /// A producer snapshot does not store `ProducerStateManager.unreplicatedTxns`, so Kafka 4.3.1 also serves such a
-    /// transaction after a restart. Its outcome does not change.
+    /// Kafka 4.3.1 does the same after a restart, because a producer snapshot does not store
+    /// `ProducerStateManager.unreplicatedTxns`. The outcome of such a transaction does not change.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
         for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
@@ -120,8 +122,9 @@ impl Transactions {
         self.uncommitted.contains(&batch)
     }
 
-    /// Checks that the leader's last stable offset has not passed the first batch of an open transaction. Call only if
-    /// its high watermark covers the whole committed log.
+    /// Checks that the last stable offset of `partition`, a leader replica, has not passed the first batch of an open
+    /// transaction. Adds any violation to `found`. Call only if the replica's high watermark is at the end of the
+    /// committed history that the checker has seen.
     pub(super) fn check_last_stable_offset(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
         // Retention does not wait for open transactions (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and a restart
@@ -136,8 +139,10 @@ impl Transactions {
     }
 
     /// Discards the transaction state from offset `from` onwards, after an unclean election lost those records.
-    /// Transactions that were open at that offset are no longer checked, because they may have two outcomes. The old
-    /// leader may have ended them one way, while the new leader applies the producer's next marker.
+    ///
+    /// Transactions that were open at that offset are no longer checked, because their outcome may change. For example,
+    /// the old leader may have written a commit marker that is now lost, and the producer's next marker on the new
+    /// leader may be an abort.
     pub(super) fn lose(&mut self, from: i64, found: &mut Findings) {
         let reopened = self.decided.split_off(self.decided.partition_point(|(_, marker)| *marker < from));
         let open = std::mem::take(&mut self.open).into_values().flat_map(|(_, batches)| batches);

@@ -116,9 +116,9 @@ impl Generator {
         }
     }
 
-    /// Randomly adds scenario settings that stress log storage. A small key map forces the log cleaner to make several
-    /// passes. Dense indexes give recovery and truncation more to rebuild. Short retention deletes records before a
-    /// stopped follower has fetched them.
+    /// Randomly adds scenario settings that stress log storage. A small `log.cleaner.dedupe.buffer.size` forces
+    /// compaction to make several passes. A small `index.interval.bytes` gives recovery and truncation more index
+    /// entries to rebuild. Short retention deletes records before a stopped follower has fetched them.
     fn storage_pressure(&mut self) {
         let is_compacted = self.text.contains("cleanup.policy");
         if is_compacted && self.rng.u8(..100) < 40 {

@@ -6,8 +6,9 @@ use lab_common::random::index;
 use super::Outcome;
 use crate::sim::{Draft, World, starts, trial};
 
-/// The simulated time for which a cluster from the cluster builder runs with the invariant checks on, after it has
-/// passed its trial run. Its scheduled faults occur during this time.
+/// The simulated time for which the fuzzer runs a cluster made with the web page's cluster builder, while checking
+/// invariants. This run includes the cluster's scheduled faults, and starts only if a trial run has shown that the
+/// cluster works.
 const WATCHED_MS: u64 = 20_000;
 
 /// Generates a random cluster definition as a user of the web page's cluster builder might: picks a template, then
