@@ -213,9 +213,9 @@ impl Tool {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// Like [`Self::start`], but for a web console that is connected to a real cluster instead of a simulated one. The
-    /// tool rejects a `localhost` bootstrap address whose port is neither a broker's port nor 9092 to 9094, because
-    /// that port may belong to another cluster.
+    /// Like [`Self::start`], but for a web console that is connected to a real cluster instead of a simulated one. A
+    /// `localhost` bootstrap address selects this cluster only if its port is a broker's port or 9092 to 9094. Any
+    /// other port may belong to another cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
