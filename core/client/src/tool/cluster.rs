@@ -71,17 +71,18 @@ impl From<AdminError<Self>> for Stop {
     }
 }
 
-/// Fails the run if the server returned an error code.
+/// Returns an error that stops the tool if the Kafka error `code` is not 0. `text` is the server's error message, if it
+/// sent one.
 pub(super) fn check(code: i16, text: Option<&str>) -> Result<(), Stop> {
     if code == 0 { Ok(()) } else { Err(Stop::Failed(ToolError::new(code, text))) }
 }
 
-/// Fails the run with a one-line message. Control characters in `text` are escaped.
+/// Returns an error that stops the tool with `text` as a one-line message. Control characters in `text` are escaped.
 pub(super) fn failed<T>(text: impl AsRef<str>) -> Result<T, Stop> {
     Err(Stop::Failed(ToolError { code: ErrorCode::None, text: printable(text.as_ref()).into() }))
 }
 
-/// Fails the run with a usage error, which prints the message and then the list of options.
+/// Returns a usage error, which stops the tool and prints `text` followed by the tool's options.
 pub(super) fn misused<T>(text: impl AsRef<str>) -> Result<T, Stop> {
     Err(Stop::Misused(printable(text.as_ref()).into()))
 }
@@ -110,26 +111,27 @@ enum CachedResponse {
     Nothing(ToolError),
 }
 
-/// An admin tool's connections and the responses received so far. The tool's function is run again after each response,
-/// and its earlier requests are answered from this cache.
+/// An admin tool's connections, and the responses that it has received so far. A tool cannot block, so its main
+/// function is run again from the start after each response. This cache supplies the responses to the requests that it
+/// already made.
 #[derive(Clone, Debug)]
 pub(super) struct ResponseCache {
     links: Links<()>,
     began_ms: u64,
     answers: Vec<CachedResponse>,
     under_way: bool,
-    /// The number of cached responses that precede the last [`Cluster::checkpoint`]. A retriable error discards only
-    /// the later ones, whose requests are then sent again.
+    /// The number of cached responses that survive a retriable error: those received before the last
+    /// [`Cluster::checkpoint`]. Later ones are discarded, and their requests are sent again.
     kept: usize,
-    /// The time of the first retriable error since the last call to `Cluster::checkpoint`, if any. Retries stop
-    /// `api_timeout_ms` after it.
+    /// The time of the first retriable error since the last `Cluster::checkpoint`, or `None` if there was none. The
+    /// tool stops retrying `api_timeout_ms` after this time.
     restarted_ms: Option<u64>,
     /// Whether a broker has responded with NOT_CONTROLLER, so that the controller must be looked up.
     seeks_controller: bool,
     api_timeout_ms: u64,
     retry_backoff_ms: u64,
-    /// The warnings from reading the tool's settings. An admin tool regenerates its output after every response, so
-    /// they are kept here and put at the start each time.
+    /// The warnings printed while the tool's settings were read. After each response, the tool runs again from the
+    /// start and its output is discarded. Each run's output begins with a copy of these warnings.
     pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
@@ -191,7 +193,8 @@ impl ResponseCache {
         self.wake_ms
     }
 
-    /// Computes the next wake-up time.
+    /// Recomputes the time that `deadline_ms` returns: the next network timeout or, if no request is in flight, the
+    /// next attempt to send one.
     pub fn update_deadline(&mut self, now_ms: u64) {
         let rest = (!self.under_way).then_some(self.not_before_ms.max(now_ms + 50));
         self.wake_ms = self.links.deadline_ms(now_ms).into_iter().chain(rest).min();
@@ -279,9 +282,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Self { ctx, memory, next: 0 }
     }
 
-    /// Prevents the requests made so far from being sent again. Without a checkpoint, a retriable error discards all
-    /// cached responses and the tool starts over. Call this after a change that must not be applied twice, such as
-    /// `--shift-by`.
+    /// Marks the requests made so far as final, so that they are never sent again. After a retriable error, the tool
+    /// resends all requests since the last checkpoint. Call this after a change that must not be applied twice, such as
+    /// shifting a group's offsets.
     pub fn checkpoint(&mut self) {
         if self.next > self.memory.kept {
             (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
@@ -299,9 +302,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(())
     }
 
-    /// Picks the broker for the next request to the destination `to`. Returns its ID, or `None` if the request cannot
-    /// be sent now. If the API timeout has expired or the broker is unknown, also caches an error as the request's
-    /// result. `call` names the operation in that error.
+    /// Returns the ID of a broker that matches the destination `to` and is ready for the next request, or `None` if the
+    /// request cannot be sent now. If the API timeout has expired or the requested broker is unknown, also caches an
+    /// error as the request's result. `call` is the operation's name for that error message.
     fn ready(&mut self, call: &str, to: Destination) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
@@ -326,9 +329,10 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Moves past the current cached response, and starts a retry if its error `code` is transient, such as
-    /// NOT_COORDINATOR. A retry discards the responses since the last checkpoint and returns `Stop::Waits`. Only the
-    /// newest response can start a retry, and only until the API timeout expires.
+    /// Advances to the next cached response, and decides whether to retry the one just read, whose error code is
+    /// `code`. A transient error such as NOT_COORDINATOR discards the responses since the last `checkpoint` and returns
+    /// `Stop::Waits`, so that their requests are sent again. Returns `Ok` for any other code, for any response but the
+    /// newest, or once the API timeout has expired.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,

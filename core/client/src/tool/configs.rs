@@ -31,12 +31,14 @@ pub(super) const CONFIGS: Spec = Spec {
     },
 };
 
-/// An entity type: its `--entity-type` value, its name in messages, and its resource type in requests.
+/// A kind of entity that `kafka-configs` can configure, as (`--entity-type` value, singular name for messages, resource
+/// type code for requests).
 type EntityType = (&'static str, &'static str, i8);
 const KINDS: [EntityType; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
 const UNSUPPORTED_KINDS: [&str; 5] = ["clients", "users", "ips", "client-metrics", "broker-loggers"];
 
-/// The sources of a value, indexed by their DescribeConfigs code (`ConfigEntry.ConfigSource`).
+/// The names of the places that a config value can come from, indexed by the source code in a DescribeConfigs response
+/// (`ConfigEntry.ConfigSource`).
 const SOURCES: [&str; 10] = [
     "UNKNOWN",
     "DYNAMIC_TOPIC_CONFIG",

@@ -62,8 +62,8 @@ pub(super) fn default_message(code: ErrorCode) -> &'static str {
     ERRORS.iter().find(|row| row.0 == code).map_or(code.message(), |row| row.2)
 }
 
-/// Formats an error as a Java exception: `org.apache.kafka.common.errors.GroupIdNotFoundException: The group id does
-/// not exist.`
+/// Formats an error as Java prints an exception, with the class name and then the message. For example:
+/// `org.apache.kafka.common.errors.GroupIdNotFoundException: The group id does not exist.`
 pub(super) fn exception(refusal: &ToolError) -> String {
     let class = ERRORS.iter().find(|row| row.0 == refusal.code).map_or("Api", |row| row.1);
     format!("org.apache.kafka.common.errors.{class}Exception: {}", refusal.text)

@@ -42,8 +42,9 @@ pub(super) enum Kind {
     Unsupported,
 }
 
-/// Returns the name and kind of each flag in `list`, such as `"list topic= config*"`, followed by the common flags.
-/// Aliases in the list, such as `i:id`, are skipped.
+/// Returns the name and kind of each flag that a tool accepts: those declared in `list`, then those common to all
+/// tools. `list` holds flag names separated by spaces, each with the suffix of its `Kind`. Alias entries are skipped,
+/// such as `i:id`, which makes `-i` short for `--id`.
 pub(super) fn known(list: &'static str) -> impl Iterator<Item = (&'static str, Kind)> {
     list.split_whitespace().filter(|flag| !flag.contains(':')).chain(COMMON.split(' ')).map(|flag| {
         let marks = [('=', Kind::Value), ('*', Kind::Values), ('?', Kind::Optional), ('!', Kind::Unsupported)];
@@ -68,8 +69,9 @@ pub(super) struct Flags {
 }
 
 impl Flags {
-    /// Parses `words`, the arguments that follow a tool's name. `list` specifies the flags that the tool accepts, such
-    /// as `"list topic= config*"` (see `Kind`). The error is a message for the user.
+    /// Parses `words`, the arguments that follow a tool's name. `list` declares the accepted flags: their names
+    /// separated by spaces, each with the suffix of its `Kind`. Returns an error message for the user if a flag is
+    /// unknown, unsupported or misused.
     pub fn read(list: &'static str, words: &[String]) -> Result<Self, String> {
         let mut flags = Self::default();
         let mut words = words.iter().peekable();
@@ -134,9 +136,9 @@ impl Flags {
         }
     }
 
-    /// Returns the flag among `actions`, such as `list` or `describe`, that is on the command line. Fails with a usage
-    /// error unless there is exactly one. That error lists all actions, and `last` is the separator to print before the
-    /// final one, to match Kafka's wording.
+    /// Returns the one flag in `actions`, such as `list` or `describe`, that is on the command line. If there is not
+    /// exactly one, fails with a usage error that lists all actions. The parameter `last` is the separator before the
+    /// final action in that message, which differs between Kafka's tools.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {
@@ -166,8 +168,9 @@ impl Flags {
         flags.iter().try_for_each(|flag| self.exclude(flag, flags))
     }
 
-    /// Fails with a usage error if a flag was given that does not apply to `action`, such as `describe`. `used` lists
-    /// the flags that do apply, separated by spaces; the flags common to all tools are always allowed.
+    /// Fails with a usage error if the command line has a flag that does not apply to `action`, such as `describe`. The
+    /// parameter `used` lists the flags that apply, separated by spaces. The flags common to all tools are always
+    /// allowed.
     pub fn only(&self, action: &str, used: &'static str) -> Result<(), Stop> {
         let is_used = |flag: &str| flag == action || known(used).any(|(name, _)| name == flag);
         match self.given.iter().find(|(flag, _)| !is_used(flag)) {
@@ -176,9 +179,10 @@ impl Flags {
         }
     }
 
-    /// Returns the properties given by the flags in `names` (`CommandLineUtils.parseKeyValueArgs`). Each flag supplies
-    /// either a properties file or `KEY=VALUE` arguments, where a missing `=` means an empty value. If a key is
-    /// repeated, the last value wins, in the order of `names`.
+    /// Returns the (key, value) properties that the flags listed in `names` supply
+    /// (`CommandLineUtils.parseKeyValueArgs`). Each flag takes either a properties file or `KEY=VALUE` arguments; an
+    /// argument without `=` has an empty value. If a key is repeated, the last value wins, and later flags in `names`
+    /// override earlier ones.
     pub fn properties(&self, names: &[&str]) -> Vec<(&str, &str)> {
         let mut all: Vec<(&str, &str)> = Vec::new();
         for name in names {
@@ -197,8 +201,9 @@ fn conflict(flag: &str, other: &str) -> Result<(), Stop> {
     misused(format!("Option \"[{flag}]\" can't be used with option \"[{other}]\""))
 }
 
-/// Looks up `name` in `list`, a tool's flag specification, and returns the flag's full name and kind. `name` may be an
-/// alias or an unambiguous prefix. Unsupported flags do not make a prefix ambiguous.
+/// Resolves `name`, as typed by the user, to a flag's full name and kind. `list` declares the tool's flags. `name` may
+/// be an alias or a prefix, and a prefix prefers supported flags to unsupported ones. Returns `None` if it matches no
+/// flag or is ambiguous.
 fn find(list: &'static str, name: &str) -> Option<(&'static str, Kind)> {
     let name = list.split_whitespace().find_map(|alias| alias.strip_prefix(name)?.strip_prefix(':')).unwrap_or(name);
     let candidates = || known(list).filter(|(flag, _)| !name.is_empty() && flag.starts_with(name));

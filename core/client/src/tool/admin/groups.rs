@@ -41,7 +41,7 @@ pub struct Member {
     pub partitions: Vec<TopicPartition>,
 }
 
-/// A committed offset.
+/// A group's committed offset in one partition, with the leader epoch that was committed with it, if any.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CommittedOffset {
     pub offset: i64,
@@ -68,9 +68,9 @@ impl GroupDescription {
         matches!(self.state.as_str(), "Empty" | "Dead")
     }
 
-    /// Returns one entry for each partition that is assigned to a member or appears in `committed`, with its member and
-    /// committed offset. `end` is left as `None` for the caller to fill in. Members with more partitions come first,
-    /// and unassigned partitions last.
+    /// Returns the group's progress in each partition that is assigned to a member or has an offset in `committed`. The
+    /// `end` field of each entry is `None`, for the caller to fill in. Entries are grouped by member, largest
+    /// assignment first, and unassigned partitions come last.
     pub fn offsets<'a>(&'a self, committed: &'a CommittedOffsets) -> Vec<PartitionOffsets<'a>> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_key(|member| Reverse(member.partitions.len()));
@@ -130,7 +130,7 @@ pub fn find_coordinator<C: Transport>(cluster: &mut C, key_type: i8, key: &str) 
     Ok(found)
 }
 
-/// Returns a group's state and members.
+/// Returns a group's state and members. `coordinator` is the broker ID of the group's coordinator.
 pub fn describe_group<C: Transport>(
     cluster: &mut C,
     group: &str,
@@ -146,7 +146,7 @@ pub fn describe_group<C: Transport>(
     Ok(GroupDescription { state: result.group_state, assignor: result.protocol_data, members })
 }
 
-/// Returns all of a group's committed offsets.
+/// Returns all of a group's committed offsets. `coordinator` is the broker ID of the group's coordinator.
 pub fn committed_offsets<C: Transport>(
     cluster: &mut C,
     group: &str,
@@ -169,7 +169,8 @@ pub fn committed_offsets<C: Transport>(
     Ok(offsets)
 }
 
-/// Deletes a group that has no members, with its offsets.
+/// Deletes a group and its committed offsets. The group must have no members. `coordinator` is the broker ID of the
+/// group's coordinator.
 pub fn delete_group<C: Transport>(cluster: &mut C, group: &str, coordinator: i32) -> AdminResult<(), C> {
     let request = DeleteGroupsRequest { groups_names: vec![group.into()] };
     let response = cluster.request("deleteConsumerGroups", Destination::Broker(coordinator), &request, |response| {

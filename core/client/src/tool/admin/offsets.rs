@@ -13,9 +13,9 @@ use lab_protocol::{
 
 use super::{AdminResult, Destination, Transport, check, first};
 
-/// The timestamp that selects the end offset.
+/// The special ListOffsets timestamp that requests a partition's end offset.
 pub const LATEST: i64 = -1;
-/// The timestamp that selects the log start offset.
+/// The special ListOffsets timestamp that requests a partition's log start offset.
 pub const EARLIEST: i64 = -2;
 
 /// The leader's broker ID for each partition.
@@ -31,7 +31,8 @@ pub enum OnPartitionError {
     Skip,
 }
 
-/// Returns the leaders of those `partitions` that have one.
+/// Looks up the leader of each of `partitions` in `metadata`, and returns their broker IDs by partition. Omits
+/// partitions that are unknown or have no leader.
 pub fn leaders<'a>(metadata: &MetadataResponse, partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Leaders {
     let leader = |partition: &TopicPartition| {
         let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic))?;
@@ -41,8 +42,9 @@ pub fn leaders<'a>(metadata: &MetadataResponse, partitions: impl IntoIterator<It
     partitions.into_iter().filter_map(leader).collect()
 }
 
-/// Returns the first offset at or after `timestamp` for each partition in `leaders`, or -1 if all its records are
-/// older. `timestamp` may also be `EARLIEST` or `LATEST`. Sends one ListOffsets request per leader.
+/// Returns, for each partition in `leaders`, the offset of the first record whose timestamp is at least `timestamp`, or
+/// -1 if there is none. Pass `EARLIEST` or `LATEST` to get the log start or end offset. `on_error` decides whether a
+/// partition's error fails the call or omits that partition. Sends one ListOffsets request per leader.
 pub fn list_offsets<C: Transport>(
     cluster: &mut C,
     leaders: &Leaders,

@@ -11,7 +11,7 @@ use super::{AdminResult, Destination, Transport, check};
 pub struct Quorum {
     /// The leader, and the progress of each voter and observer.
     pub partition: ResponsePartitionData,
-    /// The listeners of the voters.
+    /// The node ID and listener endpoints of each voter.
     pub nodes: Vec<Node>,
 }
 

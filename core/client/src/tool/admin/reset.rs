@@ -14,9 +14,9 @@ pub enum ResetTarget {
     Earliest,
     Latest,
     Offset(i64),
-    /// An offset relative to the committed offset.
+    /// The committed offset plus this number, which may be negative.
     Shift(i64),
-    /// Unix milliseconds. A time after the newest record selects the end offset.
+    /// The first offset at or after this time, in Unix milliseconds. If all records are older, the end offset.
     Time(i64),
     /// The committed offset, or the end offset if there is none.
     Current,
@@ -31,9 +31,9 @@ struct Position {
     committed: Option<i64>,
 }
 
-/// Computes the offsets to which `target` would reset a group's `partitions`, without committing them. `committed`
-/// holds the group's current offsets. A partition is omitted if the target needs an offset that is unknown, because it
-/// has no leader or no committed offset.
+/// Returns the new offset for each of `partitions` if a group were reset to `target`. Commits nothing. `committed`
+/// holds the group's current offsets. A partition is omitted if its new offset cannot be computed: for example, it has
+/// no entry in `leaders`, or a shift has no committed offset to start from.
 pub fn plan_reset<'a, C: Transport>(
     cluster: &mut C,
     partitions: impl IntoIterator<Item = &'a TopicPartition>,

@@ -83,7 +83,8 @@ impl Format {
         Ok(format)
     }
 
-    /// Formats one record as a line of output. Returns an error if a deserializer fails.
+    /// Formats `record` as a line of output. `is_log_append_time` labels its timestamp as `LogAppendTime` instead of
+    /// `CreateTime`. Returns an error if a deserializer fails.
     pub fn line(&self, record: &FetchedRecord, is_log_append_time: bool) -> Result<Vec<u8>, String> {
         let timestamp_type = if is_log_append_time { "LogAppendTime" } else { "CreateTime" };
         let labels = [
