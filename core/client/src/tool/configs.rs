@@ -37,8 +37,8 @@ type EntityType = (&'static str, &'static str, i8);
 const KINDS: [EntityType; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
 const UNSUPPORTED_KINDS: [&str; 5] = ["clients", "users", "ips", "client-metrics", "broker-loggers"];
 
-/// The names of the places that a config value can come from, indexed by the source code in a DescribeConfigs response
-/// (`ConfigEntry.ConfigSource`).
+/// The names of the sources that a config value can come from (`ConfigEntry.ConfigSource`). The index is the
+/// `config_source` field of a DescribeConfigs response.
 const SOURCES: [&str; 10] = [
     "UNKNOWN",
     "DYNAMIC_TOPIC_CONFIG",
