@@ -71,9 +71,9 @@ pub struct Evidence {
 pub enum EvidenceKind {
     /// A step demonstrates the point on the running cluster.
     Simulated,
-    /// A step's text or aside states the point.
+    /// The lesson states the point in the text of a step or an aside, without demonstrating it.
     Text,
-    /// One of the lesson's questions states the point.
+    /// The lesson states the point in one of its quiz questions.
     Question,
 }
 

@@ -19,11 +19,12 @@ use crate::{
 /// The maximum number of wrong options in the follow-up question "Which event decided the outcome?".
 const MAX_DISTRACTORS: usize = 3;
 
-/// Builds the multiple-choice follow-up question "Which event decided the outcome?".
+/// Builds the multiple-choice question "Which event decided the outcome?", as a follow-up to the quiz question
+/// `template`. Pass the same arguments as to [`quiz::ask`] for that question. `facts` holds the lesson's variables, and
+/// `before` holds what has been observed in `world` so far.
 ///
-/// It follows the quiz question that [`quiz::ask`] generates from the same arguments. `facts` holds the lesson's
-/// variables, and `before` holds the observations of `world` so far. Returns `None` if no single event decided the
-/// outcome, or if there are too few events to offer as options.
+/// Returns `None` if no single event decided the outcome, or if there are too few other events to offer as wrong
+/// options.
 pub fn cause(
     lesson: &Lesson,
     template: &Template,
@@ -81,11 +82,12 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Finds the event that decided the question's answer, by running the question's script on a copy of the
-    /// simulation.
+    /// Finds the point at which the quiz question's correct answer reaches its final value, by running the question's
+    /// script on a copy of the simulation.
     ///
-    /// Returns `(count, events)`. `events` are the events recorded on the copy, and the answer became final after the
-    /// first `count` of them. Returns `None` if no event decided the answer.
+    /// Returns `(count, events)`: `events` are all events of that run, and the answer is final after the first `count`
+    /// of them. Returns `None` if the script fails, if the answer never changes, or if a script action rather than an
+    /// event decides it.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();
@@ -124,9 +126,9 @@ impl Fork<'_> {
         Some((world, evidence))
     }
 
-    /// Computes the values that determine the question's correct answer, given the observations in `evidence`. They are
-    /// the result of its `answer` expression, then that of each option's `holds` condition (whether the option is
-    /// correct). A failed evaluation yields `Value::None`.
+    /// Returns the current values of the expressions that decide the question's correct answer, evaluated on the
+    /// observations in `evidence`. The value of the question's `answer` expression comes first. Then follows each
+    /// option's `holds` condition, which says whether that option is correct. A failed evaluation yields `Value::None`.
     fn answer(&self, evidence: &Evidence) -> Vec<Value> {
         let scope = self.variables.scope(evidence);
         let holds = self.template.options.iter().filter_map(|option| option.holds.as_ref());
@@ -134,11 +136,11 @@ impl Fork<'_> {
     }
 }
 
-/// Selects the options of the question "Which event decided the outcome?" from `events`.
+/// Picks the options for the question "Which event decided the outcome?". Returns the deciding event, and nearby events
+/// of other kinds as wrong options. Returns `None` if there is no deciding event or fewer than two wrong options.
 ///
-/// The original question's answer became final after the first `at` events. `words` is that question's text; events on
-/// a partition that it names are preferred. Returns the deciding event, and nearby events of other kinds to use as
-/// wrong options. Returns `None` if there is no deciding event or there are fewer than two wrong options.
+/// The original quiz question's answer became final after the first `at` of the `events`. `words` is that question's
+/// text: an event on a partition that it names is preferred as the deciding one.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
     // Offer cluster state changes, not the messages or metadata records that caused them.
     let is_told = |event: &Event| {

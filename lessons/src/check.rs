@@ -113,8 +113,9 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     report
 }
 
-/// The minimum number of seeds searched for each question's pinned case: the situation in which its answer was
-/// confirmed against Apache Kafka. It equals the number of seeds that `lesson check` runs.
+/// The minimum number of seeds that the lesson checker tries in order to reproduce a question's pinned case. A pinned
+/// case is a cluster state for which Apache Kafka's own answer is recorded, to compare with the simulator's. The value
+/// equals the number of seeds that `lesson check` runs.
 const PINNED_SEEDS: u64 = 20;
 
 /// The state of validating one lesson: the problems and statistics found on one seed, or merged over all seeds.
@@ -124,12 +125,13 @@ struct Check<'a> {
     /// The problems found in the lesson, keyed by lesson section and by problem text without its digits. A problem that
     /// recurs with different numbers is therefore reported only once.
     found: BTreeMap<(String, String), Diagnostic>,
-    /// For each quiz question, by index, the number of times its pinned case occurred. That is the situation in which
-    /// its answer was confirmed against Apache Kafka.
+    /// For each quiz question, by index, how many times the simulator's answer was compared with the recorded answer of
+    /// Apache Kafka. That is possible only in the cluster state for which the answer was recorded, called the pinned
+    /// case.
     pinned: Vec<u64>,
     asked: usize,
-    /// The names of the questions that have a useful follow-up in a practice interview. A follow-up repeats the
-    /// question with one setting changed. It is useful if its text, options or answer differ on at least one seed.
+    /// The names of the quiz questions whose follow-up differed from the question in text, options or answer on at
+    /// least one seed. A follow-up is the same question, asked again in a practice interview with one setting changed.
     anew: BTreeSet<String>,
     unsaid: UnshownSentences,
 }
@@ -140,7 +142,8 @@ impl<'a> Check<'a> {
         Self { lesson, moments, found, pinned, asked: 0, anew: BTreeSet::new(), unsaid: UnshownSentences::of(lesson) }
     }
 
-    /// Merges the findings of a later seed.
+    /// Adds the problems and statistics in `other`, the result of checking the same lesson on another seed. A problem
+    /// that both found is kept once, as first reported.
     fn merge(&mut self, other: Self) {
         for (kind, trouble) in other.found {
             self.found.entry(kind).or_insert(trouble);

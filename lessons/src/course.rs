@@ -38,8 +38,8 @@ struct Course {
     paths: Vec<PathLessons>,
 }
 
-/// The name and lessons of a learning path (`[[path]]` in `course.toml`). Only these fields are validated when a course
-/// is read from disk.
+/// The name and lessons of a learning path, parsed from a `[[path]]` table in `course.toml`. Used only to check that
+/// each of these lessons belongs to a module, when a course is read from disk.
 #[derive(Deserialize)]
 struct PathLessons {
     name: String,

@@ -91,8 +91,8 @@ impl Counts {
 pub struct Coverage {
     #[serde(flatten)]
     pub asked: InterviewQuestion,
-    /// The quiz questions that fully cover this interview question, each as `LESSON/NAME`. `touched_by` lists those
-    /// that cover it in part. Neither list affects `status`.
+    /// The quiz questions that test the whole subject of this interview question, each as the lesson's name and the
+    /// question's name: `LESSON/NAME`. They do not affect `status`, which depends only on the key points.
     pub covered_by: Vec<String>,
     pub touched_by: Vec<String>,
     pub status: Status,

@@ -24,7 +24,8 @@ impl Check<'_> {
     }
 }
 
-/// Tracks the terms introduced while reading the lessons in order.
+/// The state of a pass through the lessons' texts in the learner's order, which finds glossary terms that are used
+/// before a lesson introduces them.
 #[derive(Default)]
 struct Reading {
     introduced: Vec<&'static str>,

@@ -46,8 +46,9 @@ impl<'a> Moments<'a> {
         self.seen = 0;
     }
 
-    /// Considers the current state of a script run for a snapshot. Always keeps it if a lesson step has just completed,
-    /// and otherwise uses reservoir sampling. Does nothing if the sample size is 0.
+    /// Saves a snapshot of `world` and its observations `evidence` if a lesson step has just completed. Any other state
+    /// is saved only by chance, as part of a uniform random sample of the script run (reservoir sampling). Saves
+    /// nothing if the sample size is 0.
     pub fn observe(&mut self, world: &World, evidence: &Evidence) {
         if self.most == 0 {
             return;

@@ -32,11 +32,11 @@ impl Check<'_> {
         }
     }
 
-    /// Checks that each follow-up question can be generated and graded. In a practice interview, a follow-up repeats a
-    /// quiz question with one cluster setting changed.
+    /// Checks that each follow-up question of the lesson can be generated and graded on this `seed`. A follow-up is a
+    /// quiz question that a practice interview asks again with one cluster setting changed.
     ///
-    /// Also records which follow-ups differ from their original question. The original is generated from `first`, the
-    /// lesson's initial state with unchanged settings.
+    /// Also records which follow-ups differ from the original question. `first` is the lesson's initial state with
+    /// unchanged settings, from which the original is generated.
     pub(super) fn follow_ups(&mut self, first: &Moment, seed: u64) {
         let lesson = self.lesson;
         let mut options: Vec<&String> = lesson.quizzes.iter().filter_map(|template| template.follow.as_ref()).collect();
@@ -95,8 +95,10 @@ impl Check<'_> {
         }
     }
 
-    /// Starts the lesson on an extra `seed`, and checks only the questions whose pinned case has not occurred yet. A
-    /// pinned case is the situation in which a question's answer was confirmed against Apache Kafka.
+    /// Tries one more `seed` for the questions whose simulated answer has not been compared with Apache Kafka's
+    /// recorded answer yet. The comparison needs a particular cluster state (the pinned case), which only some seeds
+    /// produce. Each such question is checked in the initial state of `scenario`; questions about the lesson's end
+    /// state are skipped.
     pub(super) fn search_pinned_cases(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
         let mut world = World::new(scenario, seed);
@@ -123,10 +125,11 @@ impl Check<'_> {
         }
     }
 
-    /// Generates the quiz question `template` from the simulation snapshot `moment`, and records any problem with it.
+    /// Generates the quiz question `template` in the simulation snapshot `moment`, and checks its grading and, where
+    /// one applies, Apache Kafka's recorded answer. Problems are added to the report rather than returned. Returns
+    /// `Err`, with the reason, only if the question cannot be asked in this snapshot.
     ///
-    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages. Returns
-    /// `Err` with the reason only if the question does not apply to this snapshot.
+    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages.
     fn question(
         &mut self,
         i: usize,
@@ -210,8 +213,8 @@ impl Check<'_> {
         self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
-    /// Whether each question whose answer was confirmed against Apache Kafka has been checked at least once in the
-    /// confirmed situation (its pinned case).
+    /// Whether every question that has a recorded answer from Apache Kafka has been compared with it at least once. The
+    /// comparison is possible only in the cluster state for which the answer was recorded, called the pinned case.
     pub(super) fn all_pinned_cases_occurred(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))

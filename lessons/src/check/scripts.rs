@@ -59,9 +59,11 @@ impl Check<'_> {
         self.follow_ups(&begin, seed);
     }
 
-    /// Runs one of the lesson's solution scripts on a copy of `world`, and reports a problem unless it meets or fails
-    /// the goals as it declares. `moments` collects snapshots along the way. Returns the final simulation and learner
-    /// progress, or `None` if the script could not run.
+    /// Runs one of the lesson's solution scripts on copies of `world` and `progress`, and reports a problem if the
+    /// result is not the declared one. A correct solution must meet all goals, and a deliberately wrong one must first
+    /// fail at the goal that it names. `moments` collects snapshots during the run.
+    ///
+    /// Returns the final simulation and learner progress, or `None` if the script could not run.
     fn script(
         &mut self,
         script: &Script,

@@ -5,8 +5,9 @@ use lab_core::goal::Evidence;
 use super::Check;
 use crate::{Lesson, Variables, fill::sentences};
 
-/// The sentences of a lesson that could not be shown yet, because their placeholders never all had values. Each entry
-/// is (key of the lesson section, sentence).
+/// The sentences of a lesson that no run of the lesson checker has been able to display yet. A sentence is displayed
+/// only when all its `{placeholders}` have values at the same time. Each entry is (key of the lesson section,
+/// sentence).
 #[derive(Default)]
 pub(super) struct UnshownSentences(Vec<(String, String)>);
 
@@ -20,9 +21,9 @@ impl UnshownSentences {
         Self(texts.collect())
     }
 
-    /// Removes the sentences that can now be shown, because all their placeholders have values. The values come from
-    /// `facts`, which are fixed at the start of the lesson, and from the lesson's `[live]` variables, which are
-    /// recomputed from the observations in `evidence`.
+    /// Removes from this list each sentence whose placeholders all have values now, so that it would be displayed.
+    /// `facts` holds the values that were fixed at the start of the lesson. The lesson's `[live]` variables are
+    /// computed from the observations in `evidence`.
     pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();

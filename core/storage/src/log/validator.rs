@@ -56,9 +56,10 @@ impl RecordRules {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Origin {
     Client,
-    /// Records created by this broker, which have no sequence numbers.
+    /// A batch that this broker created itself, such as a coordinator's records. Its sequence numbers are not checked.
     Coordinator,
-    /// A transaction marker, with its transaction version (KIP-1228).
+    /// A transaction's commit or abort marker. `transaction_version` determines how strictly its producer epoch is
+    /// checked (KIP-1228).
     Marker {
         transaction_version: i8,
     },
@@ -79,9 +80,10 @@ impl ValidBatch {
         Ok(Self { header: batch.header, records: batch.records_bytes(), origin })
     }
 
-    /// Sets the broker's current time as the timestamp of a transaction marker or coordinator batch, if the topic has
-    /// `message.timestamp.type=LogAppendTime`. Client batches are returned unchanged. Kafka does this in
-    /// `LogValidator`, but here such batches skip [`validate`].
+    /// Applies the topic's `message.timestamp.type` to a batch that this broker created, such as a transaction marker.
+    /// With `LogAppendTime`, returns the batch stamped with the broker's current time. Otherwise, and for client
+    /// batches, returns it unchanged. Kafka does this in `LogValidator`, but here the broker's own batches skip
+    /// [`validate`].
     pub fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
         if rules.log_append_time && self.origin != Origin::Client {
             self.header.set_max_timestamp(true, rules.now_ms, &self.records);
@@ -290,7 +292,8 @@ impl Unchecked<'_> {
 struct RecordValidator<'a> {
     rules: &'a RecordRules,
     base_timestamp: i64,
-    /// The batch's timestamp, if the client marked it as `LogAppendTime`.
+    /// The timestamp that applies to every record, if the client set the batch's timestamp type to `LogAppendTime`.
+    /// `None` for a `CreateTime` batch, whose records have their own timestamps.
     append_time: Option<i64>,
     max_timestamp: i64,
     wrong: BadRecords,
