@@ -18,7 +18,10 @@ use anyhow::{Context, Result, bail, ensure};
 type Names = BTreeMap<String, BTreeSet<String>>;
 
 /// Runs `cargo xtask compat`, which fails if a CLI command, flag or public Rust path of an earlier release no longer
-/// exists. With `--record`, a step of each release, it instead adds the current ones to the lists in `xtask/compat`.
+/// exists.
+///
+/// With `--record`, it instead adds the current names to the lists of released names in `xtask/compat`. Run that for
+/// each release.
 pub fn compat(args: &[String]) -> Result<()> {
     let is_recording = match args {
         [] => false,

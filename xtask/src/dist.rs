@@ -57,7 +57,7 @@ fn archive(sh: &Shell) -> Result<PathBuf> {
     pack(sh, &name, &name)
 }
 
-/// Archives a subdirectory of `target/dist` as `target/dist/NAME.tar.gz`.
+/// Archives `target/dist/{directory}` as `target/dist/{name}.tar.gz`, and returns the archive's path.
 fn pack(sh: &Shell, directory: &str, name: &str) -> Result<PathBuf> {
     let archive = crate::root().join(format!("target/dist/{name}.tar.gz"));
     cmd!(sh, "tar -czf {archive} -C target/dist {directory}").quiet().run()?;

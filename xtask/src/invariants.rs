@@ -7,11 +7,13 @@ use xshell::{Shell, cmd};
 
 use crate::{root, tidy};
 
-/// All crates of core. Only their `src` directories are checked.
+/// The directory that contains the core crates. Only the files in their `src` directories are checked against the
+/// architecture rules.
 const CORE: &str = "core";
 
-/// A rule that enforces an architectural `invariant` by text search: no source file under `dir` may contain any of
-/// `words`. Files for whose path `allowed` returns true are exempt.
+/// An architecture rule that is checked by text search: no source file under `dir` may contain any of `words`.
+/// `invariant` is the rule's description, printed when it is violated. `allowed` takes a file's path and returns
+/// whether that file is exempt.
 struct ForbiddenWords {
     invariant: &'static str,
     dir: &'static str,

@@ -19,7 +19,7 @@ use crate::{
 /// The kind of build of the `kafka-lab` binary and its web page, which determines the Cargo profile.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Build {
-    /// For users of a checkout: optimized, and quick to build.
+    /// For running the lab from a source checkout: optimized, but faster to compile than `Dist`.
     Quick,
     /// For tests: with debug assertions and the injectable bugs of mutation testing. The binary reads the web page from
     /// `target/page` at run time.
@@ -106,7 +106,8 @@ pub fn build_binary(sh: &Shell, build: Build) -> Result<PathBuf> {
     Ok(build.binary())
 }
 
-/// Starts a server on a free port, fetches the page, its script and its WASM, and stops the server.
+/// Checks that `binary` serves the web page. It runs `kafka-lab serve` on a free port, and fetches the page, its
+/// scripts and its WASM files.
 pub fn check_page(binary: &Path) -> Result<()> {
     let (_server, address) = serve(binary)?;
     let page = get(&address, "/")?;
@@ -160,7 +161,8 @@ fn get_with(address: &str, path: &str, headers: &str) -> Result<Vec<u8>> {
     Ok(rest.split_off(end + 4))
 }
 
-/// Calls `ask` until it returns `Some`, the time limit passes, or the run is interrupted.
+/// Calls the closure `ask` repeatedly until it returns `Some`, and returns that value. Returns `None` if `limit`
+/// elapses first, or if SIGINT or SIGTERM is received.
 pub fn poll<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> Option<T> {
     let end = Instant::now() + limit;
     loop {

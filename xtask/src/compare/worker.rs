@@ -17,8 +17,8 @@ use super::{
     value::Value,
 };
 
-/// The most times that a request sequence is replayed with some of its earlier requests removed, in the search for the
-/// shortest sequence that still reproduces a difference.
+/// The maximum number of replays used to shorten a request sequence that produced a difference. Each replay omits some
+/// of the earlier requests and checks whether the difference still occurs.
 const ROUNDS: usize = 16;
 const MAX_SHRINK_REQUESTS: usize = 300;
 
@@ -33,15 +33,16 @@ pub struct Worker<'a> {
     pub only: Option<String>,
 }
 
-/// The version ranges of the APIs that both clusters support (`built`), and of those that only Kafka supports
-/// (`unbuilt`).
+/// The APIs to test, with their version ranges. `built` holds those that both Apache Kafka and Kafka Lab implement, and
+/// `unbuilt` those that only Apache Kafka implements.
 pub struct BothServed {
     pub built: Served,
     pub unbuilt: Served,
 }
 
-/// The first unexplained difference in a sequence of requests: the request's index (`at`), both clusters' responses,
-/// and the fields that differ (`unknown`).
+/// The point at which a request sequence stopped, because the two clusters' responses differed in a way that is not
+/// listed as known. `at` is the index of that request, `outcome` holds both responses, and `unknown` lists the fields
+/// that differ.
 struct Stop {
     at: usize,
     outcome: Outcome,
@@ -143,8 +144,11 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Creates fresh topics and groups, sends `requests` to both clusters, and returns the first unexplained difference
-    /// between their responses, if any. If `counts` is set, the requests are included in the report's statistics.
+    /// Starts a fresh test round and sends `requests` to both clusters. Returns the first difference between their
+    /// responses that is not listed as known, or `None`. It also stops early, returning `None`, after a request that is
+    /// known to leave the clusters in different states.
+    ///
+    /// The requests are added to the report's statistics only if `counts` is true.
     fn run(&mut self, requests: &[Request], counts: bool) -> Result<Option<Stop>> {
         self.prepare()?;
         let mut stopped = None;
@@ -247,9 +251,11 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Simplifies the last of `requests` as far as possible while the clusters' responses to it still differ in the
-    /// same way, identified by the signature `kind`. Returns the whole sequence. All attempts share the same topics and
-    /// groups and may affect each other, so the caller must verify the result on fresh ones.
+    /// Returns `requests` with the last one simplified as far as possible, such that the two clusters still respond
+    /// differently to it. `kind` is the signature of the difference that must be preserved.
+    ///
+    /// All attempts run in one test round and may affect each other, so the caller must verify the result in a fresh
+    /// round.
     fn simplest(&mut self, requests: &[Request], kind: &str) -> Result<Vec<Request>> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
         self.prepare()?;

@@ -50,9 +50,9 @@ struct Item<'a> {
     json: &'a Value,
 }
 
-/// The members of a Rust module or type. The key is the member's name and a flag that is true for a function, constant,
-/// static or macro, since these may share a name with a type or module. The value is `None` if the member is defined
-/// outside the workspace.
+/// The members of a Rust module or type, keyed by (name, is a value). The flag is true for a function, constant, static
+/// or macro, which may have the same name as a type or module. A member maps to its rustdoc item, or to `None` if it is
+/// defined outside the workspace.
 type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
 
 struct Workspace<'a> {

@@ -20,7 +20,7 @@ use crate::interrupt;
 
 const PARTITIONS: usize = 3;
 const INSTANCES: usize = 2;
-/// The number of records written to each input topic in one step, between pauses of `PAUSE`.
+/// The number of records written to each input topic at a time. The test then sleeps for `PAUSE` before it writes more.
 const LINES: usize = 10;
 /// The minimum number of records written to each input topic, so that a test with few or no faults still has enough
 /// input.
@@ -65,9 +65,12 @@ pub fn join(stage: &mut Stage) -> Result<Outcome> {
     })
 }
 
-/// Runs the Kafka Streams `application` while faults are injected, and checks its results. Each of `inputs` is an input
-/// topic and a function that generates its nth record as a `key:value` line. `expected` computes the correct results
-/// from the input topics' records, and they are compared with the topic `output`.
+/// Runs the Kafka Streams `application` while faults are injected, and returns how its output compares with the correct
+/// results.
+///
+/// `inputs` pairs each input topic with a function that generates the topic's nth record as a `key:value` line.
+/// `output` is the name of the output topic. The function `expected` computes the correct output from the records of
+/// the input topics.
 fn process(
     stage: &mut Stage,
     application: &str,
