@@ -130,9 +130,9 @@ fn invalid_request<T>(why: &str) -> Result<T, Rejection> {
     Err((ErrorCode::InvalidRequest, Some(why.to_owned())))
 }
 
-/// Builds the response to an AlterConfigs or IncrementalAlterConfigs request by merging the broker's own results
-/// (`answered`) with the controller's (`rest`). The response has one result per resource in `changes`, in the same
-/// order.
+/// Builds the response to a partly forwarded AlterConfigs or IncrementalAlterConfigs request, with one result per
+/// resource in `changes`, in order. Each resource gets the broker's own result from `answered` if there is one, and
+/// otherwise the controller's result from `rest`. A resource that is in neither gets UNKNOWN_SERVER_ERROR.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],
     answered: LocalResults,

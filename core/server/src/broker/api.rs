@@ -80,7 +80,7 @@ pub(super) trait Guarded: Api {
 /// A request whose header has been parsed.
 pub(super) struct RawRequest {
     pub reply: Reply,
-    /// The whole frame, for forwarding.
+    /// The encoded request, including its header. It is kept so that the broker can forward it to the controller.
     pub frame: Bytes,
     pub body: Bytes,
 }
@@ -226,7 +226,8 @@ impl Broker {
         authorize::may(self.config.acls.as_deref(), &reply.principal, api, resource)
     }
 
-    /// Returns the operations that the request's principal may perform on `resource`, as a bit field.
+    /// Returns the ACL operations that the request's principal may perform on `resource`, as the bit field that
+    /// responses carry in their `authorized_operations` field (KIP-430).
     pub(super) fn authorized_operations(&self, reply: &Reply, resource: Resource<'_>) -> i32 {
         authorize::authorized_operations(self.config.acls.as_deref(), &reply.principal, resource)
     }

@@ -32,7 +32,8 @@ pub struct BrokerChannel<T> {
 /// arrived.
 #[derive(Clone, Debug)]
 pub struct BrokerResponse<T> {
-    /// The items that the caller queued with `BrokerChannel::enqueue` and that this outcome applies to.
+    /// The work items that the request carried, or would have carried if it could not be sent. The caller queued them
+    /// with `BrokerChannel::enqueue`.
     pub items: Vec<T>,
     /// The response's version and frame. `None` if the request failed or the broker is unavailable.
     frame: Option<(i16, Bytes)>,

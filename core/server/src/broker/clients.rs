@@ -17,7 +17,7 @@ use crate::{
 
 const SOFTWARE_CHARS: usize = 80;
 
-/// Information collected from a connection's requests.
+/// The client ID, client software and recent activity of one connection, collected from its requests for display.
 #[derive(Clone, Debug, Default)]
 pub struct Client {
     id: String,

@@ -16,7 +16,8 @@ pub(super) trait Component {
         false
     }
 
-    /// Handles `Opened` and `Frame` for the connections that this component owns, and `Closed` for every connection.
+    /// Handles a connection event. A component receives `Input::Opened` and `Input::Frame` only for the connections
+    /// that it opened, but `Input::Closed` for every connection.
     fn handle_connection(&self, _broker: &mut Broker, _ctx: &mut Ctx, _conn: ConnId, _input: &Input) {}
 
     /// Drops the pending requests of a connection that either side has closed.
@@ -25,13 +26,15 @@ pub(super) trait Component {
     /// Called when this broker may have gained or lost the leadership of some partitions.
     fn leadership_changed(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// Reacts to a metadata change, after it has been published to the replicas.
+    /// Called when the cluster metadata has changed, after the change has been passed to the replica manager. The
+    /// `Delta` lists what changed.
     fn metadata_changed(&self, _broker: &mut Broker, _ctx: &mut Ctx, _delta: &Delta) {}
 
     /// Fires the timers that are due. Called once per input, whether or not the deadline has passed.
     fn tick(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// Advances the requests in progress, and responds to those that are complete. Called before and after each request.
+    /// Continues this component's work on pending client requests, and responds to those that are complete. The broker
+    /// calls it before and after handling each request.
     fn poll(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
     /// Opens or closes connections and sends this component's own requests. Called when no more client requests are

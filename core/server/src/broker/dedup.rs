@@ -10,9 +10,9 @@ pub struct Deduplicator<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// The position of a partition in a deduplicated request: the index of its topic, and its index within that topic. On
-/// the first appearance of a topic or partition, its index is one past the last one assigned, so the caller appends it
-/// to its list.
+/// The position of a partition in a request's deduplicated lists: `topic` indexes the list of topics, and `partition`
+/// indexes that topic's list of partitions. An index equal to the length of the caller's list means that the entry is
+/// new and must be appended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub topic: usize,

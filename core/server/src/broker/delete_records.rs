@@ -31,7 +31,8 @@ impl Api for DeleteRecordsRequest {
     }
 }
 
-/// Deduplicates the partitions, keeping the last offset given for each.
+/// Returns the topics of a DeleteRecords request with each topic and partition listed once. If a partition is repeated,
+/// its last offset wins. Topics without partitions are dropped.
 fn merged(asked: Vec<DeleteRecordsTopic>) -> Vec<DeleteRecordsTopic> {
     let (mut topics, mut once) = (Vec::<DeleteRecordsTopic>::new(), Deduplicator::default());
     for DeleteRecordsTopic { name, partitions } in asked {

@@ -51,7 +51,8 @@ impl Broker {
         TopicResponse { partitions, name: topic.name }
     }
 
-    /// Describes one partition's producers. Followers also track producer state, and report it.
+    /// Returns the DescribeProducers result for one partition: its active producers, or an error code. This broker need
+    /// not be the leader, because followers also track producer state.
     fn producers_in(&self, key: PartitionKey) -> PartitionResponse {
         let partition_index = key.partition;
         match self.replicas.find(&self.image, key) {

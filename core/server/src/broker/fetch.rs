@@ -101,9 +101,9 @@ impl Broker {
         }
     }
 
-    /// Fails a whole Fetch request, responding with the top-level `error` and `session_id`. In versions that identify
-    /// topics by name, the response also repeats the error for each requested partition in `asked`
-    /// (`FetchRequest.getErrorResponse`).
+    /// Responds to a Fetch request with the top-level `error` and the given `session_id`
+    /// (`FetchRequest.getErrorResponse`). The parameter `asked` holds the request's topics. Before version 13, the
+    /// response also repeats the error for each of their partitions.
     fn fetch_failed(
         &mut self,
         ctx: &mut Ctx,

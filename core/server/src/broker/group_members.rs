@@ -108,7 +108,8 @@ impl Broker {
     }
 }
 
-/// Encodes a missing protocol name as empty or null, depending on the version (`JoinGroupResponse`).
+/// Returns the value for the protocol name field of a JoinGroup response. A missing or empty `name` becomes an empty
+/// string before version 7, and null (`None`) from then on (`JoinGroupResponse`).
 fn protocol_name(version: i16, name: Option<String>) -> Option<String> {
     if version < NULL_PROTOCOL_SINCE { Some(name.unwrap_or_default()) } else { name.filter(|name| !name.is_empty()) }
 }
