@@ -207,11 +207,12 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Handles a BeginQuorumEpoch or EndQuorumEpoch response from the voter `from`. Returns true if the voter accepted
-    /// the request and this node has not changed role since sending it.
+    /// Processes a voter's response to BeginQuorumEpoch or EndQuorumEpoch: adopts any newer epoch or leader that it
+    /// reports, and backs off after an error. Returns true if the voter accepted the request and this node has not
+    /// changed role since sending it.
     ///
-    /// `heard` holds the response's leader epoch, leader id and error code. It is `None` if the response contains no
-    /// partition.
+    /// `from` is the voter. `heard` is the response's (leader epoch, leader id, error code), or `None` if the response
+    /// has no partition entry.
     fn handle_announcement_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -235,8 +236,9 @@ impl Raft {
         true
     }
 
-    /// Sets when this follower starts an election after its leader has resigned. The first of the request's preferred
-    /// successors starts immediately, and the delay doubles with each later position.
+    /// Schedules this follower's election after the leader announced its resignation in `request`. The delay depends on
+    /// this node's position among the leader's preferred successors. The first starts immediately, and each later one
+    /// waits exponentially longer.
     fn prepare_succession(&mut self, request: &end::PartitionData) {
         let local = self.local_key();
         let leader = self.election.leader;

@@ -97,8 +97,8 @@ impl Raft {
         }
     }
 
-    /// Handles a failed pre-vote. This node follows the known leader again, or, if there is none, becomes unattached
-    /// and tries another pre-vote at `deadline`.
+    /// Ends a pre-vote that this node did not win. If another voter is known to be the leader, this node follows it
+    /// again. Otherwise it enters the `Unattached` role, and starts another pre-vote at `deadline`.
     pub(super) fn pre_vote_lost(&mut self, ctx: &mut Ctx<'_>, deadline: Time) {
         let role = match self.election.leader {
             Some(leader) if self.peers.contains_key(&leader) => self.follower(),

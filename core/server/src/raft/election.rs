@@ -102,9 +102,10 @@ impl Raft {
         }
     }
 
-    /// Checks whether this node may grant `candidate` a vote, or a pre-vote if `pre_vote` is set. The error is the
-    /// reason for rejecting it. `its_log` holds the epoch of the candidate's last record and its log end offset (Kafka:
-    /// `EpochState.canGrantVote`, `unattachedOrProspectiveCanGrantVote`).
+    /// Checks whether this node may vote for `candidate`, and returns the reason as the error if not. `pre_vote`
+    /// selects the rules for a pre-vote. `its_log` describes the candidate's log as (epoch of the last record, log end
+    /// offset), which must not be behind this node's log (Kafka: `EpochState.canGrantVote`,
+    /// `unattachedOrProspectiveCanGrantVote`).
     fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {
@@ -143,7 +144,8 @@ impl Raft {
         }
     }
 
-    /// Records the vote without changing role, and resets the election timer to give the candidate time to win.
+    /// Records this node's vote for `candidate` in the current epoch. Also restarts the election timer, so that the
+    /// candidate has time to win before this node starts its own election.
     fn vote_for(&mut self, ctx: &mut Ctx<'_>, candidate: ReplicaKey) {
         let deadline = self.election_deadline();
         let election = ElectionState { voted: Some(candidate), ..self.election };
@@ -183,8 +185,9 @@ impl Raft {
         self.count_ballots(ctx);
     }
 
-    /// Counts the votes or pre-votes, and changes role once a majority has decided. A candidate's own vote counts only
-    /// once it is durable.
+    /// Counts the votes or pre-votes received so far, and acts on a majority. Winning the pre-vote makes this node a
+    /// candidate, and losing it ends the attempt. Winning the vote makes it the leader, but only once its own vote has
+    /// been synced to disk.
     pub(super) fn count_ballots(&mut self, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let voters = self.config.voters.len();

@@ -21,12 +21,13 @@ pub enum RaftEvent {
         base_offset: i64,
         last_offset: i64,
         epoch: i32,
-        /// Append time, Unix milliseconds.
+        /// The time at which the batch was appended to the log, in Unix milliseconds.
         timestamp: i64,
         /// The batch's records, each an encoded `MetadataRecord`.
         records: Vec<Bytes>,
     },
-    /// Replace all state with these records, which represent the log below `end_offset`.
+    /// A metadata snapshot was loaded. The receiver must discard its state and rebuild it from `records`, which replace
+    /// the log below `end_offset`.
     Snapshot { end_offset: i64, epoch: i32, records: Vec<Bytes> },
 }
 

@@ -98,9 +98,11 @@ impl Raft {
         }
     }
 
-    /// Whether a fetch must be completed now instead of waiting for data. True if the response `answer` has an error,
-    /// records, a diverging epoch or a snapshot id. Also true if its high watermark is above the one in the request
-    /// `asked`.
+    /// Whether the leader should send a prepared fetch response now instead of waiting for new data. `answer` is the
+    /// response, and `asked` is the request.
+    ///
+    /// True if the response has an error, records, a diverging epoch or a snapshot id, or a higher high watermark than
+    /// the requester knows.
     fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()
@@ -109,8 +111,9 @@ impl Raft {
             || answer.high_watermark > asked.high_watermark
     }
 
-    /// Builds the response to the metadata fetch `asked`: records, a diverging epoch, a snapshot id or an error. If the
-    /// fetch offset is valid, also records the replica's progress, which may advance the high watermark.
+    /// Builds the response to a fetch of the metadata log; `asked` holds the request's parameters. The response has
+    /// records, a diverging epoch, a snapshot id or an error. On the leader, this also records the fetching replica's
+    /// progress, which may advance the high watermark.
     fn try_fetch(&mut self, ctx: &mut Ctx<'_>, asked: FetchParams) -> PartitionData {
         if let Err(error) = self.check_leader(asked.current_leader_epoch) {
             return self.fetch_partition(error);
@@ -149,8 +152,9 @@ impl Raft {
         }
     }
 
-    /// Compares a replica's fetch `offset` and the epoch of its last record with this log. Returns whether the position
-    /// is valid, has diverged, or requires a snapshot (`ReplicatedLog.validateOffsetAndEpoch`).
+    /// Checks a fetching replica's position against this log. `offset` is its fetch offset, and `last_fetched_epoch` is
+    /// the epoch of its last record. The result tells whether the replica can fetch from there, has diverged and must
+    /// truncate, or needs a snapshot (`ReplicatedLog.validateOffsetAndEpoch`).
     fn validate_offset_and_epoch(&self, offset: i64, last_fetched_epoch: i32) -> Position {
         if let (Some(latest), Some(oldest)) = (self.log.latest_snapshot(), self.log.oldest_snapshot()) {
             let start = self.log.start_offset();

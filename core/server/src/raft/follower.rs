@@ -184,9 +184,10 @@ impl Raft {
         Ok(())
     }
 
-    /// Truncates the local metadata log to where it diverges from the leader's (KIP-595). `epoch` and `end_offset` are
-    /// the diverging epoch in the fetch response and its end offset on the leader. Fails if that would remove committed
-    /// records.
+    /// Truncates the local metadata log after the leader reported that the two logs diverge (KIP-595). `epoch` is the
+    /// diverging epoch in the fetch response, and `end_offset` is where that epoch ends in the leader's log. Fails
+    /// fatally if committed records would be removed, and retriably if there is nothing to remove or the disk operation
+    /// fails.
     fn truncate(&mut self, ctx: &mut Ctx<'_>, epoch: i32, end_offset: i64) -> Result<(), ApplyError> {
         let (own_epoch, own_end_offset) = self.log.end_offset_for(epoch);
         let to = if own_epoch == epoch { own_end_offset.min(end_offset) } else { own_end_offset };

@@ -171,10 +171,10 @@ impl Raft {
         Ok(last_offset)
     }
 
-    /// Updates the leader's record of `replica` after a fetch. A voter's fetch also postpones the leader's resignation,
-    /// once a majority has fetched.
+    /// Records a fetch by `replica` in the leader's progress tracking. Once a majority of voters has fetched, this
+    /// restarts the check-quorum timer, which would otherwise make the leader resign.
     ///
-    /// `fetch_offset` is stored as the replica's log end offset. It is `None` if the replica has diverged or needs a
+    /// `fetch_offset` becomes the replica's known log end offset. It is `None` if the replica has diverged or needs a
     /// snapshot.
     pub(super) fn note_fetch(&mut self, ctx: &Ctx<'_>, replica: ReplicaKey, fetch_offset: Option<i64>) {
         let log_end_offset = self.log.end_offset();

@@ -31,8 +31,9 @@ const BACKLOG_MAX: usize = 200_000;
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// The key of a snapshot file that has been written, paired with the records to install from it. The records are `Some`
-/// for a snapshot downloaded from the leader, which replaces the log, and `None` for one taken locally.
+/// A snapshot file that has been written to disk, as (snapshot id, records). For a snapshot downloaded from the leader,
+/// the records are its decoded contents, which will replace this replica's state. For a snapshot taken locally, they
+/// are `None`.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
@@ -265,10 +266,11 @@ impl MetadataLog {
         self.writing.values().chain(&self.written).any(|(_, install)| install.is_some())
     }
 
-    /// Writes the bytes `file` to disk as the snapshot `key`, and starts syncing them. [`Self::take_written`] returns
-    /// the snapshot once it is durable.
+    /// Writes a snapshot file and starts syncing it to disk. `key` identifies the snapshot, and `file` is its encoded
+    /// contents. [`Self::take_written`] returns the snapshot once it is durable.
     ///
-    /// `install` is the decoded records of a snapshot downloaded from the leader, and `None` for one taken locally.
+    /// For a snapshot downloaded from the leader, `install` holds its decoded records, which will replace this
+    /// replica's state. For one taken locally, it is `None`.
     pub(super) fn write_snapshot(
         &mut self,
         disk: &mut dyn Disk,
@@ -297,7 +299,8 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Deletes the log prefix and the older snapshots that snapshot `key` covers.
+    /// Deletes the data that the snapshot identified by `key` makes redundant: the log below its end offset, and all
+    /// other snapshots. Disk errors are ignored.
     pub(super) fn delete_before_snapshot(&mut self, disk: &mut dyn Disk, key: SnapshotKey, now_ms: i64) {
         // A failure only leaves extra data behind, and the next snapshot retries.
         let _ = self.log.increment_log_start_offset(disk, key.end_offset);

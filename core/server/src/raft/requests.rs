@@ -50,7 +50,7 @@ pub(super) struct InFlight {
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
     endpoint: Endpoint,
-    /// The number of consecutive failures.
+    /// The number of consecutive failed requests or connection attempts to this voter, which determines the backoff.
     failures: u32,
     /// The earliest time at which the next request may be sent to this voter.
     retry_at: Time,
