@@ -28,8 +28,9 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Sends `line` to the running tool as input, or else starts it as a new command against the cluster at
-    /// `bootstrap`. `tell` is called whenever that new command's output or state changes.
+    /// Handles one line typed into the console. If a Kafka tool is running, `line` is sent to it as input. Otherwise
+    /// `line` is started as a new command against the cluster at `bootstrap`, and the `tell` callback is called
+    /// whenever that command's output or state changes.
     ///
     /// # Errors
     /// Fails if no tool is running and the line does not start with the name of a tool.
@@ -65,9 +66,11 @@ impl Terminal {
     }
 }
 
-/// Runs the Kafka tool command `line` against the cluster at `bootstrap`, blocking until it ends. `typed` supplies its
-/// input lines, and closing that channel interrupts it. On each change, `tell` receives all output so far and whether
-/// the command is still running.
+/// Runs a Kafka command-line tool against the cluster at `bootstrap`, and blocks until it exits. `line` is the whole
+/// command, such as `kafka-topics --list`.
+///
+/// The tool reads its input lines from the `typed` channel, and closing that channel interrupts it. On each change, the
+/// `tell` callback receives all output so far and whether the tool is still running.
 pub fn run(bootstrap: &str, line: &str, mut typed: UnboundedReceiver<String>, tell: impl Fn(&str, bool)) -> Outcome {
     let client = AdminConfig {
         id: NodeId(NodeId::FIRST_CLIENT),

@@ -146,8 +146,8 @@ impl Supervisor {
         self.waiting.push(PendingAction { node, for_end, until: Instant::now() + ACTION_TIMEOUT, reply });
     }
 
-    /// Sends `result` to the callers that are waiting for node `id` to exit (if `ended` is true) or to start (if it is
-    /// false).
+    /// Sends `result` to the callers whose kill, stop or start request for node `id` is pending. If `ended` is true, it
+    /// goes to those waiting for the node to exit, and otherwise to those waiting for it to start.
     pub(super) fn complete_waiting(&mut self, id: NodeId, ended: bool, result: Result<(), String>) {
         for waiting in self.waiting.extract_if(.., |waiting| waiting.node == id && waiting.for_end == ended) {
             let _ = waiting.reply.send(result.clone());

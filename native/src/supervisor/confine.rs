@@ -80,8 +80,9 @@ pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
     Ok(())
 }
 
-/// If the node's `data` directory is a symbolic link, writes a file into its target that names `node_dir` as the owner,
-/// so that a copy of the cluster cannot use it too. Call it after [`check_links`].
+/// Marks a linked data directory as owned by the node in `node_dir`, so that a copy of the cluster cannot use it too.
+/// The mark is a file written into the link's target. Does nothing if the node's `data` directory is not a symbolic
+/// link. Call it after [`check_links`].
 pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     let data = node_dir.join(DATA);
     if data.is_symlink() && owner(&data).as_deref() != Some(node_dir) {

@@ -43,7 +43,8 @@ pub struct Reply {
 struct Addressed {
     #[serde(flatten)]
     request: Request,
-    /// The directory that the caller named. `None` in requests from releases up to 0.2.0.
+    /// The identity of the cluster directory that the request is meant for. `None` in requests from releases up to
+    /// 0.2.0.
     #[serde(default)]
     dir: Option<DirId>,
 }

@@ -71,15 +71,15 @@ impl ClusterSpec {
         properties::reachable(&Endpoint { host: if is_wildcard { String::new() } else { host.into() }, port })
     }
 
-    /// Returns the address that a broker binds. Unless `bind` is set, that is the advertised host if it is an IP
-    /// address or `localhost`, and all interfaces otherwise.
+    /// Returns the address that a broker with this `port` binds. The host is the `--bind` option, if set. Otherwise it
+    /// is the advertised host if that is an IP address or `localhost`, and all interfaces if it is any other name.
     fn bound(&self, port: u16) -> Endpoint {
         let advertised = self.advertised(port).host;
         let is_address = advertised == "localhost" || advertised.parse::<IpAddr>().is_ok();
         Endpoint { host: self.bind.clone().unwrap_or(if is_address { advertised } else { String::new() }), port }
     }
 
-    /// The value of `listeners` for a node.
+    /// Returns the value of the `listeners` setting for the node `entry`, such as `PLAINTEXT://127.0.0.1:9092`.
     fn listeners(&self, entry: &NodeEntry) -> String {
         let port = port_of(&entry.address);
         match entry.kind {
@@ -227,8 +227,10 @@ pub(super) fn replace_file(path: &Path, bytes: &[u8]) -> Outcome {
 }
 
 impl Layout {
-    /// Locks and opens the cluster directory `dir`, creating the cluster that `wish` specifies if there is none. An
-    /// existing cluster must have the same topology. No node's configuration is written unless all are valid.
+    /// Locks and opens the cluster directory `dir`. If it holds no cluster, creates one from the specification `wish`.
+    /// An existing cluster must have the same nodes, roles and ports as the specification.
+    ///
+    /// Writes each node's `server.properties`, but only if all of them are valid.
     pub fn open(dir: &Path, wish: &ClusterSpec) -> Outcome<Self> {
         if !dir.join(CLUSTER_FILE).exists() {
             Self::check_spec(dir, wish)?;
@@ -307,7 +309,8 @@ impl Layout {
         replace_file(&self.dir.join(CLUSTER_FILE), text.as_bytes())
     }
 
-    /// Fails if the requested topology differs from that of the existing cluster, which cannot be changed.
+    /// Fails if the specification `wish` has different node IDs, roles or ports from the existing cluster. These cannot
+    /// be changed after a cluster is created.
     fn check_topology(&self, wish: &ClusterSpec) -> Outcome {
         let wanted = plan(&self.dir, wish)?;
         let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
@@ -369,8 +372,8 @@ impl Layout {
     }
 }
 
-/// Returns the content of an existing node's `server.properties` with the `--host` and `--config` options in `wish`
-/// applied. The result is validated but not written.
+/// Returns the content of an existing node's `server.properties`, updated with the `--host` and `--config` options of
+/// the cluster specification `wish`. The result is validated but not written to disk.
 fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
     let path = entry.dir.join(CONFIG_FILE);
     let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
@@ -431,7 +434,8 @@ fn controller_port(wish: &ClusterSpec, index: u16) -> u16 {
     wish.port.saturating_add(100).saturating_add(index)
 }
 
-/// Returns the 0-based position of a node that is both broker and controller, which is its node ID minus 1.
+/// Returns the node's 0-based index among the combined nodes (those that are both broker and controller), which is its
+/// ID minus 1. The index determines its controller port.
 fn combined_index(entry: &NodeEntry) -> u16 {
     (entry.id.0 - 1) as u16
 }
@@ -447,8 +451,9 @@ fn voters(wish: &ClusterSpec) -> String {
     voters.collect::<Vec<_>>().join(",")
 }
 
-/// Returns the `cluster.json` content for a new cluster in `dir` as `wish` specifies it: a random cluster ID, and each
-/// node's ID, address and directory. Nothing is written.
+/// Builds the content of `cluster.json` for a new cluster in `dir` from the specification `wish`, without writing it.
+/// It has a random cluster ID, and each node's ID, address and directory. Fails if the node counts or the port are out
+/// of range.
 fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
     if wish.brokers == 0 || wish.controllers == 0 {
         return Err(Failure::usage("a cluster needs at least one broker and one controller"));

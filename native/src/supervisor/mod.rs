@@ -59,7 +59,8 @@ pub struct Supervisor {
     publish_view: watch::Sender<Arc<ClusterView>>,
     events: broadcast::Sender<Arc<Vec<Event>>>,
     event_count: u64,
-    /// Events to be published on the next tick.
+    /// The events that have not been sent to connected browsers yet. They are sent together once per `PUBLISH`
+    /// interval.
     untold: Vec<Event>,
     watchers: i32,
     waiting: Vec<PendingAction>,
@@ -72,15 +73,17 @@ pub struct Supervisor {
     metrics_port: Option<u16>,
     metrics_host: Option<String>,
     /// The channel for sending actions to the current lesson's producers and consumers, or `None` if no lesson is
-    /// running. `classes` is a generation number that increases whenever the lesson changes, so that late reports from
-    /// an earlier lesson's clients can be ignored.
+    /// running.
+    ///
+    /// The next field, `classes`, is a counter that increases whenever the lesson changes. It is used to ignore late
+    /// reports from an earlier lesson's clients.
     class: Option<mpsc::UnboundedSender<clients::Order>>,
     classes: u64,
     clients: Vec<ClientView>,
 }
 
-/// A user's request to kill, stop or start a node that has not completed yet. It is answered when the node has exited
-/// (if `for_end` is true) or has started (if false). At the deadline `until`, it is answered with an error.
+/// A user's request to kill, stop or start a node, which is waiting for the node to exit or start. `for_end` is true if
+/// it waits for the exit. The user receives an error if the deadline `until` passes first.
 struct PendingAction {
     node: NodeId,
     for_end: bool,
@@ -344,7 +347,8 @@ impl Supervisor {
         }
     }
 
-    /// Requests a report from every responsive node, and replies once all have reported or the timeout expires.
+    /// Asks every node that is running and not paused for a fresh report, to serve a status or metrics request. Does
+    /// not wait. The response is sent through `reply` once all those nodes have reported or `REPORT_TIMEOUT` expires.
     fn request_reports(&mut self, reply: Reply) {
         let alive = self.nodes.values().filter(|n| n.runs() && n.state != ProcessState::Paused);
         let missing: Vec<NodeId> = alive.map(NodeProcess::id).collect();
@@ -353,8 +357,8 @@ impl Supervisor {
         self.complete_queries();
     }
 
-    /// Removes node `id` from the nodes that pending status and metrics requests are waiting for, and replies to those
-    /// that are now complete. Called when the node has sent a full report or has exited.
+    /// Records that pending status and metrics requests need no longer wait for node `id`, because it has sent a full
+    /// report or has exited. Responds to the requests that are now complete.
     fn mark_reported(&mut self, id: NodeId) {
         self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
         self.complete_queries();
@@ -423,7 +427,8 @@ impl Supervisor {
         figures.collect()
     }
 
-    /// Whether every broker is unfenced and registered with its current broker epoch.
+    /// Whether every broker is unfenced, and is registered at the active controller with its current broker epoch.
+    /// False if there is no active controller.
     fn all_ready(&self) -> bool {
         let view = self.view();
         let Some(active) = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref()) else {

@@ -92,9 +92,10 @@ impl NodeProcess {
         command
     }
 
-    /// Starts the node as a child process, whose reports and exit arrive as messages on `tell`. `origin_us` is the
-    /// cluster's shared clock origin, `record` enables recording for replay, and `metrics` is the address for its
-    /// metrics server.
+    /// Starts the node as a child process. Its reports and its exit arrive as messages on the `tell` channel.
+    ///
+    /// `origin_us` is the monotonic clock reading that all nodes use as time zero. If `record` is set, the node records
+    /// its inputs for replay. If `metrics` is given, the node serves its metrics at that address.
     pub(super) fn spawn(
         &mut self,
         cluster_id: &str,

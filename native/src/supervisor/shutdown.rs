@@ -36,8 +36,10 @@ impl Supervisor {
         nodes.for_each(super::process::NodeProcess::ask_to_stop);
     }
 
-    /// Handles the supervisor's messages until the awaited nodes have exited or `deadline` passes. `which` receives
-    /// whether a node is a broker, and returns whether to wait for that node.
+    /// Keeps handling the supervisor's messages until the selected nodes have exited or `deadline` passes. User actions
+    /// are rejected meanwhile.
+    ///
+    /// The predicate `which` selects the nodes to wait for. Its argument is whether a node is a broker.
     async fn wait_until(&mut self, deadline: Instant, which: impl Fn(bool) -> bool) {
         while self.nodes.values().any(|node| node.runs() && which(node.is_broker())) {
             match timeout_at(deadline, self.inbox.recv()).await {

@@ -56,7 +56,8 @@ impl Builder {
         Self { port, ..self }
     }
 
-    /// Creates a topic. It has up to three replicas, unless `default.replication.factor` is set.
+    /// Adds a topic that is created when the cluster starts. Its replication factor is `default.replication.factor` if
+    /// that is set, and otherwise the number of brokers, up to three.
     pub fn topic(self, name: &str, partitions: i32) -> Self {
         self.topic_with(name, Some(partitions))
     }
@@ -197,10 +198,10 @@ impl TestCluster {
         Builder { brokers: 1, port: 0, topics: Vec::new(), config: Vec::new() }
     }
 
-    /// Starts one broker on a free port.
+    /// Starts a cluster with the default options: one broker on a free port, and one controller.
     ///
     /// # Errors
-    /// As [`Builder::start`].
+    /// Fails for the same reasons as [`Builder::start`].
     pub fn start() -> Outcome<Self> {
         Self::builder().start()
     }
@@ -210,10 +211,11 @@ impl TestCluster {
         &self.bootstrap
     }
 
-    /// Stops a broker as a crash would. The controller elects new leaders after `broker.session.timeout.ms`, 9 s by default.
+    /// Stops the broker with this `id` as a crash would. The controller elects new leaders after
+    /// `broker.session.timeout.ms`, 9 s by default.
     ///
     /// # Errors
-    /// There is no such broker.
+    /// Fails if there is no such broker.
     pub fn kill_broker(&mut self, id: i32) -> Outcome {
         self.broker(id).map(Broker::kill)
     }
