@@ -76,8 +76,8 @@ impl SegmentLayout {
         shelf
     }
 
-    /// Returns the rectangle in which the record at `offset` is drawn, or that of the next record if it has been
-    /// removed.
+    /// Returns the rectangle in which the record at `offset` is drawn. If that record is not drawn, for example because
+    /// compaction removed it, returns the next offset's rectangle. Returns `None` beyond the log end offset.
     fn slot(&self, offset: i64) -> Option<Rect> {
         self.slots.range(offset..).next().map(|(_, slot)| *slot)
     }
@@ -249,8 +249,9 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segment
     committed(cx, canvas, log, shelf, frame);
 }
 
-/// Draws the last stable offset if it is below the high watermark, and the high watermark if it is below the log end
-/// offset.
+/// Draws labelled markers for the last stable offset and the high watermark of `log`. The first appears only while it
+/// is below the high watermark, and the second only while it is below the log end offset. `shelf` gives the records'
+/// positions, and `frame` is the log's box.
 fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let stable = ("last-stable-offset", "Last stable offset", log.last_stable_offset, log.high_watermark, false);
     for (part, name, offset, next_limit, is_below) in

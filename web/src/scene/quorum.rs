@@ -239,8 +239,9 @@ struct Cards {
 }
 
 impl Cards {
-    /// Returns the connecting line from the voter `from` to the node `to`: a downward curve if `to` is a broker
-    /// (`is_broker`), otherwise an arc above the voters. Returns `None` if either node is not drawn.
+    /// Returns the connecting line between two nodes of the quorum diagram, or `None` if either is not drawn. `from` is
+    /// a voter. If `is_broker` is true, `to` is a broker and the line curves down to it. Otherwise `to` is another
+    /// voter, and the line arcs above the voters.
     fn wire(&self, cx: &Cx<'_>, from: NodeId, to: NodeId, is_broker: bool) -> Option<Wire> {
         let find = |cards: &[(NodeId, Rect)], id| cards.iter().find(|(node, _)| *node == id).map(|(_, card)| *card);
         let start = find(&self.voters, from)?;

@@ -103,8 +103,9 @@ impl Chip {
         )
     }
 
-    /// Renders the key, value and tag inside a record's tile, as far as `shape` shows them. If the enclosing button has
-    /// its own label (`is_named`), they are hidden from screen readers.
+    /// Renders the contents of a record's tile: its key, value and label. `shape` selects which parts are shown, and
+    /// `key` supplies the key's letter. Pass `is_named` as true if the enclosing button has its own accessible name;
+    /// the contents are then hidden from screen readers.
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =
@@ -136,13 +137,13 @@ impl Chip {
 /// The layout of the tile that represents a record, which determines how much of its key and value is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
-    /// Two lines: the key's initial and the full key, then the value.
+    /// A two-line record tile. The first line shows the key's initial and the full key, and the second shows the value.
     Tile,
-    /// Two lines: the key's initial, then the value.
+    /// A narrow two-line record tile. The first line shows only the key's initial, and the second shows the value.
     Badge,
-    /// One line: the key's initial, the full key and the value.
+    /// A one-line record tile that shows the key's initial, the full key and the value.
     Row,
-    /// One line: the key's initial and the value.
+    /// A short one-line record tile that shows only the key's initial and the value.
     ShortRow,
     Letter,
 }
@@ -179,7 +180,8 @@ pub(super) struct PlacedProps {
     pub is_tab_stop: bool,
 }
 
-/// Renders a record's tile at an absolute position, `rect`, in a drawn log. The tile is a button if `id` is set.
+/// Renders a record's tile at the position `props.rect` in a drawn log. If `props.id` is set, the tile is a button that
+/// opens the record in the inspector.
 #[component]
 pub(super) fn Placed(props: &PlacedProps) -> Html {
     let (PlacedProps { chip, rect, id, is_tab_stop }, choose) = (props, use_choose());

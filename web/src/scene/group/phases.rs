@@ -128,7 +128,8 @@ mod tests {
     use super::*;
     use crate::backend::Sim;
 
-    /// Adds a member to a group, and returns the names of the phases that the rebalance goes through, in order.
+    /// Simulates a third consumer joining a group that uses the partition assignment `strategy`. Returns the names of
+    /// the rebalance phases that the diagram shows, in order, with `stable` for no rebalance.
     fn phases_of_a_join(strategy: &str) -> Vec<&'static str> {
         let members = "consumer A subscribe=orders group.id=g,consumer B subscribe=orders group.id=g,consumer C subscribe=orders group.id=g runs=later";
         let scenario = format!(

@@ -55,8 +55,9 @@ pub(crate) fn java(line: &str) -> Html {
     html! { <>{ for code.split_inclusive([' ', '(', ')']).map(word) }if !comment.is_empty() { <span>{ comment }</span> }</> }
 }
 
-/// Renders the Java equivalent of the application's loop, with the current line highlighted. At most `fitting` lines
-/// around that line are shown. `is_sending` is whether a Produce request of the application is in flight.
+/// Renders Java code equivalent to the application's consume-transform-produce loop, with the current line highlighted.
+/// `fitting` is the maximum number of lines to show. `is_sending` is whether the application has a Produce request in
+/// flight, which highlights the `send` call.
 pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: usize) -> Html {
     let lines = if application.exactly_once { TRANSACTIONAL } else { AT_LEAST_ONCE };
     let at = match application.phase {

@@ -91,8 +91,9 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect) {
     );
 }
 
-/// Draws the line from the producer `view`, whose box is `card`, to `topic`, with its records in flight. If
-/// `has_commits` is set, the line also carries the producer's commit requests, such as EndTxn.
+/// Draws the connecting line from a producer to `topic`, and the producer's records in flight on it. `view` is the
+/// producer's state, and `card` is its box. If `has_commits` is true, its commit requests, such as EndTxn, are animated
+/// on this line too.
 fn write(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect, topic: &Topic, has_commits: bool) {
     let wire = between(card, topic.card);
     if view.acked_offsets.iter().any(|(name, _)| name.topic == topic.name) {

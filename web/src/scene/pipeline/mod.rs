@@ -210,8 +210,8 @@ fn application(cx: &Cx<'_>, canvas: &mut Canvas, view: &ApplicationView, card: R
     canvas.card(cx, card.named(name, state).of_node(consumer.id), content);
 }
 
-/// Draws the payment gateway in the rectangle `card`, with a list of its charges. The gateway stands for a system
-/// outside Kafka: the `applications` charge it for each record that they process, even if the transaction aborts. Its
+/// Draws a payment gateway with a list of its charges, to show a side effect outside Kafka. Each record that the
+/// `applications` process counts as a charge, even if its transaction aborts. `card` is the gateway's box, and its
 /// connecting line starts at the y coordinate `from_y`.
 fn external(cx: &Cx<'_>, canvas: &mut Canvas, applications: &[&ApplicationView], card: Rect, from_y: f64) {
     let own = cx.events.iter().filter(|event| applications.iter().any(|it| it.consumer.id == event.node));
