@@ -47,7 +47,7 @@ pub(super) struct End {
 pub(super) struct Flow {
     pub(super) queue: VecDeque<InFlight>,
     pub(super) last_arrival: Time,
-    /// Whether an arrival is scheduled in the world's event queue.
+    /// Whether the simulator's event queue already has an entry that delivers the next item in this direction.
     pub(super) scheduled: bool,
     /// The time since which queued items have been held back because the network link is cut, or `None` if they are not
     /// held back.

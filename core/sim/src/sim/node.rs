@@ -112,9 +112,9 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Stores a received request `frame`, so that a fault can later deliver it again as a duplicate. Ignores APIs that
-    /// are not in `REPEATED`. For those, the response could go to the duplicate and leave the real client waiting
-    /// forever.
+    /// Stores the received request `frame`, so that a fault can later deliver it a second time. Does nothing unless its
+    /// API is listed in `REPEATED`. With other APIs, the server could respond to the duplicate instead of the original
+    /// and leave the real client waiting forever.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

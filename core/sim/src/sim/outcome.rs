@@ -20,7 +20,7 @@ pub struct Outcome {
     pub unacked_ms: u64,
     /// Acknowledged records that are no longer in the log.
     pub lost: u64,
-    /// Records that the producer failed to deliver.
+    /// The number of records that producers failed to deliver, summed over all producers.
     pub failed: u64,
     pub retries: u64,
     pub acked: u64,
@@ -73,8 +73,9 @@ impl Outcome {
     }
 }
 
-/// Counts the acknowledged records that are no longer in the log, whatever their `acks` setting. Evaluates
-/// `lost(acks=any)` in the expression language of lesson goals, so that lessons report the same number.
+/// Returns the number of acknowledged records that are missing from their partition's current leader, whatever their
+/// `acks` setting. It evaluates the goal expression `lost(acks=any)`, so that the number agrees with the one that
+/// lessons show.
 fn lost(world: &World) -> u64 {
     let mut evidence = Evidence::default();
     let acked = |event: &&Event| matches!(event.kind, EventKind::BatchAcked { .. });

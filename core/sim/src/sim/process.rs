@@ -17,7 +17,7 @@ pub(super) const ADMIN: NodeId = NodeId(1000);
 pub(super) enum Role {
     Controller,
     Broker,
-    /// A client's kind and its index in the scenario.
+    /// A producer, consumer or application, with its index in `Scenario::clients`.
     Client(NodeKind, usize),
     Admin,
     /// A Kafka command-line tool, with the index of its command among the lines typed into the simulated terminal.
@@ -38,7 +38,8 @@ impl Role {
         }
     }
 
-    /// The listener on which other nodes reach this role.
+    /// Returns the listener on which a node in this role accepts connections: the controller listener for a controller,
+    /// and otherwise the broker listener.
     pub(super) fn listener(self) -> Listener {
         if self == Self::Controller { Listener::Controller } else { Listener::Broker }
     }

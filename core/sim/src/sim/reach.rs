@@ -17,8 +17,8 @@ use lab_protocol::wire::{
 };
 use lab_runtime::trace::EventKind;
 
-/// The list of situations that the fuzzer should reach (event kinds, API error codes and invariant cases). Each line is
-/// `NAME`, or `NAME | WHY NO RUN REACHES IT`.
+/// The situations that fuzzer coverage tracks: event kinds, API error codes and invariant cases. Each line is a
+/// situation's name. If no run is expected to reach it, the name is followed by `|` and the reason.
 const EXPECTED: &str = include_str!("reach/expected.txt");
 
 #[derive(Clone, Debug, Default)]

@@ -75,7 +75,8 @@ pub struct Traffic {
 }
 
 impl Traffic {
-    /// Returns the value of the record at zero-based position `count`, or `None` if the scenario lists no values.
+    /// Returns the value for the next record, given the `count` of records already sent, by cycling through `values`.
+    /// Returns `None` if `values` is empty.
     pub fn value(&self, count: usize) -> Option<String> {
         self.values.get(count.checked_rem(self.values.len())?).cloned()
     }
@@ -141,7 +142,8 @@ impl Scenario {
         Self::read(text).map_err(|mistake| if text.contains('\n') { mistake.to_string() } else { mistake.why })
     }
 
-    /// Like [`Self::parse`], but returns the line number separately, for callers that embed the text in a larger file.
+    /// Parses a scenario like [`Self::parse`], but its error holds the line number in a separate field. A caller that
+    /// embeds the scenario in a larger file can then adjust that number.
     pub fn read(text: &str) -> Result<Self, ScenarioError> {
         if text.len() > MAX_SCENARIO_BYTES {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());

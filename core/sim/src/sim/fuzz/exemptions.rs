@@ -24,7 +24,8 @@ pub(super) struct Exemptions<'a> {
     world: &'a World,
     checks: &'a Checks,
     pub(super) applied: BTreeSet<Exemption>,
-    /// The partitions in which a transaction is allowed to hang.
+    /// The partitions in which the liveness check tolerates a transaction that never ends, because an unclean election
+    /// may have caused it. Consumers that it blocks need not catch up.
     blocked: BTreeSet<TopicPartition>,
     /// The transactional ids that may stay in PrepareCommit or PrepareAbort forever. The liveness check does not
     /// require their producers to make progress.
@@ -55,8 +56,8 @@ impl<'a> Exemptions<'a> {
     }
 
     /// Whether the liveness check must tolerate a hanging transaction on `replica`, which only a manual abort can end
-    /// (KIP-664). Returns `true` if an unclean election may have lost the coordinator's state, or the marker of a
-    /// transaction that began before the lost records.
+    /// (KIP-664). Returns `true` if an unclean election may have lost either the transaction's marker in this partition
+    /// or its state at the coordinator.
     pub(super) fn may_hang(&mut self, replica: &ReplicaView) -> bool {
         let (name, losses) = (&replica.name, &self.checks.losses);
         let began_before = |from: i64| replica.last_stable_offset <= from.max(replica.log_start_offset);
@@ -80,10 +81,10 @@ impl<'a> Exemptions<'a> {
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, _)| id)
     }
 
-    /// Whether the liveness check must tolerate this transaction staying in PrepareCommit or PrepareAbort forever.
-    /// Returns `true` if an unclean election may have lost the end of its `__transaction_state` partition. The
-    /// coordinator then keeps resending an old marker that is rejected (see the scripted test
-    /// `sim/marker-of-a-lost-past.txt`).
+    /// Whether the liveness check must tolerate the transaction of `transactional_id` staying in PrepareCommit or
+    /// PrepareAbort forever. Returns `true` if an unclean election may have lost records of its `__transaction_state`
+    /// partition. The coordinator can then fall back to an old transaction, and keep resending a marker that partition
+    /// leaders reject (see the scripted test `sim/marker-of-a-lost-past.txt`).
     pub(super) fn may_stay_prepared(&mut self, transactional_id: &str) -> bool {
         let applies = self.checks.losses.affects_transactional_id(transactional_id);
         if applies {
@@ -96,9 +97,10 @@ impl<'a> Exemptions<'a> {
         transactional_id.is_some_and(|id| self.stuck.contains(id))
     }
 
-    /// Whether the liveness check must tolerate `consumer` never catching up in a partition. `at` is its position in
-    /// that partition. Returns `true` if a transaction that is allowed to hang blocks the consumer, or if the consumer
-    /// may have resumed from an offset of a deleted topic.
+    /// Whether the liveness check must tolerate `consumer` never catching up in a partition. The `at` argument gives
+    /// the partition and the consumer's position in it. Returns `true` if the consumer is blocked by a hanging or stuck
+    /// transaction that is itself tolerated, or if it may have resumed from an offset committed for a deleted topic of
+    /// the same name.
     pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
         // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
         let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
@@ -114,10 +116,12 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// Whether the liveness check must tolerate partition `name` being assigned to no member of `group`. This can
-    /// happen after a static member restarts, which causes no rebalance (KIP-814). Partitions that were added while the
-    /// member led the group, or that it was revoking, stay unassigned until the next rebalance (see the scripted test
-    /// `sim/group-static-cooperative.txt`).
+    /// Whether the liveness check must tolerate no member of `group` being assigned the partition `name`. Returns
+    /// `true` if a static member has restarted with no rebalance since (KIP-814), and either the partition is new or
+    /// that member rebalances cooperatively.
+    ///
+    /// In Kafka, a partition that was added, or that the member was revoking, can then stay unassigned until the next
+    /// rebalance (see the scripted test `sim/group-static-cooperative.txt`).
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =
             |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);

@@ -43,8 +43,9 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// The simulated time for which producers are put under load before each fault in a randomly generated scenario. In
-/// otherwise low-traffic runs, the load also lasts this long after the fault.
+/// The length of the burst of produced records that precedes each fault in a randomly generated scenario, so that the
+/// fault hits records in flight. In runs that otherwise have little traffic, the burst continues for the same time
+/// after the fault.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {
