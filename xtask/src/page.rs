@@ -146,8 +146,10 @@ fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
 /// A file of the page: its name and content.
 type Asset = (String, Vec<u8>);
 
-/// Compiles the web page's binary `bin` to WASM, and returns [loader script, WASM file needed for the first screen,
-/// WASM file loaded later]. wasm-opt is not used because it does not reduce their compressed size.
+/// Compiles the web page's binary `bin` to WASM with the Cargo `profile`, in the build directory `target`. Returns
+/// three files: the JavaScript loader, the WASM file for the first screen, and the WASM file that is loaded later.
+///
+/// wasm-opt is not run, because it does not reduce their compressed size.
 fn program(sh: &Shell, target: &Path, bin: &str, profile: &str) -> Result<[Asset; 3]> {
     let cargo = cmd!(sh, "cargo build --package lab-web --bin {bin} --profile {profile} --target-dir {target}");
     cargo.args(["--target", tools::WASM]).quiet().run()?;

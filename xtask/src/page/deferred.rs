@@ -7,9 +7,11 @@ use std::{fs, path::Path};
 
 use anyhow::{Result, ensure};
 
-/// A compact list of Rust paths: a module path, and the space-separated paths inside that module. A path that ends in
-/// `_` matches every name that starts with it. A final segment of just `_` matches the code that serde derives in that
-/// module.
+/// A group of Rust paths, written as (common module path, space-separated relative paths). For example, `("a::b", "c
+/// d")` stands for `a::b::c` and `a::b::d`.
+///
+/// A path that ends in `_` is a prefix: `describe_` matches `describe_configs`. A last segment that is only `_` matches
+/// the code that serde derives in that module.
 type Paths = (&'static str, &'static str);
 
 /// The code that goes into the second WASM file, which is loaded after the home page is shown. The home page does not
@@ -39,7 +41,8 @@ const DEFERRED: &[Paths] = &[
     ("lab_web::site", "articles course handbook reference search"),
 ];
 
-/// The paths inside [`DEFERRED`] that the home page does need, and that therefore stay in the first WASM file.
+/// The exceptions to [`DEFERRED`], the list of code that is moved to a second, later-loaded WASM file. The home page
+/// needs these paths, so they stay in the first file.
 const EXCEPTIONS: &[Paths] = &[
     ("lab_storage::log::cleaner", "cleanable::cleaned_to swap::finish_or_undo"),
     ("lab_server", "broker::transactions transaction::queries"),
@@ -58,9 +61,9 @@ const DEFERRED_CRATES: [&str; 10] =
 /// does not verify that they exist, because they vary with the user's compiler.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Fragments of function names that override the lists of deferred code: a matching function is not selected for the
-/// second WASM file. These are generic or derived functions. The compiler merges their identical copies under one
-/// arbitrary name, so the name does not show which code needs the function.
+/// Name fragments of generic and derived functions that are never selected by name for the second, later-loaded WASM
+/// file. The compiler merges identical copies of such functions and keeps one arbitrary name. A name from a deferred
+/// module therefore does not prove that the home page can do without the function.
 const MERGED: [&str; 8] = [
     "core::ptr::drop_in_place",
     "Default>::default",

@@ -26,8 +26,8 @@ const IS_HERE: &str = "later_is_here";
 pub struct Parts {
     pub first: Vec<u8>,
     pub later: Vec<u8>,
-    /// The names of the functions moved to the later-loaded WASM file. A stub in the first file passes an index into
-    /// this list when it triggers that file's download.
+    /// The names of the functions that were moved to the later-loaded WASM file. If one is called before that file has
+    /// loaded, the JavaScript loader receives its index in this list.
     pub names: Vec<String>,
 }
 
@@ -95,8 +95,8 @@ impl<'a> Visitor<'a> for Calls {
     }
 }
 
-/// A function, table, memory or global that the later-loaded WASM file imports from the first. `place` is its index
-/// among the first file's items of that kind.
+/// An item (function, table, memory or global) that the first WASM file must export, because the second, later-loaded
+/// file imports it. `place` is the item's index among those of its kind.
 struct Wanted {
     name: String,
     kind: Kind,
@@ -110,9 +110,11 @@ enum Kind {
     Global,
 }
 
-/// Turns `module`, a copy of the whole program, into the later-loaded WASM file. It keeps only the functions whose
-/// indexes are in `moved`, and adds them to the function table after the `slots` entries already there. Everything else
-/// that they use is imported from the first file, and those imports are returned.
+/// Builds the second, later-loaded WASM file in place from `module`, a copy of the whole program. Returns the items
+/// that it must import from the first file.
+///
+/// Only the functions whose indexes are in `moved` are kept. They are appended to the function table, whose original
+/// size is `slots`.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -169,9 +171,11 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Turns `module`, a copy of the whole program, into the first WASM file. Each function whose index is in `moved` is
-/// replaced by a stub, which loads the second file if necessary and then calls the real function through the function
-/// table. `slots` is the table's original size. The items in `wanted` are exported for the second file to import.
+/// Builds the first WASM file in place from `module`, a copy of the whole program.
+///
+/// Each function whose index is in `moved` becomes a stub. The stub loads the second file if necessary, then calls the
+/// real function through the function table, whose original size is `slots`. The items in `wanted` are exported for the
+/// second file to use.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));

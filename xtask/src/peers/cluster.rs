@@ -153,7 +153,8 @@ fn lab_at(broker: &str, binary: &Path, args: &[&str]) -> Command {
     command
 }
 
-/// Lists all topics that this broker knows. Requesting one by name could auto-create it.
+/// Returns the names of all topics that the broker at the address `broker` knows, using the `kafka-lab` CLI at
+/// `binary`. It lists all of them because a metadata request for a specific topic could auto-create that topic.
 fn topics(broker: &str, binary: &Path) -> Result<Vec<String>> {
     let out = lab_at(broker, binary, &["topics", "list", "--json"]).output()?;
     ensure!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr));

@@ -23,9 +23,10 @@ const RECORDS: usize = 1200;
 /// committed. It exceeds every session and rebalance timeout that the members request.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// One client library's results in the consumer group test. `read` is the number of records that its member read.
-/// `join`, `killed` and `left` are the seconds that the group took to rebalance after that member joined, was killed
-/// and left, or `None` if the rebalance failed.
+/// One client library's results in the consumer group test. `read` is the number of records that its member consumed.
+///
+/// The other fields are rebalance times in seconds: after the member joined (`join`), was killed (`killed`) and left
+/// cleanly (`left`). Each is `None` if that rebalance failed.
 #[derive(Default)]
 struct Row {
     join: Option<f64>,
@@ -76,7 +77,8 @@ pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -
     Ok(wrong.iter().map(|why| format!("{who}: {why:#}")).collect())
 }
 
-/// Returns the result's value, or adds its error to `wrong` and returns `None`, so that the test can continue.
+/// Returns the value if `result` is `Ok`. Otherwise it appends the error to the failure list `wrong` and returns
+/// `None`, so that the test can continue.
 fn note<T>(wrong: &mut Vec<Error>, result: Result<T>) -> Option<T> {
     result.map_err(|why| wrong.push(why)).ok()
 }

@@ -52,7 +52,8 @@ fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Resul
     Ok(())
 }
 
-/// Installs Debian packages if possible, and otherwise returns an error that names them.
+/// Installs the Debian packages `names` with `apt-get`. Without `apt-get` or root privileges, returns an error that
+/// shows the command to run.
 fn packages(names: &[&str]) -> Result<()> {
     let sh = shell()?;
     let install = format!("apt-get install {}", names.join(" "));

@@ -126,7 +126,8 @@ impl Member {
         }
     }
 
-    /// Sends SIGKILL, so the coordinator notices only the missing heartbeats.
+    /// Kills the member's process with SIGKILL. It sends no LeaveGroup request, so the coordinator removes it only when
+    /// its session times out.
     pub fn kill(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();

@@ -78,7 +78,9 @@ impl Running {
         }
     }
 
-    /// Returns the next line that is a JSON object, skipping the libraries' own output.
+    /// Waits up to `limit` for the test program to print a JSON object, and returns it. Other output lines are skipped.
+    /// On a timeout or interrupt, or if the program closes its output, it kills the program and returns an error
+    /// message.
     fn read_response(&mut self, limit: Duration) -> Result<Value, String> {
         let until = Instant::now() + limit;
         loop {
