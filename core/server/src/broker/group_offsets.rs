@@ -223,11 +223,13 @@ impl Broker {
     }
 }
 
-/// Reorders the (topic, partition results) pairs of a response to match Kafka (`OffsetCommitResponse.Builder.merge`,
-/// `OffsetDeleteResponse.Builder.merge`). `error_code` extracts the error code from a partition result.
+/// Returns the results of an OffsetCommit or OffsetDelete response in Kafka's order: unauthorized and unknown
+/// partitions first, with repeated topics merged (`OffsetCommitResponse.Builder.merge`,
+/// `OffsetDeleteResponse.Builder.merge`). A topic without partitions counts as unknown. If nothing is unauthorized or
+/// unknown, `topics` is returned unchanged.
 ///
-/// If any partition is unauthorized or unknown, those partitions move to the front and repeated topics are merged. A
-/// topic without partitions counts as unknown. Otherwise `topics` is returned unchanged.
+/// `topics` holds (topic, results of its partitions) pairs, and the function `error_code` extracts the error code from
+/// one result.
 fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

@@ -80,8 +80,8 @@ impl Broker {
         }
     }
 
-    /// Returns the context of a group member's request: the response handle `reply`, and the client's host in Kafka's
-    /// format (`/127.0.0.1`).
+    /// Returns the request context that the group coordinator needs: the response handle and the client's IP address.
+    /// The address has a leading slash, as Kafka reports it, such as `/127.0.0.1`.
     pub(super) fn caller(&self, reply: Reply) -> Caller {
         let peer = self.conns.get(reply.conn).map_or("", |c| c.peer.as_str());
         let host = peer.rsplit_once(':').map_or(peer, |(host, _)| host).trim_matches(['[', ']']);

@@ -30,7 +30,8 @@ const EARLIEST_LOCAL: i64 = -4;
 const LATEST_TIERED: i64 = -5;
 const EARLIEST_PENDING_UPLOAD: i64 = -6;
 
-/// Returns the first request version that supports `timestamp`. Negative timestamps are special values
+/// Returns the first ListOffsets version that accepts `timestamp`, or `i16::MAX` if none does. Negative timestamps are
+/// sentinels that were added in different versions, such as -3 for the record with the largest timestamp
 /// (`ListOffsetsRequest`).
 fn min_version_for(timestamp: i64) -> i16 {
     match timestamp {
@@ -84,9 +85,12 @@ impl Api for ListOffsetsRequest {
 }
 
 impl Broker {
-    /// Performs the ListOffsets lookup for one partition, whose index and timestamp are in `asked`
-    /// (`Partition.fetchOffsetForTimestamp`). Returns `Ok(None)` if no offset matches. A consumer (`replica_id` -1) can
-    /// see the log only up to the high watermark, or up to the last stable offset if `read_committed` is set.
+    /// Returns the offset, timestamp and leader epoch that a ListOffsets request asks for in one partition of `topic`,
+    /// or `Ok(None)` if no offset matches (`Partition.fetchOffsetForTimestamp`). The parameter `asked` is the request's
+    /// entry for that partition.
+    ///
+    /// A consumer (`replica_id` is -1) sees the log only up to the high watermark, or up to the last stable offset if
+    /// `read_committed` is set.
     fn fetch_offset_for_timestamp(
         &self,
         disk: &dyn Disk,

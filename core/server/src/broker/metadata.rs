@@ -24,7 +24,8 @@ use crate::metadata::{
     topic_name,
 };
 
-/// The first version that supports topic IDs. In earlier versions the field must be zero.
+/// The first Metadata version in which a client may request topics by ID. In earlier versions, each requested topic
+/// must have a name and a zero ID.
 const BY_ID_SINCE: i16 = 12;
 /// The first version that returns LISTENER_NOT_FOUND if the leader lacks the client's listener
 /// (`KafkaApis.handleTopicMetadataRequest`).

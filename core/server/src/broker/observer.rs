@@ -118,8 +118,8 @@ impl Delta {
         self.partitions.extend(partitions.map(|&partition| PartitionKey { topic_id, partition }));
     }
 
-    /// Returns a delta that marks everything in either image as changed. Used after a snapshot, which does not show
-    /// what changed.
+    /// Returns a delta that marks every partition and broker of both `old` and `new`, and the broker configs, as
+    /// changed. It is used when the individual changes are unknown, such as after loading a snapshot.
     fn between(old: &MetadataImage, new: &MetadataImage) -> Self {
         let mut delta = Self { brokers_configured: true, ..Self::default() };
         for image in [old, new] {
@@ -214,8 +214,9 @@ impl Broker {
         ctx.out.because(cause);
     }
 
-    /// Lets the replica manager apply the next of its queued metadata changes, and then notifies the broker's
-    /// components that partition leadership may have changed.
+    /// Applies some of the partition metadata changes that are queued in the replica manager, and then notifies the
+    /// broker's components that partition leadership may have changed. Any remaining changes are applied by later
+    /// calls.
     pub(super) fn catch_up(&mut self, ctx: &mut Ctx) {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);

@@ -36,17 +36,18 @@ use crate::{
 /// The first version that identifies topics by ID.
 const BY_ID_SINCE: i16 = 13;
 
-/// A Produce request that is waiting for a background job to validate its records. `opened` maps the job's results back
-/// to the request: for each batch in the job, it holds (topic index, partition index) into `plan`.
+/// A Produce request that is waiting for a background job to validate its records. The field `opened` maps the job's
+/// results back to the request: for each batch in the job, it holds an index into `plan.topics` and an index into that
+/// topic's partitions.
 #[derive(Clone, Debug)]
 pub struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
-/// The batches of a Produce request that need validation in a background job. `jobs` holds each batch with its topic's
-/// validation rules. `opened` holds, in the same order, the position of each batch in the request's lists of topics and
-/// partitions.
+/// The batches of a Produce request that must be validated in a background job. The field `jobs` holds each batch with
+/// its topic's validation rules. The parallel list `opened` locates each batch in the request, as (index into its
+/// topics, index into that topic's partitions).
 #[derive(Default)]
 struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -228,8 +229,8 @@ impl Broker {
     }
 }
 
-/// Rejects every partition of a Produce request with INVALID_RECORD if one that passed the earlier checks has null
-/// records. Kafka also appends nothing in this case, but it throws and sends no response
+/// Rejects every partition of a Produce request with INVALID_RECORD if any partition that is not already rejected has
+/// null records. Apache Kafka also appends nothing in this case, but it throws an exception and sends no response
 /// (`ReplicaManager.handleProduceAppend`).
 fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
@@ -241,8 +242,9 @@ fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     }
 }
 
-/// Collects the partitions of a Produce request without duplicates. If a partition is listed twice, the later batch is
-/// the one appended, unless it fails the initial checks (`KafkaApis.handleProduceRequest`).
+/// The partitions of a Produce request, with duplicates merged (`KafkaApis.handleProduceRequest`). If a partition is
+/// listed twice, the later batch replaces the earlier one. If the later entry is invalid, for example because its batch
+/// is malformed, the earlier batch is still appended but the response reports the error.
 #[derive(Default)]
 struct Merged {
     topics: Vec<PlannedTopic>,
@@ -250,9 +252,11 @@ struct Merged {
 }
 
 impl Merged {
-    /// Adds one partition of a Produce request, merging it with any earlier entry for the same partition. `planned` is
-    /// (partition index, replica key if the topic is known). `checked` is the partition's batch, or the error from the
-    /// initial checks. `refused` is an error that Kafka raises only after deduplication, such as invalid `acks`.
+    /// Adds one partition entry of a Produce request, merging it with any earlier entry for the same partition.
+    ///
+    /// The parameter `planned` is (partition index, partition key if the topic ID is known). The parameter `checked` is
+    /// the entry's batch, or the error found before deduplication, such as a failed authorization. The parameter
+    /// `refused` is an error that Kafka raises only after deduplication, such as an invalid `acks` value.
     fn add(
         &mut self,
         name: &str,

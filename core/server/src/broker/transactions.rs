@@ -56,7 +56,8 @@ const INIT_FENCED_SINCE: i16 = 4;
 /// The first EndTxn version that bumps the producer epoch after each transaction (KIP-890).
 const EPOCH_BUMP_SINCE: i16 = 5;
 
-/// The broker's transaction state, both as a coordinator and as a partition leader.
+/// The broker's state for Kafka transactions. It covers two roles: the transaction coordinator, and the partition
+/// leader that verifies transactional writes and appends markers.
 #[derive(Clone, Debug)]
 pub(super) struct Transactions {
     pub coordinator: TransactionCoordinator,
