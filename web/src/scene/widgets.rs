@@ -33,8 +33,9 @@ pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     }
 }
 
-/// Renders the log of `replica`, hosted on `node`, as record tiles at the positions given by `axis`. `style` can adjust
-/// each record's tile before it is drawn.
+/// Renders the records of `replica`, which is hosted on `node`, as tiles at the positions that `axis` gives. Recently
+/// truncated records are shown too. The `style` callback receives each remaining record with its tile, and returns the
+/// tile to draw.
 pub(super) fn log(
     cx: &Cx<'_>,
     node: NodeId,
@@ -56,8 +57,8 @@ pub(super) fn log(
     html! { <><div>{ for cut }</div>{ placed(cx, &replica.name, records.collect()) }</> }
 }
 
-/// Renders a partition's `records`, each given as (record, position, tile to draw). Each tile is a button that opens
-/// the inspector, except on the home page.
+/// Renders a partition's records as tiles. Each entry of `records` holds a record, its position and its tile. Clicking
+/// a tile opens the record in the inspector, except on the home page.
 pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
     let last = records.last().map(|(record, ..)| record.offset);
     let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
@@ -93,8 +94,8 @@ pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Opt
     })
 }
 
-/// Renders the offset numbers for a drawn log, for each offset on `axis` below `end`. Each label has the (width,
-/// height) `size`, and is displaced from its record by the (x, y) `shift`.
+/// Renders an offset label for each record position on `axis`, stopping before the offset `end`. `shift` is the (x, y)
+/// distance from a record to its label, and `size` is a label's (width, height).
 pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64, f64)) -> Html {
     let label = |offset: i64| {
         let slot = axis.slot(offset);
@@ -109,8 +110,9 @@ pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64
     html! { <div aria-hidden="true">{ for axis.offsets().filter(|offset| *offset < end).map(label) }</div> }
 }
 
-/// Renders a countdown as a ring that empties, with `left_ms` of `total_ms` remaining. `part` is the identifier by
-/// which lessons highlight it.
+/// Renders a countdown timer as a ring that empties. `left_ms` is the remaining time, and `total_ms` is the time that a
+/// full ring represents. `part` is the identifier by which lessons highlight the timer. `is_warning` selects the
+/// warning style.
 pub(super) fn timer(cx: &Cx<'_>, part: &'static str, left_ms: u64, total_ms: u64, is_warning: bool) -> Html {
     let percent = (100 * left_ms / total_ms.max(1)).min(100);
     html! {
@@ -189,9 +191,9 @@ pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: S
     received_from(cx, records, 0, shape, has_origin)
 }
 
-/// Renders the records that a consumer has received, given as (partition, offset), skipping those before index `first`.
-/// A record that also occurs earlier in `records` is tagged `again`. `shape` is the layout of each tile, and
-/// `has_origin` adds a caption with its partition and offset.
+/// Renders a consumer's received `records`, each given as (partition, offset), starting at index `first`. A record that
+/// also occurs earlier in the list is labelled "again". `shape` is the layout of each record's tile. If `has_origin` is
+/// true, each tile is captioned with its partition and offset.
 pub(super) fn received_from(
     cx: &Cx<'_>,
     records: &[(&TopicPartition, i64)],
@@ -213,7 +215,7 @@ pub(super) fn received_from(
     html! { <ol class="sc-list">{ for records.iter().enumerate().skip(first).filter_map(item) }</ol> }
 }
 
-/// Returns a consumer's state label, or `None` if it is running.
+/// Returns the label "Down", "Not started" or "Paused" for a consumer in that state, or `None` if it is running.
 pub(super) fn consumer_state(consumer: &ConsumerView) -> Option<&'static str> {
     match consumer.process {
         ProcessState::Down if has_run(consumer) => Some("Down"),
@@ -232,7 +234,8 @@ pub(super) fn consumer_class(consumer: &ConsumerView) -> Option<&'static str> {
     if has_run(consumer) { process_class(consumer.process) } else { Some("is-absent") }
 }
 
-/// The consumers that read a topic, and those that have yet to start or be assigned partitions.
+/// Returns the consumers that read `topic` or have no partitions yet. Consumers that belong to a
+/// consume-transform-produce application are excluded.
 pub(super) fn consumers_of<'a>(cx: &Cx<'a>, topic: &str) -> Vec<&'a ConsumerView> {
     let reads = |consumer: &&ConsumerView| {
         consumer.positions.is_empty() || consumer.positions.iter().any(|it| it.name.topic == topic)

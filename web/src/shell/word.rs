@@ -58,8 +58,9 @@ pub fn WordCard() -> Html {
     }
 }
 
-/// Returns the tooltip for the element that `event` targets, or `None` if it has none. The text is the element's
-/// `data-tells` attribute (a title line, then the body), or else the glossary entry named by its `data-word` attribute.
+/// Returns the tooltip for the element that the DOM `event` targets, or `None` if it has none. The content comes from
+/// the nearest element with a `data-tells` or `data-word` attribute. The first holds a title line and a body; the
+/// second names a glossary entry.
 fn tooltip_for(event: &Event) -> Option<Tooltip> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-word], [data-tells]").ok()??;
     let (name, also, means): (AttrValue, AttrValue, AttrValue) = match element.get_attribute("data-tells") {

@@ -80,7 +80,8 @@ fn entry(article: &Article, props: &ArticleListProps, target: &NodeRef) -> Html 
     }
 }
 
-/// Lets a long identifier wrap after its dots and underscores.
+/// Renders the identifier `name` with an optional line break after each dot and underscore, so that a long name can
+/// wrap.
 pub(super) fn breakable(name: &str) -> Html {
     name.split_inclusive(['.', '_']).map(|part| html! { <>{ part }<wbr /></> }).collect()
 }

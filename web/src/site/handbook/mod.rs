@@ -14,7 +14,7 @@ pub(super) use pages::{loaded_pages, use_pages};
 use super::{ArticleList, Chapter};
 use sheet::Sheet;
 
-/// A page of the handbook, as named by `PAGE` in the URL fragment `#handbook=PAGE/TARGET`.
+/// Identifies a handbook page. It corresponds to the `PAGE` part of the URL fragment `#handbook=PAGE/TARGET`.
 #[derive(Clone, Debug, PartialEq)]
 enum Place {
     Overview,
