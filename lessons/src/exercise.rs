@@ -82,8 +82,11 @@ pub fn text(lesson: &str) -> Option<&'static str> {
     brought.or_else(|| EXERCISES.iter().find(|(name, _)| *name == lesson).map(|(_, text)| *text))
 }
 
-/// Parses and validates a lesson's `exercise.toml`, whose content is `text`, or `None` if the file is missing. Returns
-/// `Ok(None)` if it is missing and the lesson needs no exercise, and otherwise the exercise or the problems found.
+/// Parses and validates the hands-on exercise of `lesson`. `text` is the content of its `exercise.toml`, or `None` if
+/// that file is missing.
+///
+/// Returns the exercise, or `Ok(None)` if the file is missing and the lesson does not need one. Fails with the problems
+/// found, which include a required file being missing.
 pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Vec<Diagnostic>> {
     let source = Source { folder: &lesson.name, file: FILE, text: text.unwrap_or_default() };
     if text.is_none() {
@@ -107,7 +110,8 @@ pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Ve
 type Mistake = (&'static str, &'static str);
 
 impl Exercise {
-    /// Parses the file without validating its commands.
+    /// Parses `text`, the content of an `exercise.toml`, and appends a final step that stops the practice cluster.
+    /// `lesson` is the lesson's directory name, used in error messages. The commands themselves are not validated.
     pub fn parse(lesson: &str, text: &str) -> Result<Self, Diagnostic> {
         let source = Source { folder: lesson, file: FILE, text };
         let raw: RawExercise = toml::from_str(text).map_err(|error| {

@@ -29,8 +29,8 @@ impl Variables {
         expr.eval(&self.scope(evidence)).is_ok_and(|value| value.is_true())
     }
 
-    /// Fails if evaluating `expr` exceeds the work limit. [`Self::holds`] would silently treat such an expression as
-    /// false.
+    /// Evaluates the goal expression `expr` on `evidence`, and fails only if that exceeds the evaluator's limit on work
+    /// per expression. Use it to report such an expression, which [`Self::holds`] would silently treat as false.
     pub fn check_work(&self, expr: &Expr, evidence: &Evidence) -> Result<(), GoalError> {
         expr.eval(&self.scope(evidence)).err().filter(GoalError::is_too_much_work).map_or(Ok(()), Err)
     }

@@ -7,21 +7,21 @@ use crate::{
     line::{self, Line},
 };
 
-/// A record of the [`Action`]s that a question's script performed on a copy of the simulation, so that they can be
-/// replayed for the learner. Each action comes with the delay before it in milliseconds, and `then_ms` is the delay
-/// after the last one.
+/// The [`Action`]s that a quiz question's script performed on a copy of the simulation, recorded so that the learner
+/// can watch them being replayed. Each entry of `actions` is (milliseconds to wait first, action). `then_ms` is the
+/// wait after the last action.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
-    /// The point at which the question's setup ends, if its script has a `mark premise` line. The setup is the actions
-    /// that the question describes as already done. The pair holds the number of those actions, and the milliseconds
-    /// between the last of them and the mark.
+    /// The position of the script's `mark premise` line, or `None` if it has none. The actions before that line are the
+    /// setup, which the question's text describes as having already happened. The value is (number of setup actions,
+    /// milliseconds from the last of them to the mark).
     premise: Option<(usize, u64)>,
 }
 
-/// The name of the mark that ends a question's premise: the lines that the question's text describes as having already
-/// happened.
+/// The name in the script line `mark premise`. That line ends a quiz question's setup: the commands that the question's
+/// text describes as having already happened.
 pub(crate) const PREMISE_MARK: &str = "premise";
 
 impl Reveal {

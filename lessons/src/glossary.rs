@@ -7,17 +7,20 @@ use std::sync::LazyLock;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Word {
     pub name: &'static str,
-    /// The term's other forms and the abbreviations that the diagram uses for it, separated by commas.
+    /// The other ways to write the term, separated by commas: its inflections, synonyms, and the abbreviations used in
+    /// the cluster diagram.
     pub also: &'static str,
     pub means: &'static str,
-    /// Whether the term names a protocol message. The diagram shows such terms, but they are not matched in prose,
-    /// where the same words have other meanings.
+    /// Whether the term is the name of a Kafka protocol message, such as Produce. These terms are explained in the
+    /// cluster diagram. They are not linked in lesson text, where the same words often have their everyday meaning.
     pub is_message: bool,
-    /// Whether a lesson must introduce the term before any lesson uses it.
+    /// Whether the term may appear in lesson text only after a lesson step has introduced it, for example in bold. The
+    /// lesson checker reports any earlier use.
     pub needs_introduction: bool,
 }
 
-/// The horizontal rule in `glossary.md` below which terms need no introduction.
+/// The Markdown horizontal rule that splits `glossary.md` in two. Terms above it must be introduced by a lesson before
+/// they are used. Terms below it may be used anywhere.
 const FURTHER_TERMS: &str = "\n---\n";
 
 /// Glossary aliases that only name a symbol drawn in the cluster diagram. They are not Kafka terms, so they are not

@@ -38,7 +38,8 @@ pub struct Setting {
 /// A table that compares alternatives.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// The comparison's name in the page address `#handbook=SLUG/NAME`.
+    /// The identifier of this comparison table in the web page's URL. It is `NAME` in `#handbook=SLUG/NAME`, where
+    /// `SLUG` identifies the course module.
     pub name: String,
     pub title: String,
     /// Paragraphs that precede the table.

@@ -61,8 +61,8 @@ impl LessonFiles {
         Ok(Self::of(name, [read("lesson.toml")?, read("en.md")?, read("quiz.toml")?]))
     }
 
-    /// Wraps the texts of `lesson.toml`, `en.md` and `quiz.toml`. Leaking them is acceptable because there are few
-    /// lessons.
+    /// Creates the files of the lesson `name` from `texts`: the contents of `lesson.toml`, `en.md` and `quiz.toml`, in
+    /// that order. The strings are leaked to make them `'static`, which is acceptable because there are few lessons.
     fn of(name: String, texts: [String; 3]) -> Self {
         let [lesson, words, quiz] = texts.map(|text| -> &'static str { text.leak() });
         Self { name: name.leak(), lesson, words, quiz }

@@ -72,8 +72,8 @@ pub struct Step {
     /// as in `orders-{home}`.
     pub about: Option<String>,
     pub show: Vec<String>,
-    /// The step's visualization settings: which diagram it shows, what it highlights and what it runs. Set for every
-    /// step of a lesson that uses scenes, and `None` in other lessons.
+    /// The step's visualization settings: the diagram to show, the elements to highlight, and the script commands that
+    /// perform the step. It is `None` for all steps of a lesson in the older format, which names no diagrams.
     pub scene: Option<SceneStep>,
 }
 
@@ -90,7 +90,7 @@ pub enum StepKind {
 pub struct Goal {
     pub name: String,
     pub is: Expr,
-    /// The condition under which the goal can no longer be met.
+    /// A condition that, when true, means that the learner can no longer meet this goal in the current run.
     pub broken: Option<Expr>,
     /// Script commands that achieve this goal, for a learner who has used all its hints. The web page does not use
     /// them.
@@ -114,8 +114,8 @@ pub struct Template {
     pub concept: String,
     pub level: String,
     pub at_end: bool,
-    /// The IDs of the open interview questions in `asked.md` that this question covers fully. `touches` lists those
-    /// that it covers in part.
+    /// The IDs of the interview questions in `asked.md` whose whole subject this quiz question tests. `touches` lists
+    /// those whose subject it tests only in part.
     pub covers: Vec<String>,
     pub touches: Vec<String>,
     /// The condition that the cluster must meet for the question to be asked. The section `quiz.NAME.when` of `en.md`
@@ -127,8 +127,8 @@ pub struct Template {
     /// A scenario setting, such as `rf=2`, with which an interview asks this question again as a follow-up.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
-    /// The answer that the question's explanation assumes. If the simulation computes a different one, the question is
-    /// not asked.
+    /// An expression for the answer that the question's written explanation assumes. If the simulation computes a
+    /// different answer, the question is not asked, because the explanation would not fit.
     pub expects: Option<Expr>,
     pub kind: Kind,
     pub among: Option<Expr>,
@@ -144,7 +144,8 @@ pub struct Choice {
     pub value: Option<Expr>,
     pub holds: Option<Expr>,
     pub at: Option<Expr>,
-    /// A claim that the option's text makes about the cluster. The option is omitted if the claim is false.
+    /// A condition that checks what this answer option's text asserts about the cluster, such as that a partition is
+    /// the emptiest. If it is false, the option is not shown.
     pub claims: Option<Expr>,
     pub because: String,
 }
@@ -155,7 +156,8 @@ pub enum AnsweredBy {
     /// The simulator computes the answer. `Pinned` holds a reference case with the answer that Apache Kafka gave,
     /// against which the simulator's answer is checked.
     Kafka(Pinned),
-    /// No cluster can compute the answer, so it comes from the cited source.
+    /// The answer is taken from a reference, such as a KIP, because running a cluster cannot determine it. The string
+    /// names that reference.
     Source(String),
 }
 

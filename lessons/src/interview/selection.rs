@@ -80,8 +80,11 @@ pub fn question_count(minutes: usize) -> usize {
     minutes * 2 / 3
 }
 
-/// Selects distinct questions of the requested level and modules, alternating between open and computed ones where it can.
-/// Questions that are due for review come first, and fill at most half of the interview.
+/// Selects the questions of a practice interview, with the level, modules and duration given in `wish`. Returns them in
+/// the order in which they are asked, without repeats.
+///
+/// Where possible, open questions from `answers` alternate with simulator-computed ones from `lessons`. Questions that
+/// are due for review get priority, but only in the first half of the interview.
 pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -> Vec<Turn> {
     let (mut rng, count) = (Rng::with_seed(wish.seed), question_count(wish.minutes));
     let mut pool = pool(lessons, answers, wish, &mut rng);
@@ -117,8 +120,8 @@ fn pool<'a>(
     pool
 }
 
-/// The amount that one selected question subtracts from its module's quota. Quotas are counted in thousandths of a
-/// question.
+/// One question, expressed in the unit of the per-module quotas: thousandths of a question. A quota says how many of an
+/// interview's questions should come from that course module.
 const ONE_QUESTION: i64 = 1000;
 
 /// Returns how many of an interview's `count` questions each course module in `pool` should get, in thousandths of a

@@ -9,7 +9,8 @@ use crate::raw::RawFormer;
 /// that release. Each field is `None` if that part is unchanged.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Former {
-    /// Maps each step index of release 0.2.0 to the index of the current step at which the learner resumes.
+    /// For each step that the lesson had in release 0.2.0, by index, the index of the current step at which a learner
+    /// who stopped there resumes. `None` if the steps are unchanged.
     steps: Option<Vec<usize>>,
     scenario: Option<String>,
     seed: Option<u64>,
@@ -39,8 +40,9 @@ impl Reader<'_> {
 }
 
 impl Lesson {
-    /// Whether a saved session with this scenario and seed belongs to this lesson, in its current form or that of
-    /// release 0.2.0. The seed is ignored for an incident (a module's final challenge), which gets a new one each time.
+    /// Whether a learner's saved session, which ran `scenario` with `seed`, can be resumed in this lesson. Both must
+    /// match the lesson's current values, or those that it had in release 0.2.0. The seed is ignored for an incident (a
+    /// module's final challenge), which uses a new seed on every attempt.
     pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
         let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
         [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
