@@ -80,9 +80,9 @@ pub fn is_fault_free(view: &ClusterView) -> bool {
     view.nodes.iter().all(runs) && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
 }
 
-/// Whether the cluster is quiescent, meaning that nothing more will happen without user input. This requires that no
-/// fault is active, no producer has records waiting, no transaction is open, and every running group consumer has
-/// joined a stable group.
+/// Whether the cluster is quiescent, meaning that no pending work will complete on its own. This requires that no fault
+/// is active, no producer has records waiting, no transaction is open, and every running group consumer has joined a
+/// stable group.
 pub fn is_quiescent(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
     // A live producer with an open transaction will still commit or abort it.
