@@ -35,8 +35,8 @@ pub(super) struct HeldResponse {
     cause: Option<EventId>,
 }
 
-/// Builds the encoded response that rejects the quorum request `to` with `error`, for example because it is
-/// unauthorized. Returns `None` if the request is not for a quorum API.
+/// Returns an encoded error response to a quorum request such as Vote or Fetch, for example one that is unauthorized.
+/// `to` identifies the request's API and version. Returns `None` if it is not a quorum API.
 pub fn refusal(to: &Reply, error: ErrorCode) -> Option<Vec<Part>> {
     fn of<R: Request>(to: &Reply, response: &R::Response) -> Option<Vec<Part>> {
         Some(to.frame::<R>(response))
@@ -88,8 +88,8 @@ impl Raft {
         ctx.out.because(cause);
     }
 
-    /// Reports to the I/O layer that the inbound connection `conn` comes from node `id`, as stated in a request on it.
-    /// Does nothing if `id` is negative, which means unknown.
+    /// Tells the I/O layer which node is at the other end of the inbound connection `conn`. `id` is the node id that
+    /// the sender gave in a request. Does nothing if it is negative, which means unknown.
     pub(super) fn identify(&self, ctx: &mut Ctx<'_>, conn: ConnId, id: i32) {
         if id >= 0 {
             ctx.out.push(Output::Identified { conn, peer: NodeId(id) });

@@ -58,7 +58,8 @@ pub struct Snapshot {
     pub records: Vec<Bytes>,
 }
 
-/// Encodes a checkpoint file. `timestamp` is the append time of its last record, in Unix milliseconds.
+/// Encodes `records` as the contents of a metadata snapshot (`.checkpoint`) file. `epoch` and `timestamp` are the
+/// leader epoch and the append time, in Unix milliseconds, of the last log record that the snapshot covers.
 pub fn encode(epoch: i32, timestamp: i64, records: &[Bytes]) -> Bytes {
     let mut file = BytesMut::new();
     let mut offset = 0;
@@ -142,8 +143,9 @@ impl Raft {
         let _ = self.log.write_snapshot(ctx.disk, ctx.out, key, &file, None);
     }
 
-    /// Writes `file`, a snapshot fully downloaded from the leader `from`, to disk. It replaces the log once it is
-    /// durable. If it is corrupt or cannot be written, the next request to the leader is delayed.
+    /// Validates a snapshot that has been fully downloaded from the leader, and starts writing it to disk. `file` is
+    /// its contents, and `from` is the leader's id. The snapshot replaces the log later, once it is durable. If it is
+    /// corrupt or cannot be written, this replica backs off before its next request to the leader.
     pub(super) fn install_snapshot(&mut self, ctx: &mut Ctx<'_>, from: NodeId, key: SnapshotKey, file: &[u8]) {
         let file = Bytes::copy_from_slice(file);
         let taken = decode(&file)

@@ -310,8 +310,9 @@ impl Raft {
         self.transition_to(ctx, self.election, Role::Resigned { deadline, successors, unacked });
     }
 
-    /// Catches up with the `epoch` and `leader` reported in a message from another replica. Moves to that epoch if it
-    /// is newer, and follows the leader if none was known in it (`maybeHandleCommonResponse`, `maybeTransition`).
+    /// Updates this replica's role from the `epoch` and `leader` that another replica reported in a message. A newer
+    /// epoch is always adopted. This replica starts following the reported leader if the epoch is newer, or if it knew
+    /// no leader in the current epoch (`maybeHandleCommonResponse`, `maybeTransition`).
     pub(super) fn maybe_transition(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: Option<NodeId>) {
         // Ignore a leader that is not a peer: a non-voter is unreachable, and this node already knows whether it leads.
         let leader = leader.filter(|id| self.peers.contains_key(id));

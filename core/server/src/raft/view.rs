@@ -26,7 +26,8 @@ pub struct RaftView {
     /// During an election, the voters that have granted their vote so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
-    /// When this voter starts an election, unless it leads or hears from a leader first.
+    /// The time at which this replica's election timer expires, unless a leader contacts it first. `None` if it is the
+    /// leader or has no timer running.
     pub election_at: Option<Time>,
     pub log_start_offset: i64,
     pub log_end_offset: i64,

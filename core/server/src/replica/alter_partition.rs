@@ -170,11 +170,12 @@ impl ReplicaManager {
         })
     }
 
-    /// Handles one partition's entry `answer` in an AlterPartition response. `asked` is the ISR change that was
-    /// proposed (`Partition.handleAlterPartitionUpdate`, `handleAlterPartitionError`).
+    /// Handles the controller's verdict on one partition's proposed ISR change (`Partition.handleAlterPartitionUpdate`,
+    /// `handleAlterPartitionError`). `asked` is the proposal, and `answer` is the partition's entry in the
+    /// AlterPartition response.
     ///
-    /// On success, adopts the new ISR. Otherwise the error decides whether to drop the proposal, wait for newer
-    /// metadata or retry.
+    /// On success, adopts the new ISR. Depending on the error, it otherwise drops the proposal, waits for newer
+    /// metadata, or retries. Does nothing if the proposal is no longer pending.
     fn handle_alter_partition_result(
         &mut self,
         ctx: &mut Ctx,

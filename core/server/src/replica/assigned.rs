@@ -58,7 +58,9 @@ impl ReplicaManager {
         !self.told.is_empty()
     }
 
-    /// Applies the current metadata of one partition, removing the replica if it is no longer assigned here.
+    /// Brings this broker's replica of one partition in line with the metadata `image`. Opens or creates its log if
+    /// needed, and makes it leader or follower. Deletes the replica if the partition is gone or no longer assigned to
+    /// this broker.
     pub fn apply(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         let topic = image.topic_by_id(key.topic_id);
         let registration = topic.and_then(|t| t.partitions.get(&key.partition));

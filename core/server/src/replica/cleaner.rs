@@ -32,8 +32,8 @@ pub(super) struct LogCleaner {
     /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
-    /// The partition whose log must be synced to disk before it can be compacted. The cleaner scans again once that
-    /// sync completes.
+    /// The partition that the cleaner chose to compact, but whose log must first be synced to disk. When that sync
+    /// completes, the cleaner immediately looks again for a log to compact.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
     /// The last value read for `log.cleaner.backoff.ms`.
@@ -66,7 +66,8 @@ impl LogCleaner {
         }
     }
 
-    /// Adds the partition `key` to the logs that the cleaner scans if `is_compacted` is set, and removes it otherwise.
+    /// Tells the log cleaner whether the partition belongs to a compacted topic. The cleaner considers only those
+    /// partitions.
     pub(super) fn configured(&mut self, key: PartitionKey, is_compacted: bool) {
         if is_compacted {
             self.compacted.insert(key);
@@ -130,8 +131,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns the time between two retention checks of a log. This is the log cleaner's backoff for a compacted log if
-    /// the cleaner is enabled, and otherwise `log.retention.check.interval.ms`.
+    /// Returns the interval between retention checks of a log. For a compacted log, the log cleaner does the checks if
+    /// it is enabled, every `log.cleaner.backoff.ms`. In all other cases, the interval is
+    /// `log.retention.check.interval.ms`.
     pub fn retention_check_interval_ms(&self, is_compacted: bool) -> u64 {
         match is_compacted && self.config.log_cleaner_enable {
             true => self.cleaner.backoff_ms,
@@ -170,8 +172,8 @@ impl ReplicaManager {
         self.continue_cleaning(ctx, Running { key, cleaning, job: None, syncs: BTreeSet::new(), cause });
     }
 
-    /// Advances the log compaction `running` by one step: submits a background job, starts syncing the new files, or
-    /// finishes.
+    /// Performs the next step of a log compaction that is in progress: submits a background job, starts syncing the new
+    /// files, or finishes. `running` is the compaction's state.
     fn continue_cleaning(&mut self, ctx: &mut Ctx, mut running: Running) {
         let Some(partition) = self.partitions.get_mut(&running.key) else { return };
         match running.cleaning.step(&mut partition.log, ctx.disk) {
@@ -282,8 +284,9 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), false)
     }
 
-    /// Handles a truncation of the log of partition `key`: marks the partition as changed, and rewrites
-    /// `cleaner-offset-checkpoint`, because compacted records may have been removed (`maybeTruncateCheckpoint`).
+    /// Updates the bookkeeping after a partition's log was truncated. Marks the partition as changed and, if its log
+    /// has been compacted, rewrites `cleaner-offset-checkpoint`. The truncation may have lowered the offset up to which
+    /// the log is compacted (`maybeTruncateCheckpoint`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {

@@ -17,11 +17,11 @@ const STRAY_SUFFIX: &str = "-stray";
 /// The longest file name on common file systems.
 const NAME_MAX: usize = 255;
 
-/// The partition directories that were left unopened at startup because they may not be this broker's replicas. Each is
-/// opened later only if the controller assigns exactly that partition to this broker.
+/// The partition directories that were not opened at startup, because they may be copies or leftovers rather than this
+/// broker's replicas. Each is opened later only if the controller assigns its partition to this broker.
 ///
-/// A directory is left unopened if no checkpoint file lists it, or if another one has the same topic id and partition.
-/// It may be a replica created just before a crash, or a copy made by an operator.
+/// This applies to a directory that no checkpoint file lists, such as a replica created just before a crash. It also
+/// applies if two directories have the same topic id and partition, as after an operator made a copy.
 #[derive(Clone, Debug)]
 pub(super) struct Deferred {
     pub dirs: BTreeMap<String, PartitionKey>,
@@ -83,7 +83,8 @@ fn partition_of(dir: &str) -> Option<TopicPartition> {
     (topic_name::invalid(topic).is_none() && name.to_string() == dir).then_some(name)
 }
 
-/// Returns the directory name `TOPIC-N.ID` followed by `suffix`. A long topic name is shortened to fit.
+/// Returns the name to which a partition's directory is renamed: `TOPIC-PARTITION.ID` followed by `suffix`, such as
+/// `-delete`. `id` is written as 32 hex digits. A long topic name is shortened to fit the file name limit.
 fn with_suffix(name: &TopicPartition, id: u128, suffix: &str) -> String {
     let tail = format!("-{}.{id:032x}{suffix}", name.partition);
     name.topic.chars().take(NAME_MAX - tail.len()).chain(tail.chars()).collect()

@@ -51,11 +51,12 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// Runs the checks that are needed while the disk is full, and otherwise does nothing. It notes when the followers
-    /// have caught up, so that leaderships can move, and periodically tests for free space.
+    /// Monitors a full disk; does nothing while the disk is not full. Periodically tries a test write, and clears the
+    /// full state if it succeeds. Also marks this broker as ready to hand over its leaderships, once its in-sync
+    /// followers have caught up or the wait has timed out.
     ///
-    /// `metadata_is_full` is set if the metadata log, which shares the disk, has run out of space. The disk is then
-    /// marked as full.
+    /// `metadata_is_full` reports that the metadata log, which shares the disk, has run out of space. That marks the
+    /// disk as full too.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);

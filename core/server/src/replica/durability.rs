@@ -44,8 +44,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes the recovery point and log start offset checkpoint files, if a log has changed or `durable` is set. The
-    /// recovery point file is always written durably, the other only if `durable` is set.
+    /// Writes the checkpoint files of the recovery points and of the log start offsets. Normally skips them if no log
+    /// has changed, and writes only the recovery points durably. With `durable`, always writes both files, and both
+    /// durably.
     pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         if !self.logs_changed && !durable {
             return Ok(());
@@ -62,9 +63,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes the checkpoint file `path`, with one offset per partition. `live` returns the offset of each hosted
-    /// partition. `kept` holds offsets that were read at startup for logs not yet assigned to this broker, which are
-    /// written back unchanged.
+    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` returns the offset to
+    /// store for each partition that this broker hosts. `kept` holds the offsets read at startup for logs that the
+    /// metadata has not yet assigned to this broker. Those are written back unchanged.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
