@@ -186,9 +186,9 @@ fn check(world: &mut World, out: &mut String) {
     }
 }
 
-/// Runs a `mark` or `goal` line of a test script. `mark NAME` saves the current cluster state under a name, and `goal
-/// EXPRESSION` prints the expression's value to `out`. Both first add the current state and new events to `evidence`,
-/// the observations that goal expressions query.
+/// Runs one of two test script commands: `mark NAME` saves the current cluster state under that name, and `goal
+/// EXPRESSION` prints the value of a goal expression to `out`. Both first bring `evidence`, the cluster history that
+/// goal expressions query, up to date with `world`.
 fn mark_or_evaluate(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {

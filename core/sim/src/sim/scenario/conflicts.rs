@@ -39,8 +39,8 @@ impl Scenario {
         })
     }
 
-    /// Returns the error for the first group member whose heartbeat interval is not below its session timeout
-    /// (`Heartbeat`).
+    /// Returns an error message for the first consumer in a group whose `heartbeat.interval.ms` is not below its
+    /// `session.timeout.ms`, or `None` if there is none. Kafka's `Heartbeat` class rejects the same settings.
     fn heartbeats(&self) -> Option<String> {
         let consumers = self.consumers().chain(self.applications().map(|application| &application.consumer));
         let mut members = consumers.filter(|c| c.group_id.is_some());

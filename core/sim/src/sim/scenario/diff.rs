@@ -6,8 +6,9 @@ use super::{Line, Scenario};
 const MAX_LISTED: usize = 3;
 
 impl Scenario {
-    /// Returns a short summary of how this scenario differs from `other`, such as `broker.rack=c of broker 3, consumer
-    /// C, no producer P2`. The string is empty if they do not differ.
+    /// Returns a short, comma-separated summary of how this scenario differs from `other`, or an empty string if it
+    /// does not. For example, `brokers=3, consumer C, no producer P2` means that this one has a different broker count,
+    /// adds consumer C and lacks producer P2.
     pub fn unlike(&self, other: &Self) -> String {
         let (ours, theirs) = (self.lines(), other.lines());
         let same =
@@ -33,8 +34,9 @@ impl Scenario {
     }
 }
 
-/// Lists the settings of one scenario component (such as a topic or client) that differ between `before` and `line`, as
-/// text like `retention.ms=5000 of topic orders`. Ignores a setting that neither sets explicitly.
+/// Compares two versions of one scenario component, such as a topic: `before` is the old version and `line` the new
+/// one. Returns each changed setting with its new value, as text like `retention.ms=5000 of topic orders`. Ignores a
+/// setting that neither version sets explicitly.
 fn changes(line: &Line, before: &Line) -> Vec<String> {
     let of = if line.kind.is_empty() { String::new() } else { format!(" of {} {}", line.kind, line.name) };
     let find = |line: &Line, key: &str| line.choices.iter().find(|choice| choice.key == key).cloned();

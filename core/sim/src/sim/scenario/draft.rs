@@ -6,8 +6,9 @@ use super::{Line, Scenario, write};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Draft {
     text: String,
-    /// The components (cluster, topics, clients and so on) that the cluster builder's form shows. If the current text
-    /// does not parse, these are from the last valid text, with any later form edits applied.
+    /// The scenario's components (the cluster, topics, clients and so on) as the cluster builder's form shows them.
+    /// While the scenario text does not parse, they keep the last valid content, plus any changes made in the form
+    /// since.
     lines: Vec<Line>,
     wrong: Option<String>,
     /// Whether a manual edit has made the scenario text unparsable, so that the form still shows an earlier version.
@@ -58,8 +59,9 @@ impl Draft {
         self.text = text;
     }
 
-    /// Sets the setting `key` of the scenario component at index `line`, and regenerates the scenario text. A `value`
-    /// of `None` resets the setting to its default and removes it from the text.
+    /// Changes one setting as an edit in the cluster builder's form does, then rewrites the scenario text to match the
+    /// form. `line` is the index of the component, such as a topic, and `key` names its setting. A `value` of `None`
+    /// resets the setting to its default and removes it from the text.
     pub fn choose(&mut self, line: usize, key: &str, value: Option<&str>) {
         let Some(choice) = self.lines.get_mut(line).and_then(|l| l.choices.iter_mut().find(|c| c.key == key)) else {
             return;
@@ -151,8 +153,9 @@ impl Draft {
         }
     }
 
-    /// Regenerates the scenario text from the form's components (`lines`), appends the statement `more` (which may be
-    /// empty), and parses the result. Comment lines at the start of the text are kept.
+    /// Replaces the scenario text with one written from the form's current content, and parses it again. The `more`
+    /// argument is an extra statement to append, and may be empty. Of the old text, only the comment lines at its start
+    /// are kept.
     fn rewrite(&mut self, more: &str) {
         let title = self.text.lines().take_while(|line| line.starts_with('#'));
         let title: String = title.map(|line| format!("{line}\n")).collect();

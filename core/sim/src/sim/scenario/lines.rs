@@ -50,7 +50,8 @@ impl Choice {
         Self { key, value: value.to_string(), default: String::new(), said: true }
     }
 
-    /// A one-sentence description of the setting.
+    /// Returns a one-sentence description of this setting for the cluster builder's form, or an empty string if it has
+    /// none.
     pub fn words(&self) -> &'static str {
         lab_setting(self.key)
             .map_or_else(|| kafka_config_key(self.key).map_or("", |key| key.documentation), |(_, words)| words)

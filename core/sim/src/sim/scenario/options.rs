@@ -145,8 +145,9 @@ impl Scenario {
     }
 }
 
-/// Validates `value` for the Kafka broker config `key`. Returns (the value in Kafka's canonical form, the accessor for
-/// the matching `NodeConfig` field), and fails if the config is unknown or not implemented.
+/// Validates `value` for the Kafka broker config `key`. Returns the value in Kafka's canonical form, and the accessor
+/// with which to store it in a `NodeConfig`. Fails if the value is invalid, or if the config is unknown or not
+/// implemented.
 pub(super) fn node_setting(
     key: &str,
     value: &str,

@@ -51,7 +51,8 @@ fn partition(h: &Headline) -> String {
     )
 }
 
-/// Formats a broker, with a line for each of its replicas.
+/// Returns the lines that the script command `view brokers` prints for one broker: its id and state, then one line per
+/// replica with its role and offsets.
 fn broker(node: &NodeView, b: &BrokerView) -> Vec<String> {
     let fenced = if b.fenced { ", fenced" } else { "" };
     let mut lines = vec![format!("{}  {:?}{fenced}", node.id, node.process).to_lowercase()];
@@ -111,7 +112,8 @@ fn transaction((coordinator, t): (NodeId, &TransactionView)) -> String {
     format!("{id}  {state}, coordinator {coordinator}, id {producer} epoch {epoch}: {}", partitions.join(" "))
 }
 
-/// Formats a group, its members and its committed offsets.
+/// Returns the lines that the script command `view groups` prints for one consumer group: its state, then each member's
+/// partitions, then its committed offsets.
 fn group(g: &GroupView) -> Vec<String> {
     let (id, state, generation, lag) = (&g.id, g.state.name(), g.generation, g.lag);
     let mut lines = vec![format!("{id}  {state}, generation {generation}, coordinator {}, lag {lag}", g.coordinator)];
