@@ -171,8 +171,9 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
-/// A hook that holds the UI state. It moves the focus to another partition when the focused one disappears, a topic is
-/// created, or a lesson step refers to one.
+/// A hook that holds the page's UI state, such as the layout and the partition that is shown in detail. It switches to
+/// another partition when that one disappears, when a topic is created, or when a lesson step is about a particular
+/// partition.
 #[hook]
 fn use_ui(snapshot: &Snapshot) -> UiHandle {
     let first = opening_partition(snapshot);
@@ -236,8 +237,9 @@ fn use_notification() -> UseStateHandle<Option<Notification>> {
     said
 }
 
-/// A hook that opens the cluster named by the URL fragment `address`. Returns a handle for controlling it, and its
-/// latest state for rendering. Errors and other notifications are written to `said`.
+/// A hook that opens the cluster named by the URL fragment `address`. Returns a handle for controlling the cluster, and
+/// its latest state for rendering. `said` is the state that holds the page's notification, which the hook sets to show
+/// errors and other messages.
 #[hook]
 fn use_cluster(
     address: &AttrValue,

@@ -97,8 +97,10 @@ fn until(what: &str, mut is_ready: impl FnMut() -> Outcome<bool>) -> Outcome {
     retry(what, TIMEOUT, || Ok(is_ready()?.then_some(())))
 }
 
-/// Calls `attempt` until it returns `Ok(Some(value))`, and returns the value. After `limit`, fails with a message that
-/// names `what` was awaited and includes the last error.
+/// Calls `attempt` until it returns `Ok(Some(value))`, and returns the value. Errors are retried too. Fails once the
+/// time `limit` has passed, with the last attempt's error if it had one.
+///
+/// `what` describes the awaited condition for the failure message, such as "a broker to start".
 fn retry<T>(what: &str, limit: Duration, mut attempt: impl FnMut() -> Outcome<Option<T>>) -> Outcome<T> {
     let began = Instant::now();
     loop {

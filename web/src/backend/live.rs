@@ -66,8 +66,8 @@ struct Shared {
     typed: Option<TerminalCommand>,
     socket: Option<WebSocket>,
     next_id: u64,
-    /// The name of the lesson whose topics and clients the server should set up. `lesson_asked` holds the ID of that
-    /// setup request, and `lesson_begun` its result.
+    /// The name of the lesson whose topics and clients the server should set up, if any. The next two fields hold the
+    /// ID of that setup request and its result.
     lesson: Option<String>,
     lesson_asked: Option<u64>,
     lesson_begun: Option<Result<(), String>>,
@@ -148,8 +148,8 @@ impl Live {
         self.shared.borrow().now()
     }
 
-    /// Returns the bytes of a frame if they are cached. Otherwise requests them from the server and returns `None`; the
-    /// `changed` callback runs when they arrive.
+    /// Returns the raw bytes of the request or response whose `Sent` event has this `id`, if they are cached. Otherwise
+    /// requests them from the server and returns `None`. The page is notified to render again when they arrive.
     pub fn frame(&self, id: EventId) -> Option<Bytes> {
         let mut shared = self.shared.borrow_mut();
         if let Some(known) = shared.frames.get(&id) {

@@ -33,7 +33,7 @@ pub use sim::Sim;
 pub use worker::{RunningWorker, SeedResult, Task, work};
 
 /// Validates the scenario `text` by simulating it briefly with `seed`. Returns the URL fragment (without `#`) that
-/// opens it, or a message that says what to change.
+/// opens the scenario. If the scenario is invalid, the error tells the user what to change.
 pub fn begin(text: &str, seed: u64) -> Result<String, String> {
     lab_core::sim::trial::begin(text, seed).map(|session| format!("s={}", session.to_link()))
 }
@@ -163,9 +163,12 @@ impl Backend {
         }
     }
 
-    /// Generates a quiz question from `template`, and computes its answer on a copy of the simulation. `facts` are the
-    /// lesson's variables, `before` is the cluster history observed so far, and `seed` determines the random choices. A
-    /// real cluster cannot be copied, so a similar simulated one is used, and the returned note describes it.
+    /// Generates a quiz question from `template`, and computes its answer on a copy of the simulation. `facts` holds
+    /// the lesson's variables, `before` is the cluster history observed so far, and `seed` determines the question's
+    /// random choices.
+    ///
+    /// A real cluster cannot be copied, so a similar simulated cluster is used instead. In that case the result
+    /// includes a note that describes it.
     pub fn compute_question(
         &self,
         lesson: &Lesson,
@@ -200,9 +203,10 @@ impl Backend {
         Some(format!("The simulation stopped at {}: {}.", crate::pace::seconds(halt.at), halt.why))
     }
 
-    /// Checks whether the quiz question `template` can be asked now. Returns `None` if it can, or else a message that
-    /// says when it can. `facts` are the lesson's variables, and `before` is the cluster history observed so far.
-    /// Always `None` for a real cluster, whose questions use a separate simulation.
+    /// Returns `None` if a quiz question can be generated from `template` now, and otherwise a message that says when
+    /// it can be. `facts` holds the lesson's variables, and `before` is the cluster history observed so far.
+    ///
+    /// Always returns `None` for a real cluster, whose questions are computed on a separate simulation.
     pub fn unmet_precondition(
         &self,
         lesson: &Lesson,
@@ -216,7 +220,8 @@ impl Backend {
         }
     }
 
-    /// Performs an action. The simulator returns the result immediately; a live cluster reports it asynchronously.
+    /// Performs a user's action, such as killing a broker. The simulator returns an error immediately if it rejects the
+    /// action. For a real cluster, `Ok` means only that the action was sent, and a rejection is reported later.
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
         match self {
             Self::Sim(sim) => sim.act(action),
@@ -233,7 +238,8 @@ impl Backend {
         }
     }
 
-    /// Advances the simulation towards `to`. Has no effect on a live cluster, which runs in real time.
+    /// Advances the simulation towards the time `to`. The work per call is limited, so it may stop earlier. Has no
+    /// effect on a real cluster, which runs in real time.
     pub fn run_until(&mut self, to: Time) {
         if let Self::Sim(sim) = self {
             sim.run_until(to);
@@ -278,8 +284,10 @@ impl Backend {
         }
     }
 
-    /// Reruns the simulation with the same seed and one changed `setting`, such as `rf=2`, as a new branch of its
-    /// history. Switches to the start of that branch, and returns the time to which the caller should play it.
+    /// Sets up a rerun of the simulation with the same seed and one changed `setting`, such as `rf=2` for a replication
+    /// factor of 2. The rerun becomes the current branch of the simulation's history, positioned at its start.
+    ///
+    /// Returns the time to which the caller should play it. Fails on a real cluster.
     pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
@@ -287,8 +295,10 @@ impl Backend {
         }
     }
 
-    /// Reruns the simulation's seed and actions on the scenario `text`, as a new branch of its history. Like
-    /// [`Self::vary`], returns the time to which the caller should play it.
+    /// Sets up a rerun of the simulation with the same seed and user actions, but with the scenario given in `text`. As
+    /// with [`Self::vary`], the rerun becomes the current branch of the simulation's history.
+    ///
+    /// Returns the time to which the caller should play it. Fails on a real cluster.
     pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.rebuild(text),
@@ -296,8 +306,9 @@ impl Backend {
         }
     }
 
-    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2`. On success, returns the
-    /// unchanged scenario, seed and actions, encoded as in a share link. The error says why a rerun is not possible.
+    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` for a replication factor of
+    /// 2. On success, returns the current scenario, seed and actions without that change, encoded as in a share link.
+    /// The error says why a rerun is not possible.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -314,8 +325,9 @@ impl Backend {
         }
     }
 
-    /// If the current branch is a rerun with changed settings, or descends from one, returns the branch index of the
-    /// original run and its number of actions. Otherwise returns `None`.
+    /// Identifies the original run, if the simulation is showing a rerun with changed settings or a fork of one.
+    /// Returns the original's branch index in the simulation's history and its number of user actions. Returns `None`
+    /// otherwise.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
@@ -323,9 +335,11 @@ impl Backend {
         }
     }
 
-    /// Advances the original run to the time `until`, so that it can be compared with the current rerun that has
-    /// changed settings. Returns the original's cluster state and its events since the previous call, without routine
-    /// ones such as heartbeats. Returns `None` if the current run is not such a rerun.
+    /// Moves a copy of the original run to the time `until`, for comparison with the rerun with changed settings that
+    /// is being shown. Returns `None` if no such rerun is being shown.
+    ///
+    /// Otherwise returns the original's cluster state, and its events since the previous call. Routine events such as
+    /// heartbeats are omitted.
     pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         match self {
             Self::Sim(sim) => sim.play_original(until),

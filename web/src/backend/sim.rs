@@ -19,7 +19,8 @@ use lab_lessons::{
 use super::{Branch, Step};
 use crate::luck;
 
-/// The simulated time for which single-stepping searches for the next event before it reports that there is none.
+/// How far ahead in simulated time, in milliseconds, the search for the next event goes when the user steps forward. If
+/// it finds nothing within this time, there is taken to be no next event.
 const LOOK_AHEAD_MS: u64 = 30_000;
 /// The maximum number of simulator steps per call. The remaining steps run in the next animation frame, so that a busy
 /// simulation cannot freeze the page.
@@ -63,7 +64,8 @@ struct Original {
     /// is rebuilt.
     run: (usize, usize),
     timeline: Timeline,
-    /// The number of the original run's events that `play_original` has already processed.
+    /// The number of the original run's events that have already been processed. The next call to `play_original`
+    /// returns only later ones.
     told: usize,
 }
 
@@ -86,8 +88,9 @@ impl Sim {
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
-    /// Restores a lesson's simulation from the saved session `link`. Returns the simulation at the saved position, and
-    /// the cluster's state at the start of the lesson. Returns `None` if the link is invalid or the lesson has changed.
+    /// Restores a lesson's simulation from `link`, a saved session in the encoding of a share link. Returns the
+    /// simulation at the saved playback position, together with the cluster's state at the start of the lesson. Returns
+    /// `None` if the link is invalid or the lesson has changed since it was saved.
     pub fn resume(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
         if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
@@ -109,22 +112,24 @@ impl Sim {
         }
     }
 
-    /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position.
-    /// The replay stops early after `max_steps` simulator steps, and the `unreached` field then holds that position.
+    /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position. If
+    /// that takes more than `max_steps` simulator steps, the replay stops early, and `unreached` returns the position
+    /// that the caller must still play to.
     fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
         let (mut timeline, cursor) = Timeline::at_start(session)?;
         let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
         Ok(Self { timeline, original: None, flying: InFlightCache::default(), unreached })
     }
 
-    /// Returns the time to which the caller must still play a newly opened session, or `None` if the replay is
-    /// complete.
+    /// Returns the saved playback position of a newly opened session, if the initial replay hit its step limit before
+    /// reaching it. The caller should then play the simulation to that time. Returns `None` if the replay finished.
     pub fn unreached(&self) -> Option<Time> {
         self.unreached
     }
 
-    /// Rebuilds the history that lies ahead of the playback position in a restored session. Simulates up to the time
-    /// `head`, for at most `OPENING_STEPS` simulator steps, then rewinds to the playback position.
+    /// Extends the timeline of a restored session to the time `head`, which the simulation had reached before the user
+    /// rewound it. Simulates forward for at most `OPENING_STEPS` steps, then rewinds to the playback position. Does
+    /// nothing if the initial replay is unfinished.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -133,9 +138,9 @@ impl Sim {
         }
     }
 
-    /// Computes the quiz question `template` on a copy of the simulation, leaving this one unchanged. `facts` are the
-    /// lesson's variables, `before` is the cluster history observed so far, and `seed` determines the question's random
-    /// choices.
+    /// Generates a quiz question from `template`, and computes its answer on a copy of the simulation. `facts` holds
+    /// the lesson's variables, `before` is the cluster history observed so far, and `seed` determines the question's
+    /// random choices.
     pub fn ask(
         &self,
         lesson: &Lesson,
@@ -344,7 +349,8 @@ impl Sim {
     }
 }
 
-/// Returns a short label for an action, such as `kill 1` or `produce key you`.
+/// Returns a short label for an action, for use in the name of a timeline branch. Examples are `kill 1` for killing
+/// node 1, and `produce key you` for producing a record with the key `you`.
 fn action_label(action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),

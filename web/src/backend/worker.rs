@@ -50,7 +50,8 @@ fn message<T: DeserializeOwned>(event: &web_sys::Event) -> Option<T> {
     serde_json::from_str(&text).ok()
 }
 
-/// A handle to a web worker that simulates seeds in the background. Dropping it terminates the worker immediately.
+/// A handle to a web worker that runs one simulation experiment with many random seeds in the background. Dropping it
+/// terminates the worker immediately.
 pub struct RunningWorker {
     worker: Worker,
     _listener: EventListener,
@@ -76,8 +77,8 @@ impl Drop for RunningWorker {
     }
 }
 
-/// Starts a worker with the page's module. The module's file names are read from the page's script tag, the only place
-/// that has them.
+/// Starts a web worker that runs the same WebAssembly module as the page, or returns `None` if that fails. The names of
+/// the module's files are read from the page's script tag, which is the only place that has them.
 fn start() -> Option<Worker> {
     let window = web_sys::window()?;
     let script = window.document()?.query_selector("script[type=module]").ok()??.text_content()?;

@@ -72,8 +72,9 @@ pub fn Part(props: &PartProps) -> Html {
     }
 }
 
-/// Renders the name of the item that a scenario line declares. For topics, traffic, load and faults it is an input
-/// field, which reports changes to `put`.
+/// Renders the name in a scenario line, such as a topic's name or a producer's ID. For topic, traffic, load and fault
+/// lines the name is an input field, whose edits are sent to the `put` callback. Renders nothing for the cluster-wide
+/// line.
 fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
     let label = match line.kind {
         "" => return Html::default(),

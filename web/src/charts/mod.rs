@@ -78,8 +78,8 @@ fn use_charts(s: &Rc<Snapshot>, partition: &TopicPartition, theme: Theme) -> Rc<
 /// A function that computes a partition's charts from the events, for the given time range.
 type Source = fn(&[Event], &TopicPartition, &ChartWindow<'_>) -> Vec<Chart>;
 
-/// Computes charts up to `now` with `source`. If there is a baseline run (the same seed before a setting was changed),
-/// its lines are added to each chart for comparison.
+/// Returns the charts of `partition` up to the time `now`, computed by the `source` function. If the page is comparing
+/// with a baseline run (the same seed before a setting was changed), that run's lines are added to each chart.
 fn charts(lab: &Lab, s: &Snapshot, now: Time, partition: &TopicPartition, source: Source) -> Vec<Chart> {
     let past = ChartWindow { from: s.from, now, view: &s.view, after: &[] };
     let charts = lab.story(|story| source(story.until(now), partition, &past));
