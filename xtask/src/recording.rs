@@ -11,9 +11,10 @@ use xshell::{Shell, cmd};
 
 use crate::{bench, peer};
 
-/// Records a cluster of one controller and one broker while the broker is killed and restarted, then replays the
-/// recordings natively. Returns the path of a file with all recordings, each prefixed by its length as 8 little-endian
-/// bytes.
+/// Creates the input for the WASM replay test. It runs one controller and one broker with input recording enabled,
+/// killing and restarting the broker once, and checks that the native binary can replay the recordings.
+///
+/// Returns the path of one file that holds all recordings, each prefixed by its length as a little-endian `u64`.
 pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     let dir = crate::root().join("target/recorded");
     sh.remove_path(&dir)?;

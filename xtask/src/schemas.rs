@@ -57,8 +57,9 @@ pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
     Ok((!has_compared_keys).then_some("the configuration keys"))
 }
 
-/// Compares the tables of configuration keys with Kafka's definitions, or regenerates them if `renew` is set. Returns
-/// `false` if Java or some of the jars are missing.
+/// Checks the checked-in tables of configuration keys and client defaults against the definitions in Kafka's `jars`,
+/// and fails if they differ. If `renew` is set, it overwrites the tables from those definitions instead. Returns `true`
+/// if it ran, or `false` if it was skipped because Java or a jar is missing.
 fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<bool> {
     let Some(folder) = jars.first().and_then(|jar| jar.parent()).filter(|_| which("java").is_some()) else {
         print_status("skipped: comparing configuration keys needs Java");
@@ -222,8 +223,9 @@ fn compare_fields(
     count
 }
 
-/// Appends a message to `differences` if Kafka Lab's type for the field at `path` differs from Kafka's. A struct name
-/// may have an extra prefix, which Kafka Lab adds when two messages in one file have structs of the same name.
+/// Appends a message to `differences` if the field at `path` has different types in Kafka Lab (`ours`) and Apache Kafka
+/// (`kafka`). A struct type also matches if Kafka Lab's name ends with Kafka's, because Kafka Lab adds a prefix where
+/// struct names would clash.
 fn compare_types(path: &str, ours: &str, kafka: &str, differences: &mut Vec<String>) {
     let arrays = |name: &str| name.matches("[]").count();
     let (element, expected) = (ours.trim_start_matches("[]"), kafka.trim_start_matches("[]"));
@@ -265,7 +267,8 @@ fn note(path: &str, property: &str, ours: &Value, kafka: &Value, differences: &m
     }
 }
 
-/// Converts a value to a string, because Kafka quotes some numbers and booleans but not others.
+/// Converts a JSON value to a JSON string, leaving null unchanged. Kafka's schemas quote some numbers and booleans but
+/// not others, so values must be compared as strings.
 fn as_text(value: &Value) -> Value {
     match value {
         Value::Null | Value::String(_) => value.clone(),

@@ -16,8 +16,8 @@ use crate::{
 
 const SPRING_KAFKA_VERSION: &str = "4.2.0";
 
-/// The quiz questions whose Java code intentionally fails to compile, as (snippet location, text that one of the errors
-/// must contain). They are listed here because a comment in the code would reveal the answer.
+/// The quiz questions whose Java code must fail to compile, as (snippet location, expected text in a compiler error).
+/// They are listed here, not marked in the snippets, because a mark there would give the answer away.
 const MUST_NOT_COMPILE: [(&str, &str); 3] = [
     ("java-clinic/quiz.toml: group-id", "String cannot be converted to ConsumerGroupMetadata"),
     ("java-clinic/quiz.toml: committed", "TopicPartition cannot be converted to Set<TopicPartition>"),
@@ -102,7 +102,8 @@ struct CompileError {
     text: String,
 }
 
-/// Compiles the lessons' Java snippets. Returns `false` if the check was skipped.
+/// Checks that the lessons' Java snippets compile, except for those that are meant to fail. Returns `true` if the check
+/// ran, or `false` if it was skipped because the JDK or Maven is missing.
 pub fn compile() -> Result<bool> {
     if which("javac").is_none() {
         print_status("skipped: compiling the lessons' Java needs javac. Install a JDK 17 or newer.");
@@ -196,7 +197,8 @@ fn javac(snippets: &[Snippet], jars: &Path) -> Result<Vec<CompileError>> {
     Ok(errors)
 }
 
-/// Splits the output of `javac` at lines such as `Snippet3.java:2: error: cannot find symbol`.
+/// Parses the output of `javac` into one `CompileError` per error. Each error starts at a line such as
+/// `Snippet3.java:2: error: cannot find symbol`, which names snippet 3 and its line 2.
 fn parse_errors(printed: &str) -> Vec<CompileError> {
     let heading = |line: &str| {
         let (snippet, rest) = line.strip_prefix("Snippet")?.split_once(".java:")?;

@@ -63,8 +63,8 @@ fn check(file: &Path, text: &str) -> Vec<String> {
     complaints
 }
 
-/// Whether the document has exactly one title outside code fences. Inside a fence, a line that starts with `# ` is a
-/// shell comment.
+/// Whether the Markdown `text` has exactly one `# ` title. Lines inside code fences are not counted, because there `# `
+/// starts a shell comment.
 fn in_code_only(text: &str) -> bool {
     let mut fenced = false;
     let mut titles = 0;

@@ -9,8 +9,8 @@ pub const WASM: &str = "wasm32-unknown-unknown";
 pub const MACOS: &str = "aarch64-apple-darwin";
 /// The accessibility checker that the browser tests run in the page.
 pub const AXE: &str = "axe-core";
-/// The name under which Apache Kafka's jars are listed among the unavailable tools if Java or Maven is missing. The
-/// jars themselves are fetched on first use, by `peer::jars`.
+/// The entry for Apache Kafka's jars in `Tools::unavailable`. It is added if Java or Maven is missing, because the jars
+/// then cannot be downloaded. The download itself happens on first use, in `peer::jars`.
 pub const KAFKA_JARS: &str = "Kafka's jars";
 
 const AXE_VERSION: &str = "4.14.1";
@@ -135,8 +135,8 @@ fn install_actionlint(sh: &Shell) -> Result<()> {
     Ok(cmd!(sh, "go install {ACTIONLINT}").env("GOBIN", home().join("bin")).quiet().run()?)
 }
 
-/// Installs a tool for this project only, regardless of versions installed elsewhere. It tries the tool's locked
-/// dependencies first, and resolves them afresh if a mirror lacks one.
+/// Runs `cargo install` with `args`, installing into this project's own tool directory. It first tries with `--locked`.
+/// If that fails, for example because a registry mirror lacks a pinned dependency, it retries without.
 fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     let home = home();
     let built = crate::root().join("target/tools");

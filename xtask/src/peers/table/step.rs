@@ -121,8 +121,9 @@ impl Stage<'_> {
         Ok(read)
     }
 
-    /// Verifies the topic independently of the library: it must contain every record exactly once, in order for each
-    /// key.
+    /// Checks that `topic` contains each of `records` exactly once, and that records with the same key and partition
+    /// are in the order written. It reads the topic with `kafka-lab consume`, so it does not rely on the client library
+    /// under test.
     fn is_written(&self, topic: &str, records: &[Value]) -> Result<()> {
         let mut found = Vec::new();
         lab::poll(UNACKNOWLEDGED, || {
@@ -152,7 +153,8 @@ impl Stage<'_> {
         String::from_utf8(out.stdout)?.lines().map(|line| Ok(serde_json::from_str(line)?)).collect()
     }
 
-    /// Produces and consumes in a group twice, to check that the group resumes from its committed offsets.
+    /// Tests that the client library's consumer group resumes from its committed offsets. It produces records and
+    /// consumes them in a group, then repeats this with new records. The second read must return only the new ones.
     fn group(&mut self, topic: &str) -> Result<Response> {
         self.cluster.create_topic(self.binary, topic, PARTITIONS)?;
         let mut answer = Response::Done(Value::Null);
