@@ -101,12 +101,13 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
 }
 
 impl Broker {
-    /// Checks whether a transactional offset commit must be verified with the transaction coordinator before it is
-    /// appended. As in [`Self::verify_produce`], only a transaction's first write to a partition is verified.
+    /// Determines whether the transaction coordinator must verify a transactional offset commit before it is appended.
+    /// As in [`Self::verify_produce`], only a transaction's first write to a partition is verified. Fails if the
+    /// producer epoch is stale.
     ///
-    /// Returns `Ok(None)` if no verification is needed. Otherwise returns (verification guard, the group's
-    /// `__consumer_offsets` partition). The guard is a token that the later append must present. Fails if the producer
-    /// epoch is stale.
+    /// If verification is needed, returns a token that the later append must present to the log (the verification
+    /// guard), and the group's `__consumer_offsets` partition. Returns `Ok(None)` if it is not needed, or if this
+    /// broker is not the group's coordinator.
     fn verify_offsets(
         &mut self,
         group_id: &str,

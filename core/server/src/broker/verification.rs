@@ -43,9 +43,11 @@ const RETRIES: u32 = 5;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SupportedOperation {
     Neither,
-    /// The client understands `TRANSACTION_ABORTABLE`.
+    /// The client understands the `TRANSACTION_ABORTABLE` error code, but still adds partitions to its transactions
+    /// itself.
     AbortableErrors,
-    /// The client understands `TRANSACTION_ABORTABLE`, and relies on the broker to add partitions to the transaction.
+    /// The client understands the `TRANSACTION_ABORTABLE` error code. It sends no AddPartitionsToTxn requests, so the
+    /// partition leader must add the partition to the transaction.
     ImplicitPartitions,
 }
 
@@ -134,9 +136,9 @@ impl Broker {
         self.verify(ctx, Verification { transactional_id, producer, supports, partitions, then });
     }
 
-    /// Whether a transaction's first write to a partition must be checked with the transaction coordinator. True if the
-    /// broker config enables verification, or if `supports` shows that the client relies on the broker to add
-    /// partitions.
+    /// Whether a transaction's first write to a partition must be checked with the transaction coordinator. That is the
+    /// case if the broker config enables verification, and always for a client that relies on the broker to add
+    /// partitions to its transaction (`ImplicitPartitions`).
     pub(super) fn requires_verification(&self, supports: SupportedOperation) -> bool {
         supports == SupportedOperation::ImplicitPartitions || self.image.verifies_transactions(&self.config)
     }
@@ -267,8 +269,8 @@ fn produce_error(error: ErrorCode, supports: SupportedOperation) -> Rejection {
     }
 }
 
-/// Returns the producer with the highest epoch for each transactional ID. Producers with older epochs are not sent for
-/// verification.
+/// Returns, for each transactional ID in `items`, the producer ID and epoch of the pending verification with the
+/// highest epoch. Only that producer is verified with the coordinator, because the older epochs are fenced.
 fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
     let mut newest: BTreeMap<String, Producer> = BTreeMap::new();
     for Verification { transactional_id, producer, .. } in items {

@@ -40,8 +40,8 @@ const TV_UNKNOWN: i8 = -1;
 pub struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
-    /// Maps the replica manager's results back to `parts`: entry `i` is the index in `parts` of the `i`-th marker that
-    /// was passed to the replica manager.
+    /// The indices in `parts` of the markers that were passed to the replica manager for appending, in the order in
+    /// which it returns their results.
     produced: Vec<usize>,
 }
 

@@ -169,8 +169,10 @@ impl Controller {
     }
 
     /// Runs the closure `decide` on the active controller's state and returns its result. Returns `None` if this
-    /// controller is not active or is shutting down. `asker` is the request's (principal, API), used for authorization
-    /// checks, or `None` for an internal task.
+    /// controller is not active or is shutting down.
+    ///
+    /// The parameter `asker` holds the principal and the API of the request being handled, for authorization checks. It
+    /// is `None` for the controller's own tasks.
     fn decide<T>(
         &mut self,
         ctx: &Ctx<'_>,
@@ -192,11 +194,12 @@ impl Controller {
         }))
     }
 
-    /// Appends the records in `decided` to the metadata log, and applies them to the active controller's uncommitted
+    /// Appends the given metadata records to the metadata log, and applies them to the active controller's uncommitted
     /// state. Fails if this node is no longer the quorum leader.
     ///
-    /// More than `MAX_RECORDS` records are split into several batches, so the write is not atomic. If a crash loses the
-    /// later batches, the next leader recomputes them (Kafka: `QuorumController.appendRecords`, non-atomic results).
+    /// If there are more than `MAX_RECORDS` records, they are split into several batches, so the write is not atomic.
+    /// If a crash loses the later batches, the next leader recomputes them (Kafka: `QuorumController.appendRecords`,
+    /// non-atomic results).
     fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
         for batch in decided.split(MAX_RECORDS) {
             let Some(active) = self.active.as_mut() else { break };

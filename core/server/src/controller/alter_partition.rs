@@ -100,8 +100,9 @@ fn members(data: &PartitionData, version: i16) -> Vec<BrokerState> {
     data.new_isr.iter().map(|&broker_id| BrokerState { broker_id, broker_epoch: -1 }).collect()
 }
 
-/// Validates an ISR change: `broker` is the requesting leader, and `asked` is the ISR that it proposes for `partition`
-/// (Kafka: `ReplicationControlManager.validateAlterPartitionData`).
+/// Validates one partition's ISR change in an AlterPartition request, and returns the error code if it must be rejected
+/// (Kafka: `ReplicationControlManager.validateAlterPartitionData`). `broker` is the sender, `partition` is the current
+/// state, `data` is the request's entry for the partition, and `asked` lists the proposed ISR members.
 fn check(
     broker: NodeId,
     partition: &PartitionRegistration,

@@ -57,8 +57,8 @@ impl Command for AlterPartitionReassignmentsRequest {
     }
 }
 
-/// Builds the per-partition results of an AlterPartitionReassignments response, in request order. `answer` returns the
-/// error code and message for each partition.
+/// Builds the per-partition results of an AlterPartitionReassignments response, in request order. It calls the closure
+/// `answer` once per partition to get that partition's error code and message.
 fn topic_responses(
     request: &AlterPartitionReassignmentsRequest,
     mut answer: impl FnMut(&ReassignableTopic, &ReassignablePartition) -> ApiError,
@@ -145,9 +145,11 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Updates the builder `change` so that it reassigns the partition to the replicas in `target` (Kafka:
-/// `changePartitionReassignment`). Returns a description for the event log. If the new reassignment adds no replicas,
-/// the partition keeps its current list of adding replicas, and likewise for removing replicas.
+/// Adds a reassignment to the replicas in `target` to the partition change being built in `change` (Kafka:
+/// `changePartitionReassignment`). Returns a description for the event log.
+///
+/// If an earlier reassignment is in progress, its lists of adding and removing replicas are each replaced only if the
+/// new list is not empty.
 fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

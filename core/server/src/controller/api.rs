@@ -109,8 +109,8 @@ impl State<'_> {
         self.image.broker(id).filter(|broker| broker.epoch == epoch).ok_or(ErrorCode::StaleBrokerEpoch)
     }
 
-    /// Returns `min.insync.replicas`, capped at the first partition's replica count (Kafka:
-    /// `ReplicationControlManager.getTopicEffectiveMinIsr`).
+    /// Returns the topic's effective `min.insync.replicas`: the configured value, capped at the number of replicas of
+    /// partition 0 (Kafka: `ReplicationControlManager.getTopicEffectiveMinIsr`).
     pub(super) fn effective_min_isr(&self, topic: &TopicImage) -> usize {
         let min_isr = self.image.min_insync_replicas(&topic.name, self.config);
         let replicas = topic.partitions.get(&0).map_or(usize::MAX, |p| p.replicas.len());

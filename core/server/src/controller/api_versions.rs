@@ -9,7 +9,9 @@ use lab_runtime::seam::Listener;
 
 use crate::metadata::{features::SUPPORTED, image::MetadataImage};
 
-/// Builds the response that lists `listener`'s APIs and features, for a supported request version.
+/// Builds the ApiVersions response for a broker or controller `listener`: its API versions, and the supported and
+/// finalized features. The request's `version` must be a supported one. The response is INVALID_REQUEST if the client
+/// software name or version is invalid.
 pub fn describe(
     image: &MetadataImage,
     version: i16,

@@ -302,7 +302,8 @@ impl Controller {
         }
     }
 
-    /// Routes a request to its handler. Returns `None` if it is malformed.
+    /// Passes a request to the handler for its API. `to` is the handle for the response. Returns `None`, after which
+    /// the caller closes the connection, if the request is malformed or the controller does not serve its API.
     fn dispatch(&mut self, ctx: &mut Ctx<'_>, to: Reply, body: &Bytes) -> Option<()> {
         match to.api_key {
             ApiKey::Fetch
@@ -394,8 +395,9 @@ impl Controller {
         Some(())
     }
 
-    /// Decodes a request and responds immediately with the result of `response`, without writing to the metadata log.
-    /// Returns `None` if the request is malformed.
+    /// Decodes a request from `body`, builds the response with the closure `response`, and sends it immediately.
+    /// Nothing is written to the metadata log, so any controller can do this. Returns `None` if the request is
+    /// malformed.
     fn respond_locally<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,
