@@ -145,7 +145,7 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Adds a reassignment to the replicas in `target` to the partition change being built in `change` (Kafka:
+/// Sets up the partition change being built in `change` to reassign the partition to the brokers in `target` (Kafka:
 /// `changePartitionReassignment`). Returns a description for the event log.
 ///
 /// If an earlier reassignment is in progress, its lists of adding and removing replicas are each replaced only if the
