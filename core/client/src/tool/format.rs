@@ -16,7 +16,7 @@ use super::{
 
 const NOTHING: &str = "-";
 
-/// A heading and the column's minimum width.
+/// A table column, as (heading, minimum width in characters).
 type Column = (&'static str, usize);
 
 const OFFSETS: [Column; 10] = [
@@ -64,7 +64,8 @@ const VERBOSE: [&str; 7] = [
     "TARGET-ASSIGNMENT-EPOCH",
 ];
 
-/// An output table of `kafka-consumer-groups`. It is printed after an empty line, and its last column is not padded.
+/// A table in the output format of `kafka-consumer-groups`. `Display` writes an empty line and then the rows, padding
+/// every column but the last with spaces.
 #[derive(Clone, Debug)]
 pub struct Table {
     columns: Vec<Column>,
@@ -114,14 +115,14 @@ impl Table {
         if has_static_members { table } else { table.without(&["GROUP-INSTANCE-ID"]) }
     }
 
-    /// Drops the columns that only `--verbose` shows.
+    /// Returns the table without the columns that `kafka-consumer-groups` shows only with `--verbose`.
     #[must_use]
     pub fn brief(self) -> Self {
         self.without(&VERBOSE)
     }
 
-    /// Makes the table pad its last column with spaces too, like the other columns. Apache Kafka prints the table of
-    /// group members this way.
+    /// Returns the table with its last column also padded with spaces. Apache Kafka prints the table of group members
+    /// this way.
     #[must_use]
     pub fn padded(mut self) -> Self {
         self.columns.push(("", 0));
@@ -129,8 +130,8 @@ impl Table {
         self
     }
 
-    /// Builds the one-row table of `--describe --state` for a group whose coordinator is `at`
-    /// (`ConsumerGroupService.printStates`).
+    /// Builds the one-row table that `kafka-consumer-groups --describe --state` prints for a group
+    /// (`ConsumerGroupService.printStates`). The parameter `at` is the group's coordinator.
     pub(super) fn state(group: &str, description: &GroupDescription, at: &Coordinator) -> Self {
         let assignor = if description.assignor.is_empty() { NOTHING } else { &description.assignor };
         let at = format!("{}:{}  ({})", at.host, at.port, at.node_id);
@@ -173,12 +174,12 @@ impl fmt::Display for Table {
     }
 }
 
-/// The error for a group that does not exist.
+/// Returns the error message that `kafka-consumer-groups` prints if `group` does not exist.
 pub fn group_not_found(group: &str) -> String {
     format!("Consumer group '{}' does not exist.", printable(group))
 }
 
-/// The warning for an empty group.
+/// Returns the warning that `kafka-consumer-groups` prints if `group` has no members.
 pub fn no_active_members(group: &str) -> String {
     format!("Consumer group '{}' has no active members.", printable(group))
 }
@@ -206,7 +207,7 @@ pub fn partition_line(
     )
 }
 
-/// Formats partitions as `orders:0,1;payments:2`.
+/// Formats a member's partitions grouped by topic, such as `orders:0,1;payments:2`. Returns `-` if there are none.
 fn assignment(mut partitions: Vec<TopicPartition>) -> String {
     partitions.sort();
     let of_topic = |all: &[TopicPartition]| {

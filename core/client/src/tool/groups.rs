@@ -114,8 +114,9 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     Ok(())
 }
 
-/// Parses the comma-separated value of `flag` (`state` or `type`) into the matching entries of `valid`, ignoring case.
-/// Returns an empty list if the flag is absent, and fails on an unknown value.
+/// Returns the group states or types that the user listed, separated by commas, in `--state` or `--type`. `flag` is
+/// that option's name. Each word is matched against `valid` ignoring case, and an unknown word is a usage error.
+/// Returns an empty list if the option is absent.
 fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'static str>, Stop> {
     let list = flags.value(flag).unwrap_or_default();
     let find = |word: &str| valid.iter().copied().find(|name| name.eq_ignore_ascii_case(word.trim()));

@@ -5,7 +5,7 @@ use lab_common::id::Endpoint;
 /// The environment of a command-line tool: it reads files and resolves bootstrap addresses. Its errors are complete
 /// messages, ready to print.
 pub trait Host {
-    /// The content of a file.
+    /// Returns the contents of the file at `path`, or an error message for the user.
     fn read(&self, path: &str) -> Result<Vec<u8>, String>;
 
     /// The entries of a file in the format of `java.util.Properties`, in order.
@@ -19,9 +19,9 @@ pub trait Host {
 /// The `Host` for tools that run in the web page's console. It has no files and reaches only the brokers in `cluster`.
 pub(super) struct Console<'a> {
     pub cluster: &'a [Endpoint],
-    /// Whether the console is connected to a real cluster instead of a simulated one. If so, a `localhost` address
-    /// selects this cluster only if its port is a broker's port or in `USUAL_PORTS`. Any other port may belong to
-    /// another cluster.
+    /// Whether the console is connected to a real cluster instead of a simulated one. With a simulated cluster, every
+    /// `localhost` address refers to it. With a real one, the port must be a broker's port or in `USUAL_PORTS`, because
+    /// other ports may belong to another cluster.
     pub is_live: bool,
 }
 
@@ -38,8 +38,9 @@ impl Host for Console<'_> {
         Err(format!("Cannot read {path}: this console has no files. `kafka-lab tool` reads them."))
     }
 
-    /// Returns the brokers for the `HOST:PORT` addresses in `named`, or all of the console's brokers if it is empty.
-    /// `localhost` resolves to the console's cluster, so that commands from books run as printed.
+    /// Resolves the `HOST:PORT` addresses in `named` to brokers of the console's cluster, and fails if none resolves.
+    /// An empty list selects all brokers. So does `localhost:9092`, so that commands copied from Kafka tutorials work
+    /// unchanged.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let mut all = if named.is_empty() { self.cluster.to_vec() } else { Vec::new() };
         for &address in named {

@@ -3,9 +3,9 @@
 
 use super::END_OF_INPUT;
 
-/// Splits a console line into the command and the lines of its standard input. The input may be given as `command <<<
-/// text` or `echo text | command`. A backslash followed by `n` in the text starts a new line, and the last entry is
-/// `END_OF_INPUT`. The list is empty if the line gives no input.
+/// Splits a console line into the command and the text for its standard input, given as `command <<< text` or `echo
+/// text | command`. Returns the command and the input lines, followed by `END_OF_INPUT`. A backslash followed by `n`
+/// separates lines in the text. The list is empty if no input is given.
 pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     let (command, text) = match (line.split_once(" <<< "), line.split_once(" | ")) {
         (Some((command, text)), _) => (command, text),

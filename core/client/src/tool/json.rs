@@ -35,7 +35,8 @@ struct Partitions<T> {
 }
 
 impl Document {
-    /// Loads a document. `argument` is treated as inline JSON if it starts with `{`, and as a file name otherwise.
+    /// Loads the JSON document that a flag's `argument` specifies. If the argument starts with `{`, it is the JSON
+    /// itself. Otherwise it is the name of a file, which is read through `host`.
     pub fn load(argument: &str, host: &dyn Host) -> Result<Self, String> {
         let inline = argument.trim_start_matches('\u{feff}');
         if inline.trim_start().starts_with('{') {

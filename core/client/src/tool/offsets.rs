@@ -111,8 +111,9 @@ fn rules(flags: &Flags) -> Result<Vec<(Pattern, Range<i64>)>, Stop> {
     Ok(rules)
 }
 
-/// Parses one partition, such as `3`, or a range such as `0-3`, which excludes its end. A missing bound leaves that
-/// side open.
+/// Parses a partition selector of `kafka-get-offsets` into a range of partition numbers. `3` selects one partition and
+/// `0-3` selects 0, 1 and 2. An omitted bound, as in `2-`, is unlimited, and empty text selects all partitions. Returns
+/// `None` if the text is malformed.
 fn range(text: &str) -> Option<Range<i64>> {
     let bound = |text: &str, open| if text.is_empty() { Some(open) } else { text.parse::<u32>().ok().map(i64::from) };
     match text.trim().split_once('-') {

@@ -64,8 +64,8 @@ pub(super) struct ConsoleProducer {
     reader: Reader,
     /// Whether `--sync` is set: records are sent one at a time, and the first failure ends the input.
     is_sync: bool,
-    /// Whether the `aborts` property makes the producer abort some transactions on purpose. If so, an aborted
-    /// transaction is not reported as an error.
+    /// Whether the user set Kafka Lab's `aborts` property, which makes the producer abort some transactions on purpose.
+    /// If so, aborted transactions are not reported as errors.
     expects_aborts: bool,
     /// Whether input comes from a process's standard input rather than the page's console.
     is_piped: bool,
@@ -93,8 +93,9 @@ enum Phase {
 }
 
 impl ConsoleProducer {
-    /// Starts `kafka-console-producer` with the given flags. `client` supplies its ID, seed and bootstrap servers.
-    /// `is_piped` is true if input comes from a process's standard input, and false in the web page's console.
+    /// Starts `kafka-console-producer` with the given flags. `client` supplies the producer's node ID, random seed and
+    /// bootstrap servers. Set `is_piped` if input comes from a process's standard input rather than the web page's
+    /// console.
     pub fn start(
         flags: &Flags,
         client: &AdminConfig,
@@ -231,8 +232,9 @@ impl ConsoleProducer {
         self.producer.records() > before
     }
 
-    /// Parses the next line into a record. A line that cannot be parsed ends the input, and the records before it are
-    /// flushed.
+    /// Returns the next input line as a record, or `None` if no complete line is available. Reports and skips lines
+    /// that are too long. If a line cannot be parsed, prints an error and closes the producer, which still delivers the
+    /// earlier records.
     fn next_record(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<Record> {
         while self.phase != Phase::Closing {
             let Line::Text(line) = self.lines.next_line()? else {

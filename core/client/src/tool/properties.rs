@@ -12,7 +12,8 @@ use super::{
 };
 use crate::client::{ConsumerConfig, ProducerConfig};
 
-/// The flags that supply client properties, from lowest to highest precedence. The first four take a file name.
+/// The flags that supply client properties, from lowest to highest precedence. The first four name a properties file,
+/// and the others take `KEY=VALUE` arguments.
 const SOURCES: [&str; 7] = [
     "admin.config",
     "producer.config",
@@ -57,8 +58,9 @@ pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
     given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim()).collect()
 }
 
-/// Applies the properties from `--command-config`, `--command-property` and their older equivalents to `config`. An
-/// unsupported key is an error, except that a file's key for another kind of client only prints a warning to `out`.
+/// Applies the client properties from `--command-config`, `--command-property` and their deprecated equivalents to
+/// `config`. Fails on an invalid value or an unsupported key. However, a properties file may hold keys for other client
+/// types, such as consumer keys given to a producer; these only print a warning to `out`.
 pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
     // Checked first, because this error also explains any `ssl.` and `sasl.` keys.
     if let Some(protocol) = get(flags, "security.protocol").filter(|value| !value.eq_ignore_ascii_case("PLAINTEXT")) {
@@ -94,18 +96,21 @@ pub(super) fn invalid<T>(key: &str, value: &str, expected: &str) -> Result<T, St
     failed(format!("Invalid value '{value}' for configuration {key}: expected {expected}"))
 }
 
-/// Parses `true` or `false`, ignoring case (`ConfigDef.parseType`).
+/// Parses `value` as `true` or `false`, ignoring case (`ConfigDef.parseType`). `key` is the property's name, for the
+/// error message.
 pub(super) fn boolean(key: &str, value: &str) -> Result<bool, Stop> {
     value.trim().to_ascii_lowercase().parse().or_else(|_| invalid(key, value, "true or false"))
 }
 
-/// Parses a number from 0 to Java's `Integer.MAX_VALUE`.
+/// Parses `value` as a number from 0 to `i32::MAX`, and fails otherwise. `key` is the property's name, for the error
+/// message.
 fn number<T: FromStr>(key: &str, value: &str) -> Result<T, Stop> {
     let parsed = value.parse().ok().filter(|_| value.parse::<i32>().is_ok_and(|number| number >= 0));
     parsed.map_or_else(|| invalid(key, value, "a number from 0 to 2147483647"), Ok)
 }
 
-/// Parses a non-negative number, and clamps it to Java's `Integer.MAX_VALUE`.
+/// Parses `value` as a non-negative number, reducing anything larger than `i32::MAX` to that limit. `key` is the
+/// property's name, for the error message.
 fn clamped<T: FromStr>(key: &str, value: &str) -> Result<T, Stop> {
     number(key, if value.parse::<u64>().is_ok_and(|number| number > i32::MAX as u64) { "2147483647" } else { value })
 }
@@ -117,8 +122,8 @@ fn only(key: &str, value: &str, supported: &str) -> Result<(), Stop> {
     failed(format!("{key}={value} is not supported: the lab's tools have only {key}={supported}"))
 }
 
-/// Checks that `class` is a string or byte array serializer or deserializer. The console tools handle raw bytes, so
-/// they accept only classes that leave the data unchanged.
+/// Fails unless `class` is Kafka's string or byte array serializer or deserializer. The console tools handle raw bytes,
+/// so they accept only classes that leave the data unchanged. `key` is the property's name, for the error message.
 fn plain_bytes(key: &str, class: &str) -> Result<(), Stop> {
     match class.strip_prefix("org.apache.kafka.common.serialization.") {
         Some("StringSerializer" | "StringDeserializer" | "ByteArraySerializer" | "ByteArrayDeserializer") => Ok(()),
@@ -126,7 +131,8 @@ fn plain_bytes(key: &str, class: &str) -> Result<(), Stop> {
     }
 }
 
-/// Parses a comma-separated list of assignors, given by Java class name or by protocol name.
+/// Parses `value` as a comma-separated list of assignors. Each is a Java class name such as `RangeAssignor`, or a
+/// protocol name such as `range`. `key` is the property's name, for the error message.
 fn assignors(key: &str, value: &str) -> Result<Vec<Assignor>, Stop> {
     let assignor = |name: &str| match name.trim().trim_start_matches("org.apache.kafka.clients.consumer.") {
         "RangeAssignor" => Some(Assignor::Range),

@@ -17,7 +17,7 @@ use crate::tool::{
     streams::Out,
 };
 
-/// The flags that `--reset-offsets` uses.
+/// The names of the flags that may be combined with `--reset-offsets`, separated by spaces.
 pub(super) const FLAGS: &str = "group all-groups topic all-topics execute dry-run shift-by to-offset to-earliest to-current \
                                 to-latest by-duration to-datetime";
 
@@ -138,8 +138,9 @@ pub(super) fn selected_partitions(
     Ok(all)
 }
 
-/// Returns the offset to which `target` would reset the group in `partition`, given the group's `committed` offsets.
-/// Fails if the partition has no leader, or if a shift has no committed offset to start from.
+/// Returns the group's new offset in `partition` for a reset to `target`, without committing it. `committed` holds the
+/// group's current offsets. Fails if the partition has no leader, or if the target is `--shift-by` and the partition
+/// has no committed offset.
 fn new_offset(
     target: ResetTarget,
     partition: &TopicPartition,
