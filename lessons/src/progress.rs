@@ -33,7 +33,8 @@ pub struct GoalState {
 }
 
 impl Progress {
-    /// Starts the lesson from the cluster's current state.
+    /// Creates the progress of a learner who starts `lesson` now, at its first step. `view` is the cluster's current
+    /// state, from which the lesson's `[facts]` variables are evaluated.
     pub fn begin(lesson: &Lesson, view: &ClusterView) -> Self {
         let mut evidence = Evidence::begin(view);
         for goal in &lesson.goals {
@@ -119,8 +120,8 @@ impl Progress {
         variables
     }
 
-    /// Returns the names of the page's panels that the lesson has revealed up to the current step. A lesson with scenes
-    /// reveals them all.
+    /// Returns the names of the web page's panels that the lesson lists under `show`, at its start and in the steps up
+    /// to the current one. For a lesson that uses scenes (a diagram per step), returns all panels.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
         if lesson.has_scenes() {
             return crate::REGIONS.to_vec();

@@ -26,23 +26,26 @@ pub(crate) struct RawLesson {
     pub terms: Vec<String>,
     pub start: RawStart,
     pub former: Option<RawFormer>,
-    /// The page regions that are visible from the start.
+    /// The names of the web page's panels, such as `timeline`, that are visible from the start of the lesson.
     #[serde(default)]
     pub show: Vec<Text>,
     /// Variables evaluated once, at the start. Text and scripts refer to them in braces.
     #[serde(default)]
     pub facts: BTreeMap<String, Text>,
-    /// Variables that are re-evaluated whenever they are read.
+    /// The lesson's `[live]` table, which maps variable names to expressions. Unlike the `[facts]`, they are evaluated
+    /// again on every use, so they follow the cluster's current state.
     #[serde(default)]
     pub live: BTreeMap<String, Text>,
-    /// Java snippets by name.
+    /// The lesson's `[code]` table: Java snippets that its steps can show, keyed by the name that a step gives in
+    /// `code`.
     #[serde(default)]
     pub code: BTreeMap<String, Text>,
     #[serde(rename = "step")]
     pub steps: Vec<RawStep>,
     #[serde(rename = "goal")]
     pub goals: Vec<RawGoal>,
-    /// A setting, such as `min.insync.replicas=1`, with which the learner can replay the same seed after passing.
+    /// A scenario setting, such as `min.insync.replicas=1`. After passing the lesson, the learner can replay it on the
+    /// same seed with this setting changed.
     pub turn: Option<Text>,
     pub what_if: Option<Spanned<RawWhatIf>>,
     #[serde(rename = "script")]
@@ -61,7 +64,8 @@ pub(crate) struct RawStart {
     pub at: Option<Text>,
 }
 
-/// The steps, scenario and seed that the lesson had in release 0.2.0.
+/// The `[former]` table of `lesson.toml`: the steps, scenario and seed that the lesson had in release 0.2.0. It lets a
+/// learner resume progress that was saved by that release.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawFormer {
@@ -97,7 +101,8 @@ pub(crate) struct RawStep {
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     pub speed: Option<u32>,
-    /// The name of a Java snippet to show (`code`), and text that identifies the line to highlight (`line`).
+    /// The name of the Java snippet, from the lesson's `[code]` table, that this step shows. It requires `line`, a
+    /// piece of text that occurs only on the snippet line to highlight.
     pub code: Option<Text>,
     pub line: Option<Text>,
 }
@@ -174,8 +179,8 @@ pub(crate) struct RawQuiz {
     /// The point in the lesson at which the question is asked: `start` (the default) or `end`.
     #[serde(default)]
     pub at: Option<Text>,
-    /// The interview questions in `asked.md` that this question covers fully. `touches` lists those that it covers in
-    /// part.
+    /// The IDs of the interview questions in `asked.md` whose whole subject this quiz question tests. `touches` lists
+    /// those whose subject it tests only in part.
     #[serde(default)]
     pub covers: Vec<Text>,
     #[serde(default)]
@@ -187,7 +192,8 @@ pub(crate) struct RawQuiz {
     /// Variables that are picked randomly from lists each time the question is asked.
     #[serde(default)]
     pub draw: BTreeMap<String, Text>,
-    /// Variables derived from the cluster state and the random variables.
+    /// The question's `let` table, which maps variable names to expressions. They are evaluated before the question's
+    /// script runs, and may use the cluster's state and the random variables from `draw`.
     #[serde(default, rename = "let")]
     pub lets: BTreeMap<String, Text>,
     /// The script commands that are run on a copy of the simulation to find the answer.
@@ -196,8 +202,8 @@ pub(crate) struct RawQuiz {
     /// The scenario setting that changes for the follow-up question in an interview. The section `quiz.NAME.follow`
     /// describes the change.
     pub follow: Option<Text>,
-    /// An expression for the correct answer, evaluated after the question's script has run. Without it, each option has
-    /// a `holds` condition.
+    /// An expression for the correct answer, evaluated after the question's script has run. If it is absent, each
+    /// option defines its own correctness, with a `holds` condition or, in an ordering question, an `at` time.
     pub answer: Option<Text>,
     pub expects: Option<Text>,
     /// The answer format, as a name from `Kind`. Defaults to single choice.
@@ -217,7 +223,8 @@ pub(crate) struct RawQuiz {
     pub options: Vec<RawOption>,
     /// The source of an answer that no cluster can compute, such as history, products or application code.
     pub source: Option<String>,
-    /// For a computed answer: one case verified against Apache Kafka.
+    /// One case of this question that was also run on Apache Kafka, with Kafka's answer, against which the simulator's
+    /// is checked. A question has either this or `source`.
     pub pinned: Option<RawPinned>,
 }
 
@@ -251,9 +258,11 @@ pub(crate) struct RawPinned {
     pub is_where: Text,
     /// The names of the answer options that were correct when this case was run on Apache Kafka.
     pub right: Vec<Text>,
-    /// The text of the right option, if it is computed.
+    /// The text that the correct option must have in the case that was run on Apache Kafka. It verifies an answer whose
+    /// text contains a computed value.
     pub text: Option<String>,
-    /// A description of the experiment that was run against Kafka. Its result is in `said`.
+    /// A description of the experiment that was run on Apache Kafka to confirm the question's answer. The field `said`
+    /// records the result.
     pub asked: String,
     pub said: String,
 }

@@ -78,7 +78,8 @@ impl Question {
         }
     }
 
-    /// Returns plausible wrong answers, each one change away from the right one.
+    /// Returns sample replies that must be graded as wrong, for testing the grading. Each is close to the correct
+    /// reply: a wrong option or number, one option too many or too few, or two adjacent events swapped.
     pub fn wrong(&self) -> Vec<Reply> {
         let all = 0..self.options.len();
         match (self.kind, self.right()) {
@@ -108,7 +109,9 @@ impl Question {
         }
     }
 
-    /// Checks that the question has an unambiguous answer and that its text has no missing values.
+    /// Checks that this generated question can be shown and graded, and returns the reason if not. It needs one correct
+    /// option (or several, if its format allows) and a wrong one. An ordering question instead needs at least three
+    /// events at distinct times. Every placeholder in its texts must have a value.
     pub(crate) fn is_clear(&self) -> Result<(), String> {
         let names = |wanted: bool| {
             let named = self.options.iter().filter(|offer| offer.right == wanted).map(|offer| offer.name.as_str());

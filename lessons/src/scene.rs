@@ -7,13 +7,13 @@ use std::fmt;
 pub enum Scene {
     /// Shows records moving from a producer, through the partitioner and the logs, to a consumer.
     Flow,
-    /// The replicas of one partition.
+    /// Shows the replicas of one partition on their brokers, with the ISR and the high watermark.
     Replication,
     /// Shows how partitions are assigned to the members of a consumer group.
     Group,
-    /// The controllers and the metadata log.
+    /// Shows the KRaft controller quorum, its elections and the metadata log.
     Quorum,
-    /// One whole log with its segments.
+    /// Shows one partition's whole log, divided into its segments.
     Log,
     /// Shows how records flow between topics, applications and external systems.
     Pipeline,
@@ -144,7 +144,7 @@ pub struct SceneStep {
 pub struct Snippet {
     pub name: String,
     pub text: String,
-    /// The index of the line that the step is about.
+    /// The zero-based index of the line in `text` that the lesson step highlights.
     pub current: usize,
 }
 

@@ -47,11 +47,12 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports unused and missing sections in the lesson's text file, `en.md`. An unused section is usually misspelled.
+    /// Reports the sections of the lesson's text file, `en.md`, that are missing or that nothing uses. An unused
+    /// section is usually misspelled.
     ///
-    /// The given `steps`, `goals` and question `templates` use their own sections. `sections` lists further allowed
-    /// keys, of which the first is required. The `simplified` section is also required, unless `boss` is true (the
-    /// lesson is a module's final troubleshooting challenge).
+    /// A section counts as used if it belongs to one of the `steps`, `goals` or question `templates`, is a note, or has
+    /// its key in `sections`. The first key in `sections` must be present. So must the `simplified` note, unless `boss`
+    /// is true, which marks a module's final troubleshooting challenge.
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],
@@ -90,7 +91,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Checks the minimum content of a lesson: sources, duration, scripts and questions.
+    /// Reports each minimum requirement that the lesson misses. A lesson needs a source, a duration of 1 to 10
+    /// `minutes`, two correct solution scripts and two deliberately wrong ones. `has_questions` says whether it has
+    /// enough quiz questions.
     pub(super) fn check_minimum_content(
         &mut self,
         sources: &[String],

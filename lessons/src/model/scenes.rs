@@ -166,8 +166,8 @@ impl Reader<'_> {
         self.report_words(&key, found);
     }
 
-    /// Returns a problem and a fix hint for each item of section `key` whose label is not in `known`, and for each
-    /// missing `required` label.
+    /// Validates the list items, written `- label: text`, in section `key` of `en.md`. Returns a (problem, fix hint)
+    /// pair for each item whose label is not in `known`, and for each label in `required` that no item has.
     fn label_mistakes(&self, key: &str, known: &[&str], required: &[&str]) -> Vec<(String, String)> {
         let has_label = |item: &&String| item.split_once(": ").is_some_and(|(label, _)| known.contains(&label));
         let unknown = self.words.items(key).iter().filter(|item| !has_label(item));
@@ -250,7 +250,8 @@ fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
     (!scene.parts().contains(&kind.as_str())).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
 }
 
-/// Returns the script lines that perform a step and wait until it is done.
+/// Returns the script commands that perform the lesson step `step`. If the step has a completion condition, they end by
+/// waiting for it and pausing briefly. The list is empty for a step without a scene (diagram).
 pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     let wait = |scene: &SceneStep| {
         scene.until.clone().into_iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()])
@@ -258,7 +259,8 @@ pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     step.scene.iter().flat_map(|scene| scene.lines.iter().cloned().chain(wait(scene))).collect()
 }
 
-/// Builds a script that follows the steps in order, so that `lesson check` runs the same lines as the page's buttons.
+/// Builds a solution script that performs all of a lesson's `steps` in order, and answers each prediction correctly.
+/// `lesson check` runs it to test the same commands that the web page's buttons run.
 pub(super) fn walk(steps: &[Step]) -> Script {
     let mut lines = Vec::new();
     for step in steps {

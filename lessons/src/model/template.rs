@@ -184,11 +184,12 @@ impl Reader<'_> {
         kind
     }
 
-    /// Reports an answer option that does not have exactly the one TOML key that its question needs.
+    /// Reports a problem if the answer `option` in `quiz.toml` does not define its correctness with exactly one
+    /// suitable key.
     ///
-    /// In an ordering question, that key is `at` (the event's time). Other kinds need `holds` (the condition under
-    /// which the option is correct). They may use `value` instead if `has_answer` is true, meaning that the question
-    /// has an `answer` expression.
+    /// An option of an ordering question needs `at`, the time of its event. Any other option needs `holds`, the
+    /// condition under which it is correct. If the question has an `answer` expression (`has_answer`), a wrong option
+    /// may give its `value` instead.
     fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {
