@@ -27,8 +27,8 @@ impl fmt::Display for NodeId {
     }
 }
 
-/// The role of a process. It is always given explicitly and never inferred from the node id, because Kafka allows any
-/// broker id, such as 150 or 1001.
+/// The role of a process: broker, controller or a type of client. It is never inferred from the node ID, because Kafka
+/// allows a broker to have any ID.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
@@ -62,8 +62,7 @@ impl NodeKind {
     }
 }
 
-/// Identifies a network connection. It is unique within the lifetime of one `Machine`, the state machine of a node or
-/// client.
+/// Identifies a network connection of one node or client. IDs are unique only within one run of that process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ConnId(pub u64);
 
@@ -106,7 +105,7 @@ impl EventId {
     }
 }
 
-/// Host and port. In the simulator the host names the node.
+/// A network address, as host and port. In the simulator, the host identifies a simulated node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Endpoint {
     pub host: String,
@@ -177,8 +176,8 @@ impl Uuid {
     }
 }
 
-/// The base64 codec for UUIDs. The 22 characters encode 132 bits, and decoding ignores the last four, as Java's decoder
-/// does. This matters because they may not be zero in a hand-written cluster ID.
+/// The URL-safe base64 codec for UUIDs. A UUID's 22 characters hold 132 bits, four more than it needs. Like Java's
+/// decoder, this one ignores those four, because a hand-written cluster ID may not have them set to zero.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 impl fmt::Display for Uuid {

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Monotonic microseconds since the driver started. A custom type, because `std::time::Instant` cannot be built from a
-/// number, cannot be serialized, and traps in WASM.
+/// A point in monotonic time, in microseconds since the simulator or the native runtime started. It replaces
+/// `std::time::Instant`, which cannot be built from a number, cannot be serialized, and panics in WebAssembly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Time(pub u64);
 

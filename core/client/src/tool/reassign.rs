@@ -146,8 +146,8 @@ fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> 
     Some(found.replica_nodes.clone())
 }
 
-/// Returns the path of the log directory that holds `partition`, among one broker's `dirs`. If none holds it, returns
-/// the broker's only directory, or `None` if it has several.
+/// Returns the path of the log directory that holds `partition` on a broker. `dirs` lists that broker's directories. If
+/// the broker has no replica of the partition, returns its directory if it has exactly one, and otherwise `None`.
 fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
     let holds = dirs.iter().find(|dir| {
         let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);
@@ -156,9 +156,9 @@ fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> 
     holds.or(dirs.first().filter(|_| dirs.len() == 1)).map(|dir| dir.log_dir.as_str())
 }
 
-/// Returns the current replicas and log directories of each partition in `moves`, as one JSON object per partition. The
-/// tool prints these so that the user can roll the reassignment back. Fails if a move names an unknown partition or
-/// broker, or would change a replica's log directory.
+/// Returns one JSON object for each partition in `moves`, with its current replicas and log directories. The tool
+/// prints these so that the user can roll the reassignment back. Fails if an entry of `moves` names an unknown
+/// partition or broker, or asks for a different log directory, which this tool does not support.
 fn current_assignment(
     moves: &[Move],
     metadata: &MetadataResponse,
@@ -235,8 +235,8 @@ fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resul
     Ok(())
 }
 
-/// Formats `partitions` for a message such as "started partition reassignments for orders-0,orders-1". Returns the
-/// plural suffix, which is `s` if there are several and empty otherwise, and the comma-separated names.
+/// Returns two pieces for a message about `partitions`: the plural suffix for a noun (`s` if there are several,
+/// otherwise empty), and the partition names joined by commas, such as `orders-0,orders-1`.
 fn names(partitions: impl Iterator<Item = TopicPartition>) -> (&'static str, String) {
     let names: Vec<String> = partitions.map(|partition| partition.to_string()).collect();
     (if names.len() > 1 { "s" } else { "" }, printable(&names.join(",")).into())

@@ -4,7 +4,8 @@ use std::{collections::VecDeque, fmt};
 
 use lab_common::printable::printable;
 
-/// The maximum width of a table column. Formatting panics at widths above 65535, which an escaped name can exceed.
+/// The maximum width to which a table column is padded. The limit is needed because Rust's formatting panics at widths
+/// above 65535, and an escaped name can be that long.
 pub(super) const MAX_WIDTH: usize = 1000;
 
 /// One of a process's two output streams.
@@ -53,7 +54,7 @@ impl Out {
         self.chunks.is_empty()
     }
 
-    /// Whether bytes for standard output are waiting.
+    /// Whether any buffered standard output has not been taken yet.
     pub fn has_stdout(&self) -> bool {
         self.chunks.iter().any(|(stream, _)| *stream == Stream::Stdout)
     }
@@ -63,9 +64,9 @@ impl Out {
         self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
     }
 
-    /// Writes `text` to `stream`, escaping every control character except tab and line feed. Those two lay out tables,
-    /// so callers must escape untrusted names with [`printable`] first. Otherwise a name could add a false row or
-    /// column.
+    /// Writes `text` to `stream`, escaping all control characters except tabs and line feeds. Callers must pass
+    /// untrusted names through [`printable`] first, so that a tab or line feed in a name cannot forge a table column or
+    /// row.
     fn text(&mut self, stream: Stream, text: &str) {
         for piece in text.split_inclusive(['\n', '\t']) {
             let (content, layout) = piece.split_at(piece.trim_end_matches(['\n', '\t']).len());

@@ -38,7 +38,8 @@ pub(super) const TRANSACTIONS: Spec = Spec {
 const USAGE: &str = "usage: kafka-transactions.sh (list | describe | describe-producers | abort | find-hanging | \
                      forceTerminateTransaction) ...";
 
-/// The `request.timeout.ms` of Kafka's admin client, which uses it as the transaction timeout when fencing a producer.
+/// The transaction timeout in the InitProducerId request that fences a producer. Kafka's admin client sends its
+/// `request.timeout.ms`, and this is that setting's default.
 const FENCING_TIMEOUT_MS: i32 = 30_000;
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -83,8 +84,9 @@ fn broker_id(flags: &Flags) -> Result<Option<i32>, Stop> {
     }
 }
 
-/// Rewords a failure in `result` as Kafka's tool does: `what`, such as "Failed to list transactions", then the error
-/// and a hint about debug logging. Any other result is returned unchanged.
+/// Adds context to a failed `result`, as Kafka's tool does. The message becomes the prefix `what`, such as "Failed to
+/// list transactions", then the original error and a hint to enable debug logging. Successes, usage errors and
+/// `Stop::Waits` are returned unchanged.
 fn with_context<T>(result: Result<T, Stop>, what: &str) -> Result<T, Stop> {
     result.map_err(|stop| match stop {
         Stop::Failed(ToolError { code, text }) => {
@@ -162,7 +164,8 @@ fn describe(id: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     print(&[row(head), row(values)], out)
 }
 
-/// Returns the partitions that are in the transaction or still await its marker.
+/// Returns the partitions of the transaction described by `state`. While it is committing or aborting, these are the
+/// partitions whose marker is not written yet.
 fn partitions(state: &TransactionState) -> impl Iterator<Item = TopicPartition> {
     state.topics.iter().flat_map(|t| t.partitions.iter().map(|p| TopicPartition::new(&t.topic, *p)))
 }
@@ -226,7 +229,8 @@ fn describe_producers(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Ou
     print(&rows, out)
 }
 
-/// Returns the producer states of a partition, from `broker` or else from the leader.
+/// Returns the state of each active producer of `partition`, using DescribeProducers. Queries the broker with the ID
+/// `broker`, or the partition's leader if that is `None`.
 fn producers(
     partition: &TopicPartition,
     broker: Option<i32>,

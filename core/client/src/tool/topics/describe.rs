@@ -23,7 +23,7 @@ use crate::tool::{
     streams::Out,
 };
 
-/// The flags that `--describe` uses.
+/// The names of the flags that may be combined with `--describe`, separated by spaces.
 pub(super) const FLAGS: &str = "topic topic-id if-exists exclude-internal topics-with-overrides under-replicated-partitions \
                                 unavailable-partitions under-min-isr-partitions at-min-isr-partitions \
                                 partition-size-limit-per-response";
@@ -92,8 +92,9 @@ fn by_id(id: &str, flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     }
 }
 
-/// Describes topics with a Metadata request, for brokers that lack DescribeTopicPartitions
-/// (`KafkaAdminClient.handleDescribeTopicsByNames`). Such brokers have no eligible leader replicas.
+/// Returns the descriptions of the topics in `names`, using a Metadata request. This is the fallback for brokers that
+/// lack DescribeTopicPartitions (`KafkaAdminClient.handleDescribeTopicsByNames`). The eligible leader replica fields
+/// are `None`, because Metadata does not report them.
 fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
     let partition = |p: MetadataResponsePartition| Partition {
         partition_index: p.partition_index,
@@ -112,7 +113,8 @@ fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<
     Ok(admin::describe_topics(cluster, Some(&names))?.into_iter().map(topic).collect())
 }
 
-/// Fetches topic details with DescribeTopicPartitions, `limit` partitions per page (KIP-966).
+/// Returns the descriptions of the topics in `names`, using DescribeTopicPartitions (KIP-966). Each response holds at
+/// most `limit` partitions, so the request is repeated until all have arrived.
 fn details(names: &[String], limit: i32, cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
     let (mut found, mut cursor): (Vec<Topic>, Option<Cursor>) = (Vec::new(), None);
     loop {

@@ -19,7 +19,7 @@ use crate::tool::{
 const MAX_TIMEOUT_MINUTES: i64 = 15;
 const MINUTE_MS: i64 = 60_000;
 
-/// The open transaction of a producer in one partition.
+/// A partition, and the state of a producer that has an open transaction in it.
 type Open = (TopicPartition, ProducerState);
 
 pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
@@ -72,8 +72,9 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     print(&rows, out)
 }
 
-/// Returns the partitions to search for hanging transactions: the one named by `--topic` and `--partition`, or else all
-/// of that topic or of all topics. In the latter cases, `broker` restricts them to those with a replica on it.
+/// Returns the partitions to search for hanging transactions. With `--topic` and `--partition`, that is the one named
+/// partition. Otherwise it is all partitions of `--topic`, or of all topics, limited to those with a replica on
+/// `broker` if one is given.
 fn partitions_to_search(
     flags: &Flags,
     broker: Option<i32>,
@@ -100,9 +101,9 @@ fn partitions_to_search(
     Ok(all)
 }
 
-/// Asks the transaction coordinators which partitions belong to the current transaction of each producer in `open`, and
-/// returns them by producer ID. These partitions will still get a commit or abort marker. A transaction that is open in
-/// any other partition is hanging.
+/// Returns, by producer ID, the partitions that will still get a commit or abort marker from a transaction coordinator.
+/// Covers the producers listed in `open`. If such a producer has an open transaction in any other partition, that
+/// transaction is hanging.
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,
