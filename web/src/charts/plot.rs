@@ -69,8 +69,8 @@ fn paint(chart: &Chart, look: ChartFormat, svg: &mut String) -> Result<(), Box<d
     Ok(())
 }
 
-/// Returns the corners of a step line through the line's points, in which each value holds until the next. The last
-/// value extends to `to`, in seconds.
+/// Returns the (seconds, value) vertices that draw `line` as a step chart, in which each value stays level until the
+/// next point. The last value is extended to the time `to`, in seconds.
 fn stairs(line: &Line, to: f64) -> Vec<(f64, f64)> {
     let mut corners: Vec<(f64, f64)> = Vec::with_capacity(line.points.len() * 2 + 1);
     for &(at, value) in &line.points {

@@ -63,17 +63,18 @@ pub struct Chart {
     /// if there is no such run.
     pub before: Vec<Line>,
     pub seconds: (f64, f64),
-    /// The minimum upper bound of the value axis, so that small values do not look large.
+    /// The value axis always reaches at least this value, so that small values do not fill the chart's height.
     pub least_top: f64,
 }
 
-/// The time range of a chart, with a cluster view taken at or after the end of that range.
+/// The time range that a chart shows, `from` to `now`, and a snapshot of the cluster's state (`view`) taken at or after
+/// the end of that range.
 pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// The known events after the end of the chart's time range. If the ISR has not changed by that end, the first ISR
-    /// change among them shows what size it had.
+    /// The known events after the end of the chart's time range. They are used if no earlier event gives the ISR size:
+    /// the first ISR change among them records the size before it.
     pub after: &'a [Event],
 }
 
@@ -91,7 +92,8 @@ impl ChartWindow<'_> {
     }
 }
 
-/// Returns a list with one chart: the leader's log end offset and high watermark. `events` must end at `past.now`.
+/// Returns a list with one chart, which shows the log end offset and high watermark of the partition's leader. `past`
+/// is the time range to show, and `events` must not extend beyond it.
 pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let Readings { end, high, .. } = Readings::of(events, partition);
     let lines =
@@ -99,8 +101,8 @@ pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWind
     vec![past.chart(format!("Leader's log of {partition}"), lines, 5.0)]
 }
 
-/// Returns the charts of the partition's log, consumer lag, throughput and the partition's ISR. `events` must end at
-/// `past.now`.
+/// Returns all charts for `partition`: its leader's log, consumer lag, acknowledged writes per second, and its ISR
+/// size. `past` is the time range to show, and `events` must not extend beyond it.
 pub fn charts(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let mut charts = log(events, partition, past);
     for (title, points) in lag::series(events, past) {
@@ -202,8 +204,8 @@ pub(super) fn secs(at: Time) -> f64 {
     at.0 as f64 / 1e6
 }
 
-/// Clips the points to the visible range, starting with the value at its start, and downsamples them to about
-/// `MAX_POINTS`.
+/// Returns the (seconds, value) points that lie between the times `from` and `to`, downsampled to at most about
+/// `MAX_POINTS`. If the series began earlier, the first point is its value at `from`.
 fn clip(points: Vec<(f64, f64)>, (from, to): (f64, f64)) -> Vec<(f64, f64)> {
     let before = points.iter().rev().find(|(at, _)| *at <= from).map(|(_, value)| (from, *value));
     let sliver = (to - from) / MAX_POINTS as f64;
@@ -229,8 +231,8 @@ impl Line {
 }
 
 impl Chart {
-    /// Attaches comparison lines to this chart. `before` holds the charts of the baseline run; the lines come from the
-    /// one with the same title.
+    /// Returns this chart with the lines of the baseline run (the same seed before a setting was changed) added for
+    /// comparison. `before` holds that run's charts, and the lines are taken from the one with the same title.
     pub fn with_baseline(mut self, before: &[Self]) -> Self {
         let same = before.iter().find(|chart| chart.title == self.title);
         self.before = same.map_or_else(Vec::new, |chart| chart.lines.clone());

@@ -13,8 +13,8 @@ use crate::{
 pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
-/// The space in pixels to the right of the dot plot's largest value. Dots of equal value overflow into further stacks
-/// on the right, and this leaves room for them even if all seeds have that value.
+/// The space in pixels to the right of the dot plot's largest value. When a stack of dots is full, the next stack is
+/// drawn to its right. This margin fits those stacks even if every seed has the largest value.
 const RIGHT_MARGIN: f64 = 9.0 * DOT;
 /// The maximum height of a stack of dots. Further dots of the same value start a new stack beside it.
 const MAX_STACK_HEIGHT: usize = 6;
@@ -105,8 +105,8 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     }
 }
 
-/// Picks the metric to plot by default: the one that the changed setting affects for the most seeds. `ended` holds each
-/// completed seed's outcomes without and with the setting. Returns an index into `MEASURES`.
+/// Returns the index in `MEASURES` of the metric to plot by default. It is the metric that the changed setting affected
+/// in the largest number of seeds. `ended` holds each completed seed's outcomes without and with the setting.
 fn most_changed(ended: &[SeedResult]) -> usize {
     let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
     // Reversed so that the first wins a tie, because `max_by_key` returns the last.
@@ -137,8 +137,9 @@ fn summary(ended: &[SeedResult], measure: &Measure, setting: &str) -> String {
     )
 }
 
-/// Renders a dot plot of one metric, in two rows: without and with the changed setting. Each seed in `ended` gets one
-/// dot per row, which links to that run; dots of similar value are stacked.
+/// Renders a dot plot of the metric `measure`, with one row for the runs without the changed setting and one for the
+/// runs with it. `ended` holds the results of the completed seeds. Each run is a dot that links to it, and dots of
+/// similar value are stacked.
 fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
     let most = all.max().unwrap_or(0).max(1);

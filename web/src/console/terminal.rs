@@ -112,7 +112,8 @@ impl Reducible for Screen {
 }
 
 impl Screen {
-    /// Returns the command entered `ago` commands earlier; 1 is the latest.
+    /// Returns a command from the console's history, counting back from the latest, which is `ago` = 1. Returns `None`
+    /// if `ago` is 0 or the history is shorter.
     fn command(&self, ago: usize) -> Option<&str> {
         let mut commands = self.lines.iter().rev().filter_map(|line| match line {
             Line::Command(text) if !text.is_empty() => Some(text.as_str()),
@@ -190,8 +191,9 @@ fn wants_shell(line: &str) -> bool {
     line.split_whitespace().any(|word| ["|", ">", ">>", "<", "&&", "||", ";", "&"].contains(&word))
 }
 
-/// Returns the console's scrollback, and updates it as the output of the running tool (`typed`) arrives. The scrollback
-/// is stored with the cluster, so it survives closing the console.
+/// A hook that returns the console's scrollback. `typed` is the latest Kafka tool command with its output so far, and
+/// the scrollback is updated whenever it changes. The scrollback is stored with the cluster, so it survives closing the
+/// console.
 #[hook]
 fn use_screen(typed: Option<Rc<TerminalCommand>>) -> UseReducerHandle<Screen> {
     let lab = use_lab();
@@ -217,8 +219,8 @@ fn print(key: usize, line: &Line) -> Html {
     }
 }
 
-/// Returns the callback for a line entered in the console. If a Kafka tool is running (`runs`), the line becomes its
-/// input; otherwise the line is executed as a command.
+/// Returns the callback that handles a line entered in the console. `runs` says whether a Kafka tool is running. If so,
+/// the line is sent to it as input; otherwise the line is executed as a new command.
 fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<String> {
     let (lab, screen) = (lab.clone(), screen.dispatcher());
     Callback::from(move |text: String| {
@@ -239,9 +241,11 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
     })
 }
 
-/// Returns the console's key handler: Tab completes, the arrow keys recall earlier commands, and Ctrl+C and Ctrl+D go
-/// to the running Kafka tool. `ago` counts how many commands back the user has gone. `running` sends input to the tool,
-/// and is `None` if no tool is running.
+/// Returns the console's key handler: Tab completes, the up and down arrows browse the command history, and Ctrl+C and
+/// Ctrl+D go to the running Kafka tool.
+///
+/// `ago` is the current position in the history, counted back from the latest command. `running` is the callback that
+/// sends input to the tool, or `None` if no tool is running.
 fn keys(
     lab: &Lab,
     screen: &UseReducerHandle<Screen>,

@@ -169,7 +169,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
 }
 
 /// A hook that gives `button` the keyboard focus if no element has it, as happens when the focused button disappears.
-/// It checks whenever `place` changes, which is the lesson's (step index, phase).
+/// `place` is the lesson's current step index and phase. The focus is checked each time that it changes, but not on the
+/// first render.
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

@@ -19,8 +19,8 @@ use crate::{
 pub(super) struct PaneProps {
     pub course: Rc<CourseView>,
     pub playing: bool,
-    /// The index (0 or 1) of the comparison run that is on screen, or `None` if the learner's own run is. A lesson's
-    /// summary offers two such "what-if" runs to watch.
+    /// The index (0 or 1) of the "what-if" run that is on screen, or `None` if the learner's own run is shown. A
+    /// lesson's summary offers two such runs for the learner to compare.
     pub watching: Option<usize>,
     pub pointed: Option<Part>,
 }
@@ -62,8 +62,8 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     }
 }
 
-/// Returns the label for the learner's position in the lesson, such as "Step 2 of 6", or "Incident" for an incident
-/// lesson.
+/// Returns the label for the learner's position in the lesson, such as "Step 2 of 6". For an incident, a lesson in
+/// which the learner troubleshoots a cluster, it is just "Incident".
 pub(super) fn place(course: &CourseView) -> String {
     if course.boss { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
 }

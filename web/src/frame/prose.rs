@@ -68,8 +68,9 @@ fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'st
     }
 }
 
-/// Returns (icon name, optional CSS colour class) for a kind of diagram element, such as `producer` or `isr`, so that a
-/// term in the text looks like the element it links to.
+/// Returns the icon name and optional CSS colour class for a term in the lesson text that links to an element of the
+/// diagram. `kind` is the type of that element, such as `producer` or `isr`. The term is styled to look like the
+/// element.
 fn icon_and_tone(kind: &str) -> (&'static str, Option<&'static str>) {
     match kind {
         "producer" | "buffer" => ("producer", None),
