@@ -38,9 +38,9 @@ use crate::metadata::image::MetadataImage;
 /// The first Fetch version that carries the consumer's rack (KIP-392).
 const RACK_SINCE: i16 = 11;
 
-/// The maximum wait for a fetch whose offset is beyond what it may read, such as a consumer ahead of the high
-/// watermark. Kafka does not wait at all. Here, the consumer's immediate retries would then keep the simulated clock
-/// from advancing on a network without latency.
+/// The longest time that a fetch is delayed if its offset is beyond the readable part of the log, as for a consumer
+/// ahead of the high watermark. Kafka responds to such a fetch immediately. The short wait is needed in the simulator:
+/// on a network without latency, the consumer would otherwise retry endlessly without time advancing.
 const AHEAD_WAIT_MS: u64 = 10;
 
 /// A Fetch request that is ready to execute: its topics have been looked up, and its partitions merged with those of
@@ -50,7 +50,8 @@ pub struct FetchPlan {
     /// Set if the request comes from a follower.
     pub replica: Option<Replica>,
     pub min_bytes: usize,
-    /// The response size limit. A negative value fails the read.
+    /// The maximum size of the records in the whole response, in bytes. A negative value makes reading records fail
+    /// with UNKNOWN_SERVER_ERROR, as in Kafka.
     pub max_bytes: i32,
     /// Whether the consumer uses `isolation.level=read_committed`.
     pub read_committed: bool,
@@ -85,7 +86,8 @@ pub struct PlannedPartition {
     /// The leader epoch of the last record fetched, or -1 if not sent.
     pub last_fetched_epoch: i32,
     pub log_start_offset: i64,
-    /// The partition's size limit. A negative value fails the read.
+    /// The maximum size of the records to return for this partition, in bytes. A negative value makes reading records
+    /// fail with UNKNOWN_SERVER_ERROR, as in Kafka.
     pub max_bytes: i32,
     /// The partition's position in the session's response order.
     pub order: u64,
@@ -123,8 +125,8 @@ struct PartitionRead {
 }
 
 impl ReplicaManager {
-    /// Finds or creates the fetch session (KIP-227) for `request`, sent by `asker`. Returns the session's context and
-    /// the partitions to read, or the error for the whole request.
+    /// Finds or creates the fetch session (KIP-227) for a Fetch request. `asker` describes the client or follower that
+    /// sent it. Returns the session's context and the partitions to read, or an error that fails the whole request.
     pub fn new_fetch_context(
         &mut self,
         request: FetchRequest,
@@ -142,8 +144,9 @@ impl ReplicaManager {
         self.apply_caught_up_times();
     }
 
-    /// Tells the fetch sessions that the log, high watermark or metadata of partition `key` may have changed. Sessions
-    /// that were skipping it as idle read it again, and add it to their delayed fetch if they have one.
+    /// Notifies the fetch sessions that a partition's log, high watermark or metadata may have changed. A session skips
+    /// partitions that had nothing new, and now resumes reading this one. If the session has a delayed fetch, the
+    /// partition is added to that fetch.
     pub(super) fn wake(&mut self, key: PartitionKey) {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
@@ -198,8 +201,9 @@ impl ReplicaManager {
         self.finish_fetch(ctx, image, parked.plan, parked.reply, slices);
     }
 
-    /// Whether a delayed fetch can complete now that its partition at index `at` has changed
-    /// (`DelayedFetch.tryComplete`).
+    /// Whether a delayed fetch can complete after one of its partitions changed, because there is now enough data, an
+    /// error or a diverging epoch (`DelayedFetch.tryComplete`). `at` is the index of that partition in
+    /// `plan.partitions`.
     pub(super) fn fetch_is_ready(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan, at: usize) -> bool {
         let planned = &plan.partitions[at];
         let Ok(partition) = self.readable(image, plan, planned) else { return true };
@@ -209,8 +213,9 @@ impl ReplicaManager {
         planned.fetch_offset < end_for(partition, plan) && (plan.min_bytes <= 1 || self.has_enough(disk, image, plan))
     }
 
-    /// Whether the fetch can complete: either `min_bytes` are available, or a fetch offset is in a segment that no
-    /// longer grows (`DelayedFetch.tryComplete`). Each partition counts only up to its own size limit.
+    /// Whether a fetch has enough data to respond without waiting (`DelayedFetch.tryComplete`). True if `min_bytes` are
+    /// available, counting each partition only up to its own size limit. Also true if a partition cannot be read, or if
+    /// its unread data extends into a later segment.
     fn has_enough(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> bool {
         let mut accumulated = 0;
         for (at, planned) in plan.partitions.iter().enumerate() {
@@ -329,10 +334,12 @@ impl ReplicaManager {
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Whether a fetch session that has read all of `partition` may skip it until it changes.
+    /// Whether a fetch session that has read all of `partition` may leave it out of later fetches until it changes.
+    /// `replica` is the fetching follower, or `None` for a consumer.
     ///
-    /// Always true for a consumer (`replica` is `None`). A follower must be in the ISR and at the log end, and no
-    /// DeleteRecords request may be pending. Otherwise the leader still needs to see its fetches.
+    /// A consumer's session always may. A follower's session may only if the follower is in the ISR and at the log end,
+    /// and no DeleteRecords request is pending. Until then, the leader needs each fetch to track the follower's
+    /// progress.
     fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();
@@ -354,9 +361,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns the local replica of the `planned` partition, or an error if this fetch may not read it on this broker.
-    /// Followers must fetch from the leader, but a consumer using Fetch v11 or later may read from any replica
-    /// (KIP-392, `FetchParams.fetchOnlyLeader`).
+    /// Returns this broker's replica of one partition in a fetch, or an error if the fetch may not read it here.
+    /// Followers must fetch from the leader. A consumer using Fetch v11 or later may read from any replica (KIP-392,
+    /// `FetchParams.fetchOnlyLeader`).
     fn readable(
         &self,
         image: &MetadataImage,
@@ -443,8 +450,9 @@ impl ReplicaManager {
     }
 }
 
-/// Returns the fetcher's read limit: the log end offset for followers, the last stable offset for `read_committed`
-/// consumers, and otherwise the high watermark (`FetchIsolation`).
+/// Returns the offset below which this fetch may read the partition. That is the log end offset for a follower, the
+/// last stable offset for a `read_committed` consumer, and the high watermark for any other consumer
+/// (`FetchIsolation`).
 fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
     if bug!(ReadUncommitted) {
         return partition.log.log_end_offset();

@@ -33,8 +33,9 @@ impl Follower {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
 
-    /// Whether the follower is caught up, and so may be about to join the ISR. Always false between its removal from
-    /// the ISR while its broker is active (as with a full disk) and its next fetch.
+    /// Whether the follower is caught up, so that the high watermark should wait for it even before it joins the ISR.
+    /// Always false if it was just removed from the ISR while its broker was active (for example because its disk is
+    /// full) and has not fetched since.
     pub(super) fn is_close(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
@@ -85,9 +86,9 @@ pub struct Leadership {
 pub type ActiveEpoch<'a> = &'a dyn Fn(NodeId) -> Option<i64>;
 
 impl Leadership {
-    /// Creates the leader state for a new leader epoch on broker `local`, whose log ends at `leader_end`. `before` is
-    /// the previous state if this broker already led the partition, in which case the followers' positions are kept
-    /// (`Replica.resetReplicaState`).
+    /// Creates the leader's state for a new leader epoch (`Replica.resetReplicaState`). `local` is this broker's id,
+    /// and `leader_end` is its log end offset. If this broker already led the partition, `before` is the state from the
+    /// previous epoch, and the followers' known offsets carry over.
     pub fn begin(
         before: Option<Self>,
         local: NodeId,
@@ -134,9 +135,9 @@ impl Leadership {
         }
     }
 
-    /// Stops the high watermark from waiting for follower `id`, which has just left the ISR, until it fetches again.
-    /// Otherwise the follower would still look caught up, and could hold back the high watermark for up to
-    /// `replica.lag.time.max.ms`.
+    /// Makes the high watermark ignore the follower with this `id` until its next fetch. Called when the follower has
+    /// just been removed from the ISR. It would otherwise still look caught up and about to rejoin, and could hold back
+    /// the high watermark for up to `replica.lag.time.max.ms`.
     pub(super) fn withdraw(&mut self, id: NodeId) {
         if let Some(follower) = self.followers.get_mut(&id) {
             follower.withdrawn = true;
@@ -191,9 +192,9 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether follower `id` is in the ISR and has fetched up to `leader_end`, the leader's log end offset.
-    /// `broker_epoch` is the epoch in its current request. Unless it is -1, it must equal the one already recorded for
-    /// the follower.
+    /// Whether the follower with this `id` is in the ISR and has fetched up to `leader_end`, the leader's log end
+    /// offset. Also returns false if `broker_epoch`, taken from its current request, differs from the one recorded for
+    /// it. A `broker_epoch` of -1 skips that check.
     pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -201,8 +202,9 @@ impl Leadership {
             })
     }
 
-    /// Records that follower `id` was caught up at the time `until`. A fetch session skips unchanged partitions, so the
-    /// fetches up to that time did not update this partition's follower state.
+    /// Records that the follower with this `id` kept fetching and was caught up through the time `until`. This accounts
+    /// for fetches that did not update its state, because its fetch session skipped this partition while it had no new
+    /// records.
     pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
@@ -213,9 +215,9 @@ impl Leadership {
     /// Returns the offset to which the high watermark may advance, or `None` while the ISR is smaller than `min_isr`
     /// (`Partition.maybeIncrementLeaderHW`, KIP-966).
     ///
-    /// This is the lowest log end offset among the leader (`leader_end`), the ISR, and the followers about to join it.
-    /// A follower is about to join if it was caught up within `lag_max_ms` and `active` shows that its broker is
-    /// eligible.
+    /// The result is the lowest log end offset among the leader, the ISR members and the followers that are about to
+    /// join the ISR. `leader_end` is the leader's log end offset. A follower is about to join if it was caught up
+    /// within the last `lag_max_ms` and its broker may be in an ISR, which the callback `active` determines.
     pub fn replicated_to(
         &self,
         leader_end: i64,

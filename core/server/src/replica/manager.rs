@@ -56,8 +56,8 @@ pub struct ReplicaManager {
     pub(super) told: PendingChanges,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
-    /// The partition of each log in `unclaimed` (found at startup but not yet assigned to this broker), by directory
-    /// name.
+    /// An index into `unclaimed`, the logs found at startup but not yet assigned to this broker. It maps each log's
+    /// directory name to its partition.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
     /// Partition directories that were not opened at startup, because they may be copies or leftovers rather than this
     /// broker's replicas. Each is opened only if the controller assigns its partition to this broker.
@@ -315,8 +315,8 @@ impl ReplicaManager {
         self.changed(key);
     }
 
-    /// Records that the log or high watermark of partition `key` changed. The checkpoint files become due for
-    /// rewriting, and replica fetchers and fetch sessions look at the partition again.
+    /// Records that a partition's log or high watermark has changed. The checkpoint files will be rewritten at their
+    /// next interval, and replica fetchers and fetch sessions will check the partition for updates to send.
     pub(super) fn changed(&mut self, key: PartitionKey) {
         #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.partitions.get(&key).into_iter().for_each(Partition::assert_invariants));
@@ -376,8 +376,8 @@ impl ReplicaManager {
         self.tick_cleaner(ctx, image);
     }
 
-    /// Returns the next partitions, at most `STEP`, for the periodic scan `walk` to visit. They follow the last
-    /// partition that it visited.
+    /// Returns the next partitions to visit in a periodic scan over all replicas, such as the retention check. `walk`
+    /// holds the scan's position. At most `STEP` partitions are returned per call.
     pub(super) fn next_of(&self, walk: &Walk) -> Vec<PartitionKey> {
         let from = walk.after.map_or(Bound::Unbounded, Bound::Excluded);
         self.partitions.range((from, Bound::Unbounded)).take(STEP).map(|(&key, _)| key).collect()

@@ -200,8 +200,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Marks the fetch offset or epoch of the followed partition `key` as possibly changed, so that the next
-    /// incremental Fetch request sends it if it has.
+    /// Notifies the fetcher that follows this partition that its fetch offset or epoch may have changed. The next
+    /// incremental Fetch request then includes the partition if its state differs from the one last sent.
     pub(super) fn mark_fetch_changed(&mut self, key: PartitionKey) {
         for fetcher in self.fetchers.values_mut().filter(|f| f.followed.contains_key(&key)) {
             fetcher.changed.insert(key);

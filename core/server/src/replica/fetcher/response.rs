@@ -88,11 +88,11 @@ impl ReplicaManager {
         }
     }
 
-    /// Applies one partition's entry `data` from the `leader`'s Fetch response: appends records, truncates the log, or
-    /// handles the error (`AbstractFetcherThread.processFetchRequest`).
+    /// Applies the part of a leader's Fetch response that concerns one partition: appends the records in `data`,
+    /// truncates the log, or handles the error (`AbstractFetcherThread.processFetchRequest`).
     ///
-    /// `asked` holds the offset and leader epoch that were requested. The entry is ignored if they no longer match the
-    /// partition.
+    /// `asked` holds the fetch offset and leader epoch that were sent in the request. The response is ignored if the
+    /// partition's leader, leader epoch or log end offset has changed since.
     fn process_partition_data(
         &mut self,
         ctx: &mut Ctx,
@@ -176,9 +176,10 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Truncates this follower's log where it diverges from the leader's. `leader_epoch` and `leader_end` are the
-    /// diverging epoch in the fetch response and its end offset on the leader. It may take several fetches to reach the
-    /// common prefix (`AbstractFetcherThread.getOffsetTruncationState`).
+    /// Truncates this follower's log after the leader reported that the two logs diverge. `leader_epoch` is the
+    /// diverging epoch in the fetch response, and `leader_end` is where that epoch ends in the leader's log. Several
+    /// rounds of fetching and truncating may be needed before the logs agree
+    /// (`AbstractFetcherThread.getOffsetTruncationState`).
     fn truncate_to_leader(&mut self, ctx: &mut Ctx, key: PartitionKey, leader_epoch: i32, leader_end: i64) {
         let partition = self.partitions.get_mut(&key).expect("its caller found it");
         let end = partition.log.log_end_offset();
