@@ -17,8 +17,8 @@ use crate::{
 /// up to the lesson's start.
 const SEEDS: u64 = 12;
 
-/// A simulated cluster on which a quiz question is computed when the lesson runs on a real cluster, which cannot be
-/// copied.
+/// A simulated cluster that stands in for the learner's real one when a quiz question is asked. Computing an answer
+/// requires running actions on a copy of the cluster, and a real cluster cannot be copied.
 #[derive(Clone, Debug)]
 pub struct StandIn {
     /// The scenario, seed and actions of the simulated cluster. They are enough to rebuild the simulation or to create

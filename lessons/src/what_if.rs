@@ -36,7 +36,8 @@ pub struct Figure {
     pub(crate) is_peak: bool,
     pub(crate) is_duration: bool,
     pub(crate) better: Option<Better>,
-    /// The index of the run that the lesson's text claims is better. `lesson check` verifies the claim.
+    /// The index (0 or 1) of the run in which this metric is better, according to the lesson's text. `lesson check`
+    /// verifies this. `None` if the lesson makes no such claim.
     pub(crate) favours: Option<usize>,
 }
 
@@ -53,7 +54,7 @@ pub struct Measured {
     pub cells: Vec<Cell>,
     /// The session that replays this run, with the playback position at its end.
     pub session: Session,
-    /// The events since the lesson's start, without background traffic.
+    /// The events of this run since the lesson's start, excluding routine background traffic.
     pub events: Vec<Event>,
 }
 

@@ -9,7 +9,7 @@ use crate::diagnostic::{Diagnostic, Source};
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Words {
     pub title: String,
-    /// A one-sentence summary.
+    /// The lesson's one-sentence summary: the text between its title and its first section.
     pub summary: String,
     sections: Vec<Section>,
 }
@@ -161,8 +161,9 @@ fn emphasis(text: &str) -> Vec<Inline> {
     pieces
 }
 
-/// Returns a diagnostic for each literal number in a lesson's text, because it may contradict the cluster's state.
-/// Code, placeholders and names (KIP-848, Kafka 4.3.1) are exempt.
+/// Returns a diagnostic for each number written in digits in a lesson's text file. Such a number may contradict the
+/// running cluster, so it should be a `{placeholder}` instead. Digits in code, in placeholders and in names, such as
+/// KIP-848 or Kafka 4.3.1, are allowed.
 pub(crate) fn hard_coded_numbers(source: &Source<'_>) -> Vec<Diagnostic> {
     let mut found = Vec::new();
     for (number, line) in source.text.lines().enumerate() {

@@ -150,7 +150,8 @@ impl Client {
         Self::connect_to(&Endpoint { host: broker.host.clone(), port: broker.port as u16 })
     }
 
-    /// Sets the timeout for responses.
+    /// Returns this client with its socket's read timeout set to `within`. A later request fails if the broker sends
+    /// nothing for that long.
     pub fn with_timeout(self, within: Duration) -> Outcome<Self> {
         self.stream
             .set_read_timeout(Some(within))
@@ -200,7 +201,8 @@ impl Client {
         self.parse::<R>(version, &response)
     }
 
-    /// Sends a request and returns the frame of its response.
+    /// Sends `request` in API version `version`, and blocks until the response arrives. Returns the undecoded response,
+    /// without its size prefix.
     fn exchange<R: Request>(&mut self, version: i16, request: &R) -> Outcome<Bytes> {
         self.correlation_id += 1;
         let what = || format!("{} did not respond to {}", self.to, R::KEY.name());
@@ -294,7 +296,8 @@ impl AdminSender for &mut Client {
     }
 }
 
-/// Creates a topic.
+/// Creates `topic` on the cluster at `bootstrap` with a CreateTopics request. `configs` holds the topic's settings as
+/// (name, value) pairs.
 pub fn create_topic(
     bootstrap: &str,
     topic: &str,

@@ -25,7 +25,7 @@ const LATEST: i64 = -1;
 const FETCH_BY_NAME: i16 = 12;
 /// The `session_epoch` value that makes a Fetch request a full fetch without creating a fetch session (KIP-227).
 const NO_SESSION: i32 = -1;
-/// The number of records shown per replica.
+/// The maximum number of a replica's newest records that are kept for display on the web page.
 const TAIL: i64 = 64;
 const TAIL_BYTES: i32 = 64 << 10;
 /// The maximum number of replicas per broker whose newest records are fetched for display on the web page. For the
@@ -87,7 +87,9 @@ fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<
     Ok(ends)
 }
 
-/// Updates `views` with each replica's high watermark, log start offset and new records, using one Fetch request.
+/// Sends one Fetch request to the broker behind `client`, and updates each of its replicas in `views` with the high
+/// watermark, last stable offset, log start offset and new records. Replicas whose log end offset is unknown are
+/// skipped.
 fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     let mut topics: BTreeMap<String, Vec<FetchPartition>> = BTreeMap::new();
     for (number, view) in views.iter_mut().enumerate().filter(|(_, view)| view.log_end_offset >= 0) {
@@ -140,8 +142,9 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     Ok(())
 }
 
-/// Appends the records in `data` to `view.tail`, the replica's newest records, and keeps only the last `TAIL` of them.
-/// Then rebuilds `view.epochs`, the leader epochs and their start offsets, from the records that remain.
+/// Adds the records in `data`, one partition of a Fetch response, to the replica's displayed records (`view.tail`), and
+/// keeps only the newest `TAIL`. Then recomputes the displayed leader epochs (`view.epochs`) from those records. An
+/// epoch's start offset is -1 if it may lie before them.
 fn append_records(view: &mut ReplicaView, data: &PartitionData) {
     let next = view.tail.last().map_or(0, |record| record.offset + 1);
     for batch in batch::batches(&data.records.bytes()).flatten() {

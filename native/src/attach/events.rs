@@ -17,7 +17,9 @@ pub(super) struct EventInferrer {
 }
 
 impl EventInferrer {
-    /// Returns events for the changes from `before` to `after`.
+    /// Compares two successive polls of the cluster, and returns an event for each change found. Detects controller
+    /// elections, broker fencing and unfencing, created and deleted topics, leader and ISR changes, and members joining
+    /// or leaving a group.
     pub(super) fn of(&mut self, before: &ClusterView, after: &ClusterView) -> Vec<Event> {
         let mut kinds: Vec<(NodeId, EventKind)> = Vec::new();
         quorum(before, after, &mut kinds);

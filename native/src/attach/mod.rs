@@ -61,7 +61,8 @@ impl Attached {
         Ok((Self { bootstrap: bootstrap.into(), observer, inbox, view, events }, handle))
     }
 
-    /// Polls the cluster and handles requests until the last handle is dropped.
+    /// Polls the cluster for the connected browsers, and performs the actions that they request. Returns once every
+    /// `Handle` to this poller has been dropped.
     pub async fn run(self) -> Outcome {
         let Self { bootstrap, observer, mut inbox, view, events } = self;
         let (watchers, watched) = watch::channel(0);
@@ -138,7 +139,8 @@ fn perform(bootstrap: &str, action: Action) -> Outcome {
 const FAULTS: &str = "kafka-lab attach does not manage this cluster's processes; stop, kill or start them \
     on the hosts where they run";
 
-/// The page's features that are unavailable on an attached cluster, with the reasons.
+/// Returns the web page's features, such as rewinding or fault injection, that do not work on a cluster viewed with
+/// `kafka-lab attach`. Each comes with the reason to show to the user.
 fn unsupported_features() -> Vec<UnsupportedFeature> {
     let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
     vec![

@@ -32,8 +32,8 @@ use crate::{
 const RETRY_BACKOFF: Duration = Duration::from_secs(5);
 /// A broker that takes longer than this to respond is considered unresponsive.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
-/// A voter that has not fetched from the leader for this long is shown as down. The quorum's own limit is
-/// `controller.quorum.fetch.timeout.ms`, 2 s by default (KIP-595).
+/// The time by which a KRaft voter's last fetch may trail the newest voter's before it is shown as down. The quorum's
+/// own limit is `controller.quorum.fetch.timeout.ms`, 2 s by default (KIP-595).
 const VOTER_SILENT_MS: i64 = 5_000;
 /// The refresh interval for topic configs, which seldom change.
 const CONFIG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
@@ -58,7 +58,7 @@ struct ClusterDescription {
     metadata: MetadataResponse,
     /// The state of the KRaft quorum, or `None` if the cluster predates KRaft or DescribeQuorum fails.
     quorum: Option<ResponsePartitionData>,
-    /// Under ZooKeeper, the broker that is also the controller.
+    /// The ID of the broker that acts as the controller in a ZooKeeper-based cluster. `None` for a KRaft cluster.
     zookeeper_controller: Option<NodeId>,
 }
 
@@ -290,10 +290,11 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds the KRaft controllers, the voters in `quorum`, to `nodes`. The quorum leader also gets `active`, the broker and
-/// partition metadata that the active controller holds.
+/// Adds a controller view to `nodes` for each KRaft voter in `quorum`, a DescribeQuorum result. `active` holds the
+/// cluster's broker and partition metadata, and is attached to the view of the quorum leader.
 ///
-/// If `quorum` is `None`, the controllers are unknown, and node 0 gets `active` as a placeholder controller.
+/// If `quorum` is `None`, the controllers are unknown. Node 0 is then shown as a placeholder controller with that
+/// metadata.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,

@@ -146,7 +146,8 @@ fn alter(bootstrap: &str, resource: &Resource, changes: Vec<(String, Option<Stri
     Ok(())
 }
 
-/// Returns the name of a config source code (KIP-226).
+/// Returns a label, such as `topic` or `default`, for where a config value was set. `code` is the `config_source` field
+/// of a DescribeConfigs response (KIP-226).
 fn source(code: i8) -> &'static str {
     match code {
         1 => "topic",
