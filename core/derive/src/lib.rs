@@ -32,7 +32,8 @@ struct Versions {
 }
 
 impl Versions {
-    /// Parses Kafka's notation: `"none"`, `"3"`, `"3+"`, `"0-12"`.
+    /// Parses a version range in the notation of Kafka's message schemas: `"none"`, one version (`"3"`), an open range
+    /// (`"3+"`) or an inclusive range (`"0-12"`).
     fn parse(text: &LitStr) -> Result<Self> {
         let value = text.value();
         let number = |digits: &str| digits.parse::<i16>().map_err(|_| Error::new(text.span(), "not a version range"));
@@ -270,9 +271,9 @@ impl FieldAttributes {
         }
     }
 
-    /// Generates the expression for this field's `Format`: the message version, and whether the flexible encoding is
-    /// used. A field inherits the format of its struct, unless its own `flexible` attribute restricts the flexible
-    /// encoding to certain versions.
+    /// Generates the expression that gives this field's `Format`, which holds the message version and whether the
+    /// flexible encoding applies. It is the enclosing struct's format, unless the field's own `flexible` attribute
+    /// limits that encoding to certain versions.
     fn format(&self) -> TokenStream {
         match self.flexible {
             None => quote!(format),
@@ -325,8 +326,8 @@ impl FieldAttributes {
         }
     }
 
-    /// Generates a boolean expression that is true if, in `format.version`, this field is present as a regular field
-    /// rather than a tagged one.
+    /// Generates the condition under which this field is encoded as a regular, untagged field. The generated expression
+    /// tests the variable `format.version`.
     fn plain(&self) -> TokenStream {
         let (versions, tagged) = (self.versions.contains(), self.tagged.contains());
         match self.tag {

@@ -45,7 +45,7 @@ pub struct Acl {
 pub enum Resource<'a> {
     Cluster,
     Topic(&'a str),
-    /// An unspecified topic, to check whether the principal has access to at least one topic
+    /// Any topic. An authorization check on it succeeds if the principal has access to at least one topic
     /// (`Authorizer.authorizeByResourceType`).
     SomeTopic,
     Group(&'a str),
@@ -92,7 +92,7 @@ impl Resource<'_> {
 /// everything is allowed.
 ///
 /// # Panics
-/// If `api` does not apply to this type of resource.
+/// Panics if `api` has no authorization check for this type of resource, such as Produce for a group.
 pub fn may(acls: Option<&[Acl]>, principal: &str, api: ApiKey, resource: Resource<'_>) -> bool {
     let operation = operation(api, resource).unwrap_or_else(|| panic!("{api:?} does not apply to {resource:?}"));
     is_allowed(acls, principal, operation, resource)
@@ -105,14 +105,16 @@ pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Re
     allowed.fold(0, |bits, &operation| bits | 1 << operation as i8)
 }
 
-/// Whether an ACL grants `principal` access to this type of resource, or `acls` is `None` (`Authorizer.authorize`). The
-/// operation is ignored for now; this is the extension point for a real authorizer.
+/// Whether `principal` may access `resource` (`Authorizer.authorize`). True if `acls` has an entry for that principal
+/// and resource type, or if it is `None`, which means there is no authorizer. `_operation` is ignored, because each ACL
+/// here allows all operations.
 pub fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))
 }
 
-/// Returns the operation that `api` requires on this type of resource, or `None` if it does not apply.
+/// Returns the ACL operation that a principal needs on `resource` to call `api`, such as `Write` on a topic for
+/// Produce. Returns `None` if the API does not check this type of resource.
 #[expect(clippy::too_many_lines, reason = "one flat table of resources and APIs")]
 pub fn operation(api: ApiKey, resource: Resource<'_>) -> Option<Operation> {
     use ApiKey as Api;
@@ -214,7 +216,7 @@ mod tests {
     use super::*;
 
     /// The APIs that Kafka serves without an ACL check. For example, the SASL APIs run before the client is
-    /// authenticated, and access to a delegation token depends on its owner.
+    /// authenticated, and the delegation token APIs check the token's owner instead.
     const FREE: &[ApiKey] = &[
         ApiKey::ApiVersions,
         ApiKey::SaslHandshake,

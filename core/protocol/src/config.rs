@@ -41,8 +41,8 @@ pub struct NodeConfig {
     pub directory_id: Uuid,
     /// The incarnation ID (KIP-631), generated at each process start from the seed or the system's randomness.
     pub incarnation_id: Uuid,
-    /// The single `log.dirs` entry: the absolute path that the node's file paths are relative to. Used only for
-    /// display.
+    /// The absolute path of the node's only log directory (`log.dirs`). It is used only for display; the node opens its
+    /// files by paths relative to it.
     pub log_dir: String,
     /// Seed of all randomness inside the node.
     pub seed: u64,
@@ -54,7 +54,8 @@ pub struct NodeConfig {
     pub advertised_listeners: Vec<AdvertisedListener>,
     pub inter_broker_listener_name: String,
     pub voters: Vec<Voter>,
-    /// The node's properties file, verbatim, for reporting its static configuration.
+    /// The keys and values of the node's properties file, exactly as written. They are kept so that the node can report
+    /// its static configuration.
     pub properties: BTreeMap<String, String>,
     /// The ACLs. `None` means there is no authorizer (`authorizer.class.name`) and everything is allowed.
     pub acls: Option<Vec<Acl>>,

@@ -13,12 +13,12 @@ pub(super) struct General<'a> {
     /// For each topic, the IDs of the members that subscribe to it.
     takers: BTreeMap<&'a str, Vec<&'a str>>,
     wanted: BTreeMap<&'a str, Vec<&'a str>>,
-    /// The partitions assigned so far, by member ID. Members whose partitions cannot change are removed temporarily
-    /// during balancing.
+    /// The assignment being built: each member's partitions, by member ID. During balancing it omits the members that
+    /// can neither gain nor lose a partition.
     current: BTreeMap<&'a str, Vec<TopicPartition>>,
     owner: BTreeMap<TopicPartition, &'a str>,
-    /// For each partition that a member reports from an outdated generation, the ID of that member. When balancing
-    /// moves the partition, this earlier owner is preferred.
+    /// The member ID of each partition's former owner: a member that still reports the partition, but from an older
+    /// generation. If balancing has to move a partition, it prefers to move it back to that member.
     previous: BTreeMap<TopicPartition, &'a str>,
     moves: Moves<'a>,
 }
@@ -60,7 +60,7 @@ impl<'a> General<'a> {
         general.current.into_iter().map(|(id, partitions)| (id.to_owned(), partitions)).collect()
     }
 
-    /// Returns all partitions, starting with the topics that have the fewest potential consumers.
+    /// Returns all partitions in the order in which they are assigned: topics with the fewest subscribers come first.
     fn all_partitions(&self) -> Vec<TopicPartition> {
         let mut topics: Vec<(&str, usize)> = self.takers.iter().map(|(t, takers)| (*t, takers.len())).collect();
         topics.sort_by_key(|&(topic, takers)| (takers, topic));
@@ -165,9 +165,9 @@ impl<'a> General<'a> {
         }
     }
 
-    /// Moves one partition of the topic of `partition` to the member `to`, normally `partition` itself. If an earlier
-    /// move took another partition of that topic in the opposite direction, that move is undone instead. The balance is
-    /// the same, and fewer partitions change owner.
+    /// Moves `partition` from its current owner to the member whose ID is `to`. If another partition of the same topic
+    /// was moved the opposite way earlier, moves that one back instead. This gives the same balance with fewer changes
+    /// of owner.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
         let partition = self.moves.actual_partition_to_move(partition, from, to);
@@ -189,9 +189,9 @@ fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     pairs.sum()
 }
 
-/// Returns the member ID of each partition's earlier owner (`prepopulateCurrentAssignments`). Only members whose
-/// generation is older than the newest in the group count as earlier owners. If several of them report the same
-/// partition, the one with the highest generation wins.
+/// Maps partitions to the member ID of their former owner (`prepopulateCurrentAssignments`). A former owner reports the
+/// partition as owned, but from a generation older than the newest among `members`. If a partition has several, the one
+/// with the highest generation is chosen.
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
@@ -240,8 +240,9 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// Returns the hash bucket, from 0 to 15, that `partition` would have in a Java `HashSet`. Kafka picks the first
-/// element of such a set, so choosing the candidate with the lowest bucket gives the same assignment.
+/// Returns the bucket, from 0 to 15, that `partition` would occupy in a default-sized Java `HashSet`. Kafka chooses
+/// which partition to move back by taking the first element of such a set. Choosing the lowest bucket here gives the
+/// same result.
 fn bucket(partition: &TopicPartition) -> u32 {
     let hash = 31_i32.wrapping_mul(31_i32.wrapping_add(partition.partition)).wrapping_add(java_hash(&partition.topic));
     let hash = hash as u32;

@@ -49,7 +49,8 @@ pub struct Member {
 impl Assignor {
     pub const ALL: [Self; 4] = [Self::Range, Self::RoundRobin, Self::Sticky, Self::CooperativeSticky];
 
-    /// The protocol name by which members select this assignor.
+    /// Returns the assignor's name in the `protocols` list of a JoinGroup request, such as `range` or
+    /// `cooperative-sticky`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Range => "range",
@@ -68,7 +69,8 @@ impl Assignor {
         matches!(self, Self::CooperativeSticky)
     }
 
-    /// Assigns the partitions of `topics` (name to partition count) to `members`. Unknown topics are skipped.
+    /// Runs this assignor, and returns the partitions of each of `members`. `topics` maps each topic name to its
+    /// partition count. Subscriptions to topics that are not in it are ignored.
     pub fn assign(self, topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
         match self {
             Self::Range => range::assign(topics, members),
@@ -78,8 +80,9 @@ impl Assignor {
         }
     }
 
-    /// Builds the subscription that a member sends in JoinGroup for this assignor. It lists the subscribed `topics` and
-    /// the partitions `owned` since `generation`.
+    /// Builds the subscription that a member sends in JoinGroup for this assignor. `topics` are the subscribed topics,
+    /// `owned` is the member's current or previous assignment, and `generation` is the group generation of that
+    /// assignment.
     pub fn subscription(
         self,
         topics: &[String],

@@ -10,7 +10,7 @@ use lab_common::{bug, hash::java_hash, id::TopicPartition};
 
 use super::{Assignment, Member, empty_assignment, general::General};
 
-/// The generation of a member that reports none.
+/// The placeholder generation for a member whose subscription does not report one.
 const NO_GENERATION: i32 = -1;
 
 struct Computed {
@@ -50,19 +50,20 @@ fn compute(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> C
     }
 }
 
-/// The partitions that each member owns, after resolving conflicting claims (`allSubscriptionsEqual`).
+/// The current owners of partitions, derived from the partitions that members report as owned in their subscriptions.
+/// Conflicting reports are already resolved (`AbstractStickyAssignor.allSubscriptionsEqual`).
 #[derive(Default)]
 struct Claims {
     owned: BTreeMap<String, Vec<TopicPartition>>,
-    /// Partitions claimed by two members of the same generation. Both claims are invalid.
+    /// The partitions that two members report as owned in the same generation. Neither member counts as the owner.
     disputed: BTreeSet<TopicPartition>,
 }
 
 impl Claims {
-    /// Determines each partition's owner from the partitions that `members` report as owned. If two members report the
-    /// same partition, the one with the newer generation wins. `eager` selects the non-cooperative `StickyAssignor`, in
-    /// which the member processed later wins instead. That matches Java, which reads the earlier member's generation
-    /// from an unset field.
+    /// Works out each partition's owner from the partitions that `members` report as owned. If two members report the
+    /// same partition, the newer generation wins, and a tie leaves it without an owner. Set `eager` for the
+    /// non-cooperative `StickyAssignor`. As in Java, that assignor treats the first member's generation as unknown, so
+    /// the second wins if it reports a generation.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
@@ -100,13 +101,14 @@ impl Claims {
     }
 }
 
-/// Builds a sticky assignment for members with identical subscriptions (`ConstrainedAssignmentBuilder`). Every member
-/// gets the partition count divided by the member count, rounded down, and some get one more.
+/// The builder of a sticky assignment for members that all subscribe to the same topics
+/// (`ConstrainedAssignmentBuilder`). It spreads the partitions evenly, so that the members' counts differ by at most
+/// one.
 struct Constrained {
     min_quota: usize,
     max_quota: usize,
-    /// The number of members that must get one partition more than `min_quota`: the remainder of the partition count
-    /// divided by the member count.
+    /// The number of members that get `min_quota + 1` partitions rather than `min_quota`. It equals the partition count
+    /// modulo the member count.
     over_min_expected: usize,
     over_min: usize,
     assignment: Assignment,

@@ -18,9 +18,9 @@ impl Field {
         (self.get)(config)
     }
 
-    /// Parses `value`, which must already be validated, and stores it in this key's field of `config`. A negative
-    /// number in a `u64` field, such as Kafka's -1 for "never", is stored as `i64::MAX`. A smaller integer field is
-    /// left unchanged if the number does not fit.
+    /// Parses `value` and stores it in the field of `config` that belongs to this key. `value` must already be
+    /// validated. A `u64` field stores a negative number, such as Kafka's -1 for "never", as `i64::MAX`. A narrower
+    /// integer field keeps its old value if the number does not fit.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
@@ -53,8 +53,8 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "unclean.leader.election.enable",
 ];
 
-/// The broker config keys that determine a node's ID, addresses, roles and directories. They are read together, and
-/// only at startup.
+/// The implemented broker config keys that set a node's ID, addresses, roles and directories. They are parsed as a
+/// group when the node starts, and cannot take effect later.
 pub const NODE_ACTED_ON: &[&str] = &[
     "advertised.listeners",
     "broker.id",
@@ -75,16 +75,15 @@ pub const NODE_ACTED_ON: &[&str] = &[
 pub(crate) const CONNECTION_LIMITS: &[&str] =
     &["max.connection.creation.rate", "max.connections", "max.connections.per.ip", "max.connections.per.ip.overrides"];
 
-/// The broker config keys that can also be set for a single listener, with the prefix `listener.name.NAME.`.
+/// The broker config keys for which Kafka Lab implements a per-listener override, written as `listener.name.NAME.KEY`.
 pub const LISTENER_ACTED_ON: &[&str] = &["max.connection.creation.rate", "max.connections"];
 
 pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// Parses a validated config value as the integer type `T`. If the number does not fit in `T`, returns `i64::MAX` when
-/// `T` can hold that, and the fallback `otherwise` when it cannot. Thus Kafka's -1 for "never" becomes `i64::MAX` in a
-/// `u64`.
+/// Parses a validated config value as the integer type `T`. Returns `i64::MAX` for a negative number if `T` is `u64`,
+/// because Kafka uses -1 for "never". Returns the fallback `otherwise` if the number does not fit a narrower type.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
     // A negative time means "never".
@@ -203,8 +202,9 @@ pub static FIELDS: &[Field] = fields! {
 };
 
 impl NodeConfig {
-    /// Returns the value that the node's properties file sets for a key, or `None` if the file does not set it. A
-    /// simulated node has no file, so any field that differs from Kafka's default counts as set.
+    /// Returns the static value of the config key `name`, or `None` if it has none. The static value is the one in the
+    /// node's properties file. A simulated node has no file, so a field that differs from Kafka's default also counts
+    /// as set.
     pub fn static_value(&self, name: &str) -> Option<String> {
         if let Some(value) = self.properties.get(name) {
             return Some(value.clone());
@@ -227,7 +227,8 @@ impl NodeConfig {
         }
     }
 
-    /// Returns every key and value that the node's properties file sets.
+    /// Returns the node's static configuration as (key, value) pairs, sorted by key. It includes every key for which
+    /// `static_value` returns a value.
     pub fn static_values(&self) -> impl Iterator<Item = (String, String)> {
         let others = ["node.id", "broker.id", "controller.quorum.voters", "advertised.listeners"].into_iter();
         let names = FIELDS.iter().map(|field| field.name).chain(others).map(str::to_owned);
@@ -238,9 +239,9 @@ impl NodeConfig {
     }
 }
 
-/// Returns Kafka's default value for the broker key `name`, as text. Some keys, such as `log.retention.ms`, have no
-/// default of their own and use that of the corresponding topic key. Returns an empty string if neither has a default.
-/// Panics if `name` is not a broker key.
+/// Returns Kafka's default value for the broker key `name`, as text. If the key has none, as with `log.retention.ms`,
+/// returns the default of the matching topic key (`retention.ms`), or else an empty string. Panics if `name` is not a
+/// broker key.
 pub fn default_of_field(name: &str) -> String {
     let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {

@@ -18,7 +18,7 @@ pub enum Scope {
     ClientMetrics,
 }
 
-/// The type of a value, with the codes used by `DescribeConfigs`.
+/// The data type of a config value. Each discriminant is the type's code in a `DescribeConfigs` response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum Kind {
@@ -52,7 +52,8 @@ impl Kind {
         }
     }
 
-    /// Whether values must be hidden. An unknown key may hold a secret (Kafka: `KafkaConfig.maybeSensitive`).
+    /// Whether config values of this type must be hidden from clients. True for passwords, and for unknown keys because
+    /// they may hold a secret (Kafka: `KafkaConfig.maybeSensitive`).
     pub const fn is_sensitive(self) -> bool {
         matches!(self, Self::Unknown | Self::Password)
     }
@@ -71,12 +72,12 @@ pub enum Update {
     PerListener,
 }
 
-/// A fallback key, which supplies the value when the main key is not set.
+/// A broker config key that can supply the value of another key, as `log.retention.hours` does for `log.retention.ms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Synonym {
     pub name: &'static str,
-    /// The factor by which the synonym's value is multiplied to get the main key's unit, such as 3,600,000 from hours
-    /// to milliseconds.
+    /// The multiplier that converts this synonym's value to the unit of the key that it supplies, such as 3,600,000
+    /// from hours to milliseconds.
     pub times: i64,
 }
 
@@ -93,8 +94,8 @@ pub struct ConfigKey {
     pub update: Update,
     /// Whether Kafka hides the key from its documentation and listings.
     pub internal: bool,
-    /// The broker keys that can supply this key's value, in order of precedence. A broker key's list includes the key
-    /// itself.
+    /// The broker keys that can supply this key's value, highest precedence first. For a topic key these are its
+    /// broker-level defaults. For a broker key with synonyms, the list includes the key itself.
     pub synonyms: Vec<Synonym>,
     /// Kafka Lab's one-sentence description of the key.
     pub documentation: &'static str,
@@ -147,12 +148,14 @@ pub fn key(scope: Scope, name: &str) -> Option<&'static ConfigKey> {
     keys.binary_search_by(|key| key.name.cmp(name)).ok().map(|at| &keys[at])
 }
 
-/// Looks up a broker key, including the replication quotas.
+/// Returns the definition of the broker config key `name`, or `None` if Kafka has no such key. The replication quota
+/// keys count as broker keys here.
 pub fn broker_key(name: &str) -> Option<&'static ConfigKey> {
     key(Scope::Broker, name).or_else(|| key(Scope::Quota, name))
 }
 
-/// Strips the `listener.name.NAME.` prefix, or returns `None` if there is none (Kafka:
+/// Returns the plain config key inside a per-listener key: `listener.name.internal.max.connections` gives
+/// `max.connections`. Returns `None` if `name` has no listener prefix (Kafka:
 /// `DynamicBrokerConfig.LISTENER_CONFIG_REGEX`).
 pub fn listener_key(name: &str) -> Option<&str> {
     let rest = name.strip_prefix("listener.name.")?;
@@ -172,7 +175,8 @@ pub fn broker_synonyms(name: &str) -> Vec<&str> {
     }
 }
 
-/// The keys that may be prefixed with a SASL mechanism (Kafka: `DynamicBrokerConfig.LISTENER_MECHANISM_CONFIGS`).
+/// The config keys that can be set per listener and SASL mechanism, as `listener.name.LISTENER.MECHANISM.KEY` (Kafka:
+/// `DynamicBrokerConfig.LISTENER_MECHANISM_CONFIGS`).
 const MECHANISM_KEYS: [&str; 5] = [
     "sasl.jaas.config",
     "sasl.login.callback.handler.class",
@@ -192,10 +196,11 @@ fn table() -> &'static [Vec<ConfigKey>; 5] {
     TABLE.get_or_init(|| read(include_str!("keys.txt"), include_str!("docs.txt")))
 }
 
-/// Parses the contents of `keys.txt` and `docs.txt` into one list of config keys per `Scope`, each sorted by name.
+/// Builds the table of config keys from `keys`, the text of `keys.txt` with their definitions, and `docs`, the text of
+/// `docs.txt` with their descriptions. Returns one list per `Scope`, each sorted by name.
 ///
 /// # Panics
-/// If either is malformed.
+/// Panics if either text is malformed.
 fn read(keys: &'static str, docs: &'static str) -> [Vec<ConfigKey>; 5] {
     let rows = |text: &'static str| text.lines().filter(|line| !line.starts_with('#'));
     let mut sentences: Vec<(&str, &str)> = rows(docs).map(|row| row.split_once(" | ").expect("name | text")).collect();
