@@ -16,8 +16,8 @@ pub enum Limit {
         words: &'static str,
         any_case: bool,
     },
-    /// A list whose items must be among the comma-separated `words`, or may be anything if `words` is `None`. `empty`
-    /// says whether an empty list is allowed.
+    /// A constraint on a list value. `words` holds the allowed items, separated by commas, or is `None` if any
+    /// non-empty item is allowed. `empty` is true if the list may have no items.
     List {
         words: Option<&'static str>,
         empty: bool,
@@ -33,8 +33,8 @@ pub enum Limit {
 }
 
 impl Limit {
-    /// Parses the constraint column of `keys.txt`, such as `0..1` or `one of a,b`. Unrecognized text means no
-    /// constraint.
+    /// Parses a constraint as written in `keys.txt`, the generated table of Kafka's config keys. For example, `0..1` is
+    /// a numeric range and `one of a,b` is a set of allowed words. Returns `Any` for unrecognized text.
     pub(super) fn parse(text: &'static str) -> Self {
         let list = |text: &'static str, empty| Self::List { words: text.strip_prefix(" of "), empty };
         if let Some(words) = text.strip_prefix("one of ") {
@@ -63,7 +63,8 @@ impl Limit {
     }
 }
 
-/// Whether `name` is an accepted class name. Only classes that Kafka itself uses as a config default are accepted.
+/// Whether `name` is a valid value for a config key of type CLASS. Java classes cannot be loaded here, so only Kafka's
+/// own classes that are the default of some broker key are accepted.
 fn is_class(name: &str) -> bool {
     name.starts_with("org.apache.kafka.")
         && table::keys(Scope::Broker).iter().any(|key| key.kind == Kind::Class && key.default == Some(name))
@@ -267,7 +268,8 @@ fn range(kind: Kind) -> (&'static str, &'static str) {
     }
 }
 
-/// Parses like Java's `Long.parseLong`: an optional sign, then digits of any script.
+/// Parses an integer as Java's `Long.parseLong` does: an optional sign, then decimal digits, which need not be ASCII.
+/// Returns `None` if the text is invalid or out of range.
 pub fn integer(text: &str) -> Option<i64> {
     text.chars().map(ascii_digit).collect::<String>().parse().ok()
 }
@@ -283,15 +285,16 @@ fn ascii_digit(c: char) -> char {
     digit.and_then(|digit| char::from_digit(digit, 10)).unwrap_or(c)
 }
 
-/// The code point of the digit zero in each Unicode digit block of the Basic Multilingual Plane. The other nine digits
-/// follow it.
+/// The code points of the digit zero in the scripts of Unicode's Basic Multilingual Plane, such as ASCII and
+/// Arabic-Indic. In each script, the digits 1 to 9 directly follow the zero.
 const ZEROS: [u32; 37] = [
     0x0030, 0x0660, 0x06f0, 0x07c0, 0x0966, 0x09e6, 0x0a66, 0x0ae6, 0x0b66, 0x0be6, 0x0c66, 0x0ce6, 0x0d66, 0x0de6,
     0x0e50, 0x0ed0, 0x0f20, 0x1040, 0x1090, 0x17e0, 0x1810, 0x1946, 0x19d0, 0x1a80, 0x1a90, 0x1b50, 0x1bb0, 0x1c40,
     0x1c50, 0xa620, 0xa8d0, 0xa900, 0xa9d0, 0xa9f0, 0xaa50, 0xabf0, 0xff10,
 ];
 
-/// Compares like Java's `String.equalsIgnoreCase` against an ASCII word. In Java the long s (U+017F) also matches `s`.
+/// Whether `text` equals the ASCII string `word`, ignoring case like Java's `String.equalsIgnoreCase`. As in Java, the
+/// Latin letter long s (U+017F) counts as `s`.
 fn equals_ignore_case(text: &str, word: &str) -> bool {
     text.replace('\u{17f}', "s").eq_ignore_ascii_case(word)
 }
@@ -335,7 +338,8 @@ fn is_offset_reset(text: &str) -> bool {
     ["earliest", "latest"].contains(&text) || text.strip_prefix("by_duration:").is_some_and(is_duration)
 }
 
-/// Whether Java's `Duration.parse` accepts the text, and the duration is not negative.
+/// Whether `text` is a non-negative ISO 8601 duration, such as `PT1H30M`, in the syntax that Java's `Duration.parse`
+/// accepts.
 fn is_duration(text: &str) -> bool {
     let upper = text.to_ascii_uppercase();
     let (sign, rest) = match upper.strip_prefix('-') {

@@ -21,7 +21,7 @@ use crate::wire::error::ErrorCode;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FrameKind {
     Request,
-    /// The response to a request of this API and version.
+    /// A response frame. A response does not contain its API key or version, so these fields give those of the request.
     Response {
         api_key: ApiKey,
         api_version: i16,
@@ -45,16 +45,17 @@ const MAX_NOTES: usize = 20_000;
 /// The maximum displayed length of a string or byte field.
 const MAX_CHARS: usize = 120;
 
-/// Decodes a request or response frame into one `Note` per field, including the header, with each field's byte range
-/// and value. `what` says which kind of frame it is. Undecodable bytes become one final note that gives the reason.
+/// Decodes a frame for display, and returns one `Note` for each field of its header and body. The parameter `what` says
+/// whether the frame is a request or a response. If decoding fails, a final note covers the remaining bytes and gives
+/// the reason.
 pub fn annotate(frame: &Bytes, what: FrameKind) -> Vec<Note> {
     let mut walk = Walk::new(frame);
     let result = walk.frame(what);
     walk.finish(result)
 }
 
-/// Decodes `bytes` as a message without a header, such as the value of a metadata or control record, and returns one
-/// `Note` per field.
+/// Decodes `bytes` as the given `version` of the message that `schema` describes, and returns one `Note` per field. The
+/// bytes have no request or response header, as in the value of a metadata or control record.
 pub fn annotate_message(schema: &'static Schema, version: i16, bytes: &Bytes) -> Vec<Note> {
     let mut walk = Walk::new(bytes);
     let result = walk.message(schema, version);
@@ -73,7 +74,8 @@ pub fn annotate_batches(bytes: &Bytes, metadata: bool) -> Vec<Note> {
 /// The reason why annotating a frame stopped before its end.
 enum Stop {
     Unreadable(DecodeError),
-    /// No schema is known for the remaining bytes.
+    /// The remaining bytes cannot be decoded, because their API key, version or record type is unknown. The string says
+    /// which.
     Unknown(String),
     Enough,
 }
@@ -122,8 +124,8 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// Runs the closure `walk` with `step`, a field name or array index, appended to the current field path. On an
-    /// error the path keeps `step`, to show where decoding stopped.
+    /// Calls the closure `walk` with the current field path extended by `step`, which is a field name or an array index
+    /// such as `[0]`. Restores the path on success. On an error, leaves it extended to show where decoding stopped.
     fn within(&mut self, step: &str, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<(), Stop> {
         let before = self.path.len();
         if !self.path.is_empty() && !step.starts_with('[') {
@@ -355,8 +357,8 @@ impl<'a> Walk<'a> {
         self.within("records", |walk| walk.blob(end.saturating_sub(walk.reader.position()), "left over"))
     }
 
-    /// Annotates the next record of a batch that ends at frame position `end`. If the record is malformed, the rest of
-    /// the batch is annotated as opaque bytes.
+    /// Annotates the next record of a batch. `header` is the batch's header, and `end` is the byte position in the
+    /// frame at which the batch ends. If the record is malformed, annotates the rest of the batch as one opaque field.
     fn record(&mut self, header: &BatchHeader, end: usize) -> Result<(), Stop> {
         let mut body = self.reader.clone();
         let len = body.varint().ok().and_then(|len| usize::try_from(len).ok());
@@ -369,8 +371,9 @@ impl<'a> Walk<'a> {
         self.blob(end - self.reader.position(), "malformed record")
     }
 
-    /// Tries to annotate the bytes up to frame position `end` with the closure `walk`. Returns `true` if it consumed
-    /// exactly those bytes. Otherwise undoes its reads and annotations, and returns `false`.
+    /// Runs the closure `walk`, and keeps its annotations only if it succeeds and stops exactly at the byte position
+    /// `end`. Returns whether they were kept; if not, the reader is rewound. Fails only if the limit on annotations is
+    /// reached.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -426,8 +429,9 @@ impl<'a> Walk<'a> {
         self.within(name, |walk| walk.note(from, "bytes", value))
     }
 
-    /// Annotates a record's key. If `control` is set, the record is in a control batch and its key is a version and a
-    /// control record type. Returns the schema of the record's value if that type has one, and otherwise `None`.
+    /// Annotates a record's key. Set `control` for a record in a control batch, whose key holds a version and a control
+    /// record type. Returns the schema with which to decode the record's value, or `None` unless it is a control record
+    /// of a type with a known schema.
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {
@@ -443,8 +447,9 @@ impl<'a> Walk<'a> {
         Ok(schema.flatten())
     }
 
-    /// Annotates the value of a record that ends at frame position `end`. The value is decoded field by field if it is
-    /// a metadata record, or a control record whose schema is given in `control`. Otherwise it is shown as bytes.
+    /// Annotates a record's value. `end` is the byte position in the frame at which the record ends, and `control` is
+    /// the value's schema if it is a control record. The values of such records and of `__cluster_metadata` records are
+    /// decoded field by field. Other values are shown as bytes.
     fn record_value(&mut self, control: Option<&'static Schema>, end: usize) -> Result<(), Stop> {
         let mut ahead = self.reader.clone();
         let len = usize::try_from(ahead.varint()?).ok();
@@ -486,8 +491,8 @@ impl<'a> Walk<'a> {
 }
 
 impl Kind {
-    /// Returns the type's name in Kafka's protocol guide. `flexible` selects the compact variant, such as `compact
-    /// string`, that flexible versions use.
+    /// Returns this type's name for display, such as `int32` or `string`. Set `flexible` in a flexible message version,
+    /// where variable-length types have names such as `compact string`.
     fn name(&self, flexible: bool) -> &'static str {
         match self {
             Self::Bool => "boolean",
@@ -512,7 +517,8 @@ impl Kind {
     }
 }
 
-/// Formats a number for display. For fields such as `error_code`, adds the name of the value.
+/// Formats the integer `value` of the protocol field named `field`. For a field with known codes, adds the code's
+/// meaning: an `error_code` of 6 becomes `NOT_LEADER_OR_FOLLOWER (6)`.
 fn number(field: &str, value: i64) -> String {
     let code = i16::try_from(value).unwrap_or(i16::MIN);
     let meaning = match field {

@@ -25,8 +25,8 @@ macro_rules! apis {
     };
     ($($name:ident = $code:literal, $($flexible:ident)+ $($from:literal)?
         $(=> $module:ident::{$request:ident, $response:ident})?;)*) => {
-        /// All API keys of Kafka 4.3.1, under Kafka's names. [`ApiKey::versions`] shows which ones this project
-        /// supports.
+        /// The key that identifies each API of Kafka 4.3.1, such as Produce or Fetch. Not all are implemented here:
+        /// [`ApiKey::versions`] returns `None` for those that are not.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[repr(i16)]
         pub enum ApiKey {
@@ -50,7 +50,8 @@ macro_rules! apis {
                 }
             }
 
-            /// First version with compact lengths and tagged fields (KIP-482).
+            /// Returns this API's first flexible version, which uses compact lengths and tagged fields (KIP-482).
+            /// Returns `i16::MAX` if it has none.
             const fn flexible_from(self) -> i16 {
                 match self {
                     $(Self::$name => apis!(@flexible $($flexible)+ $($from)?),)*
@@ -72,8 +73,8 @@ macro_rules! apis {
         }
 
         impl ApiKey {
-            /// Checks that `body` decodes as a request of this version, so that a malformed one is caught before it is
-            /// forwarded.
+            /// Checks that `body` decodes as this API's request in the given `version`, so that a malformed request is
+            /// caught before it is forwarded. Always succeeds for an API that is not implemented.
             pub fn check_request(self, version: i16, body: &Bytes) -> Result<(), DecodeError> {
                 match self {
                     $(Self::$name => apis!(@check version body $($module $request)?),)*
@@ -191,7 +192,8 @@ impl ApiKey {
         self as i16
     }
 
-    /// Returns the versions that can be encoded and decoded, or `None` for an API that this project does not implement.
+    /// Returns the versions of this API that this crate can encode and decode, or `None` if it does not implement the
+    /// API.
     pub fn versions(self) -> Option<RangeInclusive<i16>> {
         self.request_schema().map(|schema| schema.versions.from..=schema.versions.to)
     }
@@ -213,9 +215,9 @@ impl ApiKey {
         })
     }
 
-    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. This equals
-    /// `advertised`, except for the two telemetry APIs (KIP-714). A broker accepts those but, like a Kafka broker that
-    /// collects no client metrics, does not advertise them.
+    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. The result is
+    /// that of `advertised`, with one exception: brokers accept GetTelemetrySubscriptions and PushTelemetry (KIP-714)
+    /// without advertising them. So does a Kafka broker that collects no client metrics.
     pub fn served(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         match (self, listener) {
             (Self::GetTelemetrySubscriptions | Self::PushTelemetry, Listener::Broker) => self.versions(),
@@ -233,8 +235,9 @@ impl ApiKey {
         if version >= self.flexible_from() { 2 } else { 1 }
     }
 
-    /// Returns the response header version for this API version: 1 if it is flexible, and otherwise 0. ApiVersions
-    /// always uses 0, because a request in a version unknown to the broker gets a version 0 response (KIP-511).
+    /// Returns the response header version for the given `version` of this API: 1 if that version is flexible, and
+    /// otherwise 0. ApiVersions always uses header version 0, so that a client can parse the response before it knows
+    /// which versions the broker supports (KIP-511).
     pub const fn response_header_version(self, version: i16) -> i16 {
         match self {
             Self::ApiVersions => 0,
@@ -391,8 +394,8 @@ mod tests {
         assert_eq!(ApiKey::all_advertised(Listener::Controller).count(), CONTROLLER_APIS.len());
     }
 
-    /// The APIs that Apache Kafka advertises and Kafka Lab does not. Most belong to the newer group types or to
-    /// multiple log directories. The `fidelity` module documents these differences.
+    /// The APIs that Apache Kafka advertises and Kafka Lab does not. Most belong to share groups, streams groups or the
+    /// new consumer group protocol. The `fidelity` module documents these differences.
     #[rustfmt::skip]
     const MISSING: &[ApiKey] = &[
         ApiKey::ConsumerGroupHeartbeat, ApiKey::ConsumerGroupDescribe,

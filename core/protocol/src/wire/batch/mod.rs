@@ -51,8 +51,8 @@ pub enum BatchError {
     Decompress { codec: &'static str, why: String },
     #[error("the records unfold to more than {limit} bytes")]
     TooLarge { limit: usize },
-    /// A record's length prefix is invalid, because its varint does not end within five bytes. Kafka has no specific
-    /// error code for this.
+    /// The varint that holds a record's length is longer than the maximum of five bytes. Kafka has no specific error
+    /// code for this.
     #[error("a record's length does not end")]
     EndlessLength,
     #[error("malformed record: {0}")]
@@ -79,7 +79,8 @@ impl Batch {
         Ok(Self { header, bytes: bytes.slice(..need) })
     }
 
-    /// Compares the stored CRC-32C with the bytes it covers.
+    /// Verifies the batch's CRC-32C. Returns `BatchError::Crc` if the checksum in the header differs from the one
+    /// computed from the bytes.
     pub fn check_crc(&self) -> Result<(), BatchError> {
         self.header.check_crc(&self.bytes)
     }
