@@ -16,8 +16,10 @@ use crate::driver::TappedFrame;
 
 /// The length of a latency window. Percentiles cover the current window and the previous one.
 const WINDOW: Duration = Duration::from_secs(30);
-/// The maximum number of tracked connections with pending requests. The driver bounds the requests per connection.
+/// The maximum number of tracked connections with pending requests.
 const MAX_CONNS: usize = 20_000;
+/// The maximum number of tracked requests per connection. A producer with `acks=0` never gets a response to remove one.
+const MAX_PENDING: usize = 256;
 
 /// The request count and latency of one Kafka API, such as Produce, on one node. The count and total time are since the
 /// node started.
@@ -87,7 +89,11 @@ impl Requests {
                 if self.open.len() >= MAX_CONNS {
                     self.open.clear();
                 }
-                self.open.entry(passing.conn).or_default().push_back((correlation_id, (head >> 16) as i16, now));
+                let pending = self.open.entry(passing.conn).or_default();
+                if pending.len() == MAX_PENDING {
+                    pending.pop_front();
+                }
+                pending.push_back((correlation_id, (head >> 16) as i16, now));
             }
             return;
         }

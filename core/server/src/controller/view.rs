@@ -14,7 +14,11 @@ use lab_storage::disk::{Disk, DiskError};
 
 use super::{Controller, active::Active};
 use crate::metadata::{
-    image::MetadataImage, quotas::QuotaEntity, record::MetadataRecord, registration::NO_LEADER_CHANGE,
+    configs::is_sensitive,
+    image::{MetadataImage, ResourceType},
+    quotas::QuotaEntity,
+    record::MetadataRecord,
+    registration::NO_LEADER_CHANGE,
 };
 
 /// The number of records shown from the end of the log.
@@ -146,7 +150,9 @@ fn describe_record(record: &MetadataRecord, image: &MetadataImage) -> String {
         MetadataRecord::PartitionChange(r) => format!("{}-{}{}", topic(r.topic_id), r.partition_id, changes(r)),
         MetadataRecord::Config(r) => {
             let of = if r.resource_name.is_empty() { "all brokers" } else { &r.resource_name };
-            format!("{of}: {} = {}", r.name, r.value.as_deref().unwrap_or("(not set)"))
+            let is_secret = ResourceType::from_code(r.resource_type).is_none_or(|it| is_sensitive(it.scope(), &r.name));
+            let value = r.value.as_deref().map_or("(not set)", |value| if is_secret { "(hidden)" } else { value });
+            format!("{of}: {} = {value}", r.name)
         }
         MetadataRecord::ClientQuota(r) => {
             let entity = QuotaEntity::from_record(r).map_or_else(|| "somebody".into(), |entity| entity.to_string());
@@ -206,4 +212,22 @@ fn list(ids: &[i32]) -> String {
 
 fn leader(id: i32) -> String {
     if id < 0 { "nobody".into() } else { NodeId(id).to_string() }
+}
+
+#[cfg(test)]
+mod tests {
+    use lab_protocol::wire::metadata_records::ConfigRecord;
+
+    use super::*;
+
+    #[test]
+    fn the_displayed_log_hides_passwords() {
+        let shown = |name: &str| {
+            let value = Some("42".into());
+            let record = ConfigRecord { resource_type: 4, resource_name: "1".into(), name: name.into(), value };
+            describe_record(&MetadataRecord::Config(record), &MetadataImage::default())
+        };
+        assert!(shown("log.retention.ms").ends_with("= 42"));
+        assert!(shown("ssl.key.password").ends_with("= (hidden)"));
+    }
 }
