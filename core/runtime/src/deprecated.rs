@@ -47,8 +47,8 @@ deref_to_name!(PartitionView, PositionView, ReplicaView);
 
 impl AdminCommand {
     #[deprecated(since = "0.3.0", note = "renamed to `send_with`")]
-    pub fn ask<A: AdminSender>(&self, somebody: A) -> A::Answer {
-        self.send_with(somebody)
+    pub fn ask<A: AdminSender>(&self, sender: A) -> A::Answer {
+        self.send_with(sender)
     }
 }
 

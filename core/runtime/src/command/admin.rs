@@ -110,30 +110,28 @@ impl AdminCommand {
     /// Builds the Kafka request for this command, sends it through the given `AdminSender`, and returns that sender's
     /// result. A [`Self::DeleteRecords`] request must go to the partition's leader. The others can go to any broker,
     /// which forwards them to the controller.
-    pub fn send_with<A: AdminSender>(&self, somebody: A) -> A::Answer {
+    pub fn send_with<A: AdminSender>(&self, sender: A) -> A::Answer {
         match self.clone() {
-            Self::DeleteTopic { topic } => somebody.ask(6, &delete_topic(topic), |response| {
+            Self::DeleteTopic { topic } => sender.ask(6, &delete_topic(topic), |response| {
                 response.responses.first().map(|t| (t.error_code, t.error_message.clone()))
             }),
             Self::Grow { topic, partitions } => {
                 let topics = vec![CreatePartitionsTopic { name: topic, count: partitions, assignments: None }];
                 let request = CreatePartitionsRequest { topics, timeout_ms: TIMEOUT_MS, validate_only: false };
-                somebody.ask(3, &request, |response| {
+                sender.ask(3, &request, |response| {
                     response.results.first().map(|t| (t.error_code, t.error_message.clone()))
                 })
             }
-            Self::Config { topic, key, value } => {
-                somebody.ask(1, &configure_topic(topic, [(key, value)]), |response| {
-                    response.responses.first().map(|r| (r.error_code, r.error_message.clone()))
-                })
-            }
+            Self::Config { topic, key, value } => sender.ask(1, &configure_topic(topic, [(key, value)]), |response| {
+                response.responses.first().map(|r| (r.error_code, r.error_message.clone()))
+            }),
             Self::DeleteRecords { partition, before } => {
-                somebody.ask(2, &delete_records(partition, before), |response| {
+                sender.ask(2, &delete_records(partition, before), |response| {
                     response.topics.first()?.partitions.first().map(|p| (p.error_code, None))
                 })
             }
             Self::Reassign { partition, replicas } => {
-                somebody.ask(1, &reassign([(partition, Some(replicas))]), |response| match response.error_code {
+                sender.ask(1, &reassign([(partition, Some(replicas))]), |response| match response.error_code {
                     0 => {
                         let partition = response.responses.first()?.partitions.first()?;
                         Some((partition.error_code, partition.error_message.clone()))
@@ -141,7 +139,7 @@ impl AdminCommand {
                     code => Some((code, response.error_message.clone())),
                 })
             }
-            Self::Elect { partition } => somebody.ask(2, &elect([partition]), |response| match response.error_code {
+            Self::Elect { partition } => sender.ask(2, &elect([partition]), |response| match response.error_code {
                 0 => {
                     let partition = response.replica_election_results.first()?.partition_result.first()?;
                     Some((partition.error_code, partition.error_message.clone()))

@@ -57,7 +57,7 @@ pub(super) struct PartitionChange<'a> {
     pub unclean_shutdown: Option<NodeId>,
 }
 
-/// The outcome of a partition leader election. `Stays` means that the leader is unchanged, and `Nobody` that no replica
+/// The outcome of a partition leader election. `Stays` means that the leader is unchanged, and `NoCandidate` that no replica
 /// can lead. Each other variant names the rule by which the new leader qualified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionResult {
@@ -67,13 +67,13 @@ enum ElectionResult {
     Eligible,
     LastKnown,
     Unclean,
-    Nobody,
+    NoCandidate,
 }
 
 impl ElectionResult {
     fn claim(self) -> Option<ElectionBasis> {
         match self {
-            Self::Stays | Self::Nobody => None,
+            Self::Stays | Self::NoCandidate => None,
             Self::Preferred | Self::InSync => Some(ElectionBasis::Isr),
             Self::Eligible => Some(ElectionBasis::Elr),
             Self::LastKnown => Some(ElectionBasis::LastKnown),
@@ -282,7 +282,7 @@ impl<'a> PartitionChange<'a> {
         {
             return (alive.0, ElectionResult::Unclean);
         }
-        (NO_LEADER, ElectionResult::Nobody)
+        (NO_LEADER, ElectionResult::NoCandidate)
     }
 
     /// Updates the partition's last known leader in `record`: sets it to the current leader when the ISR becomes empty,
@@ -331,8 +331,8 @@ fn explain(leader: i32, found: ElectionResult, before: i32) -> String {
         ElectionResult::Unclean => {
             format!("unclean election: broker {leader} is alive but was not in sync, records may be lost")
         }
-        ElectionResult::Nobody if before == NO_LEADER => "there is still no electable replica".into(),
-        ElectionResult::Nobody => "no live replica is in the ISR or ELR, so the partition is offline".into(),
+        ElectionResult::NoCandidate if before == NO_LEADER => "there is still no electable replica".into(),
+        ElectionResult::NoCandidate => "no live replica is in the ISR or ELR, so the partition is offline".into(),
     }
 }
 
