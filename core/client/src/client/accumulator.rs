@@ -12,8 +12,8 @@ use super::producer::Record;
 
 /// An upper bound on a record's size excluding its key, value and headers, as in Kafka.
 const RECORD_OVERHEAD: usize = 21;
-/// The size limit, in bytes, for previewing a batch that is still open. A preview has to copy such a batch, so a larger
-/// one gets none.
+/// The size of the largest open batch whose records are decoded for display, in bytes. The limit exists because an open
+/// batch must be copied to decode it.
 const MAX_PREVIEWED_BYTES: usize = 32 << 10;
 
 #[derive(Clone, Debug)]
@@ -32,8 +32,7 @@ pub(super) struct Batch {
     pub(super) not_before_ms: u64,
     /// The producer ID, producer epoch and base sequence, assigned when the batch is first sent.
     pub(super) numbered: Option<(i64, i16, i32)>,
-    /// The latest trace event about this batch: its first record being added, or its latest state change. The batch's
-    /// next trace event names it as its cause.
+    /// The ID of the latest trace event about this batch. The batch's next trace event cites this ID as its cause.
     pub(super) cause: Option<EventId>,
 }
 
@@ -129,8 +128,8 @@ pub(super) struct Queue {
     pub(super) next_sequence: i32,
     /// Highest sequence that was acknowledged.
     pub(super) acked_sequence: Option<i32>,
-    /// Whether a batch expired with an unknown outcome. No new sequence numbers are assigned until the earlier ones are
-    /// resolved.
+    /// Whether a batch timed out after it was sent, so the broker may or may not have appended it. While this is set,
+    /// new batches get no sequence numbers.
     pub(super) unresolved: bool,
     /// Whether the partition's sequence numbers must restart at 0 under a new producer epoch. Set when they have a gap,
     /// which the broker would reject.
@@ -139,14 +138,13 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Whether no pending batch is waiting for more records: each is sealed or full
-    /// (`RecordAccumulator.allBatchesFull`). `limit` is the batch size in bytes.
+    /// Whether every pending batch is sealed or has reached `limit` bytes (`RecordAccumulator.allBatchesFull`).
     pub(super) fn is_full(&self, limit: usize) -> bool {
         self.pending.back().is_none_or(|last| !matches!(last.content, Content::Filling(_)) || last.size() >= limit)
     }
 
-    /// Appends `record` to the last pending batch, and returns the number of bytes added. If that batch was already
-    /// sent or would exceed `limit` bytes, starts a new one with the ID `serial`. `handle` identifies the record in its
+    /// Appends `record` to the last pending batch, and returns the number of bytes added. Starts a new batch, with the
+    /// ID `serial`, if the last one is sealed or would exceed `limit` bytes. `handle` identifies the record in its
     /// delivery report.
     pub(super) fn push(
         &mut self,

@@ -20,7 +20,7 @@ use super::{AdminConfig, links::Links};
 pub struct Admin {
     config: AdminConfig,
     links: Links<()>,
-    /// Topics to create, one at a time.
+    /// The topics that remain to be created. Each gets its own CreateTopics request, in order.
     topics: VecDeque<CreatableTopic>,
     asked: bool,
     not_before_ms: u64,

@@ -70,8 +70,8 @@ pub struct ProducerConfig {
     pub transaction_ms: u64,
     /// Makes a simulated producer abort one in every `aborts` transactions. 0 disables this.
     pub aborts: u64,
-    /// Makes a simulated producer send one in every `deletes` generated records as a tombstone, if the record has a
-    /// key. 0 disables this.
+    /// The interval, in records, at which a simulated producer generates a tombstone. Only records with a key become
+    /// tombstones. 0 means never.
     pub deletes: u64,
     /// Whether records without a timestamp are sent with -1 instead of the current time, as some older clients do.
     #[serde(default)]

@@ -45,8 +45,8 @@ pub struct ApplicationConfig {
 }
 
 impl ApplicationConfig {
-    /// Creates a config for exactly-once processing with the output topic `payments`. The consumer's name is both the
-    /// group ID and the transactional ID, so a restarted application fences its previous instance.
+    /// Creates a config for exactly-once processing with the output topic `payments`. Uses `consumer.name` as both the
+    /// group ID and the transactional ID. A restarted application therefore fences its previous instance.
     pub fn new(consumer: ConsumerConfig, producer: ProducerConfig) -> Self {
         let name = consumer.name.clone();
         Self {

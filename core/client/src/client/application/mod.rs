@@ -43,16 +43,17 @@ pub struct Application {
     /// The producer's count of failed records at the time of the last poll. A higher count after a flush means that
     /// some output of that poll was not delivered.
     failed_before: u64,
-    /// The number of times that a record was processed, including reprocessing. Each time stands for a side effect
-    /// outside Kafka, such as charging a payment.
+    /// The number of simulated side effects outside Kafka, such as charging a payment. Processing a record causes one,
+    /// and so does reprocessing it.
     effects: u64,
     /// The number of times that a record was processed again, which repeats its side effect outside Kafka.
     effects_again: u64,
-    /// The offset after the highest record ever processed, by partition.
+    /// The highest processed offset plus one, for each input partition. A record with a lower offset counts as
+    /// reprocessed.
     worked_to: BTreeMap<TopicPartition, i64>,
     committed: u64,
     aborted: u64,
-    /// The records polled since the last call to `take_results`, which returns them.
+    /// The consumed records that `take_results` has not returned yet.
     read: Vec<FetchedRecord>,
     closing: bool,
     /// The fatal error, if any.

@@ -94,9 +94,9 @@ impl Application {
         true
     }
 
-    /// Produces the output for the next polled record, and counts the record as processed. `done_ms` is the time at
-    /// which its processing ended. If no record is left, starts the commit instead. Returns `false` if the send failed
-    /// or the producer's buffer is full.
+    /// Sends the output record for the next polled record, whose processing ended at `done_ms`. Starts the commit
+    /// instead if all polled records are processed. Returns `false` if the send failed or the producer's buffer is
+    /// full.
     fn work(&mut self, ctx: &mut Ctx<'_>, done_ms: u64) -> bool {
         let Some(record) = self.given.front() else { return self.finish(ctx) };
         match self.producer.send(ctx, self.transformed(record)) {
@@ -132,9 +132,9 @@ impl Application {
         }
     }
 
-    /// Starts the commit once all records of a poll are processed. With exactly-once, adds the consumed offsets to the
-    /// transaction and commits it. Otherwise flushes the producer first. Always returns `true`, which tells the
-    /// processing loop to continue.
+    /// Starts committing the consumed offsets, after all polled records are processed. Exactly-once mode commits them
+    /// in the transaction; at-least-once mode first flushes the producer. Always returns `true`, so that the processing
+    /// loop continues.
     fn finish(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if self.exactly_once {
             if let Some(offsets) = self.consumer.group_offsets() {

@@ -44,8 +44,8 @@ pub enum OffsetCommits {
     /// After each record, commit the highest processed offset plus one with `commitAsync`. With several workers,
     /// earlier records may still be in progress, and a crash loses them.
     Highest,
-    /// After each record, commit the lowest offset that is not processed yet with `commitAsync`. A crash can cause
-    /// reprocessing, but loses no records.
+    /// After each record, call `commitAsync` with the lowest unprocessed offset. A crash can cause reprocessing, but
+    /// loses no records.
     Lowest,
 }
 

@@ -12,8 +12,8 @@ use crate::client::{
 };
 
 impl Consumer {
-    /// Returns whether the application is inside `poll()` and, if not, when it last polled. A closing consumer whose
-    /// caller runs the poll loop counts as inside, because that caller has finished processing.
+    /// Returns whether the application is inside `poll()` and, if not, when it last polled. Without the built-in poll
+    /// loop, a closing consumer counts as inside, because its caller has finished processing.
     pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),
@@ -36,7 +36,8 @@ impl Consumer {
         }
     }
 
-    /// Applies the group's assignment changes, or assigns all partitions if there is no group.
+    /// Runs the group protocol, then starts reading newly assigned partitions and stops reading revoked ones. Without a
+    /// group, assigns all configured partitions instead.
     pub(super) fn update_assignment(&mut self, ctx: &mut Ctx<'_>) {
         let (positions, poll) = (self.positions(), self.poll_state());
         let Some(membership) = &mut self.membership else { return self.assign(ctx.now.wall_ms) };
@@ -62,7 +63,8 @@ impl Consumer {
         }
     }
 
-    /// Returns the position of each partition, for offset commits. Empty without a group.
+    /// Returns the offset to commit for each assigned partition whose position is known. The map is empty if the
+    /// consumer has no group.
     pub(super) fn positions(&self) -> BTreeMap<TopicPartition, OffsetAndEpoch> {
         let position = |(p, position): (&TopicPartition, &Position)| Some((p.clone(), position.reached()?));
         if self.membership.is_some() { self.positions.iter().filter_map(position).collect() } else { BTreeMap::new() }

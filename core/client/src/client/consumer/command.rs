@@ -35,7 +35,8 @@ impl Consumer {
         Ok(())
     }
 
-    /// Returns the positions and group metadata to commit in a transaction (`KafkaConsumer.groupMetadata`).
+    /// Returns the consumed offsets and the group metadata that a transactional offset commit needs
+    /// (`KafkaConsumer.groupMetadata`). Returns `None` if the consumer has no group.
     pub(in crate::client) fn group_offsets(&self) -> Option<GroupOffsets> {
         let positions = self.positions();
         self.membership.as_ref().map(|membership| membership.offsets_for_transaction(positions))

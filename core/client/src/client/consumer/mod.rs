@@ -39,7 +39,7 @@ pub struct FetchedRecord {
     pub partition: TopicPartition,
     pub offset: i64,
     pub leader_epoch: i32,
-    /// Unix milliseconds.
+    /// The record's timestamp, in Unix milliseconds.
     pub timestamp: i64,
     pub key: Option<Bytes>,
     pub value: Option<Bytes>,
@@ -49,8 +49,8 @@ pub struct FetchedRecord {
 #[derive(Clone, Debug)]
 enum Tag {
     Metadata,
-    /// A ListOffsets request, with the timestamp requested for each partition. The timestamps reveal whether a seek
-    /// happened while the request was in flight.
+    /// A ListOffsets request, with the timestamp requested for each partition. The consumer ignores a partition's
+    /// result if a seek has since changed that timestamp.
     ListOffsets(Vec<(TopicPartition, i64)>),
     /// A Fetch request, with the offset requested for each partition.
     Fetch(Vec<(TopicPartition, i64)>),
@@ -61,7 +61,7 @@ pub struct Consumer {
     config: ConsumerConfig,
     links: Links<Tag>,
     metadata: Metadata,
-    /// The group membership, which determines the assigned partitions.
+    /// The consumer's state as a group member, or `None` if it has no `group.id`.
     membership: Option<Membership>,
     positions: BTreeMap<TopicPartition, Position>,
     /// Leaders with a fetch in flight.
@@ -257,9 +257,8 @@ impl Consumer {
         }
     }
 
-    /// Returns the assigned partitions whose `Position` passes the filter `wanted`, grouped by leader. Skips partitions
-    /// that have a request in flight or are backing off. Also skips those with an unknown leader, and requests a
-    /// metadata refresh for them.
+    /// Groups by leader the assigned partitions for which `wanted` returns `true`. Omits partitions that have a request
+    /// in flight, are backing off or have no known leader. An unknown leader also triggers a metadata refresh.
     fn by_leader(&mut self, now_ms: u64, wanted: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
         let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, position) in &self.positions {

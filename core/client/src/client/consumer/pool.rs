@@ -54,8 +54,8 @@ impl Pool {
         self.tasks.iter_mut().take(config.workers.max(1)).map(start).min()
     }
 
-    /// Marks one record as processed, and returns its partition and offset. The record is the first whose processing
-    /// ends at `done_ms`, which must be a time that [`Self::start_records`] returned.
+    /// Marks the first record that finishes at `done_ms` as processed, and returns its partition and offset. `done_ms`
+    /// must be a time that [`Self::start_records`] returned.
     pub(super) fn finish_record(&mut self, done_ms: u64) -> (TopicPartition, i64) {
         let index = self.tasks.iter().position(|task| task.done_ms == Some(done_ms));
         let task = index.and_then(|index| self.tasks.remove(index)).expect("a record is finished at this time");
