@@ -70,8 +70,8 @@ impl Settings {
     }
 }
 
-/// Parses `name`, a value of `compression.type`; `level` returns the configured level of a codec. Returns `None` if
-/// batches keep the producer's codec (`BrokerCompressionType`).
+/// Parses `name`, a value of `compression.type` (`BrokerCompressionType`). Returns `None` if batches keep the
+/// producer's codec. The `level` callback supplies the configured compression level of a codec.
 fn compression(name: &str, level: impl Fn(Codec) -> i32) -> Option<Compression> {
     if name == "uncompressed" {
         return Some(Compression { codec: Codec::None, level: -1 });

@@ -68,9 +68,8 @@ impl Shard {
     /// Starts aborting the open transaction of the transactional ID `id`, and fences its producer by bumping the epoch
     /// (`prepareFenceProducerEpoch`).
     ///
-    /// The requester, `asker`, gets a response once the decision to abort is replicated. If `refusal` holds an error
-    /// code, the response carries that error instead of success. The `ids` callback allocates a new producer ID if the
-    /// epoch cannot be bumped further.
+    /// `asker` gets a response once the decision to abort is replicated. That response carries the error in `refusal`,
+    /// if there is one. The `ids` callback allocates a new producer ID if the epoch has reached its limit.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,

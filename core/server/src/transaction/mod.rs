@@ -60,8 +60,8 @@ impl Producer {
 #[derive(Clone, Debug)]
 pub enum Requester {
     Client(Reply),
-    /// The result is part of a response that covers several transactions. `gather` is the id of that pending response,
-    /// and `transaction` is the result's index in it.
+    /// A pending response that collects the results of several transactions. `gather` is the response's id, and
+    /// `transaction` is the index of this result in it.
     Gathered {
         gather: u64,
         transaction: usize,

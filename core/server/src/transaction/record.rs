@@ -19,7 +19,8 @@ const TRANSACTION: i16 = 0;
 pub struct TransactionRecord {
     pub transactional_id: String,
     pub transaction: Option<Transaction>,
-    /// The value's schema version: 1 if `transaction.version` is at least 1. Version 0 lacks some fields.
+    /// The schema version with which the record's value is encoded: 1 if the `transaction.version` feature is at least
+    /// 1, and otherwise 0.
     pub value_version: i16,
 }
 

@@ -54,9 +54,8 @@ impl TransactionCoordinator {
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
-    /// Records progress in writing a transaction's commit or abort markers, and completes the transaction once all its
-    /// partitions have one. The `of` argument identifies the transaction, and `known` lists the partitions that no
-    /// longer need a marker.
+    /// Records that the partitions in `known` no longer need a commit or abort marker. The `of` argument identifies the
+    /// transaction. Completes the transaction once no partition needs a marker.
     pub fn handle_markers_written(
         &mut self,
         ctx: &mut Ctx,

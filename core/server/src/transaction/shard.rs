@@ -27,8 +27,8 @@ pub struct Entry {
     pub(super) transaction: Transaction,
     /// The target state of the transition in progress, which blocks any other transition.
     pub(super) pending: Option<TransactionState>,
-    /// Whether the coordinator bumped the epoch to fence the producer, but failed to write that to the log. The next
-    /// attempt to fence then reuses the bumped epoch, which no producer has received.
+    /// Whether the log write of an epoch bump failed while the coordinator was fencing the producer. The next attempt
+    /// reuses the bumped epoch, which no producer has received.
     pub(super) has_failed_epoch_fence: bool,
 }
 
@@ -120,10 +120,11 @@ impl Shard {
         }));
     }
 
-    /// Records that `partitions` no longer need the commit or abort marker of the transactional ID `id`, because they
-    /// have written it or no longer exist. Completes the transaction once no partition remains. Does nothing unless the
-    /// transaction is prepared and has the producer ID and epoch in `producer`, since the marker then belongs to an
-    /// earlier one.
+    /// Records that `partitions` have written the commit or abort marker of the transactional ID `id`, or no longer
+    /// exist. Completes the transaction once no partition needs a marker.
+    ///
+    /// Ignores markers of an earlier transaction: the current one must be prepared, and must have the ID and epoch in
+    /// `producer`.
     pub fn handle_markers_written(
         &mut self,
         env: &mut Env,
@@ -174,8 +175,8 @@ impl CoordinatorShard for Shard {
 
     type Record = TransactionRecord;
     type Then = PendingOperation;
-    /// A timer is identified by a transactional ID. When it fires, the failed write of that ID's `CompleteCommit` or
-    /// `CompleteAbort` record is retried.
+    /// The key of a retry timer, which is a transactional ID. The timer retries the failed write of that ID's
+    /// `CompleteCommit` or `CompleteAbort` record.
     type Timer = String;
     type Effect = Effect;
 

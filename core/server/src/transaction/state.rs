@@ -53,8 +53,8 @@ impl TransactionState {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
     pub producer: Producer,
-    /// The producer ID before the last state change. It lets the coordinator recognize a retried request that still
-    /// carries the old ID, after the ID was replaced because its epoch reached the limit.
+    /// The producer ID before the last state change. The ID is replaced when its epoch reaches the limit, so a retried
+    /// request may still carry this one.
     pub previous_producer_id: i64,
     /// The producer ID that replaces the current one when this transaction completes, or -1. Set when the epochs are
     /// exhausted.
@@ -68,7 +68,8 @@ pub struct Transaction {
     /// The transaction's start time, or -1 if none has started.
     pub start_ms: i64,
     pub last_update_ms: i64,
-    /// The transaction version of the most recent client request.
+    /// The version of the transaction protocol (`transaction.version`) used by the latest request that added partitions
+    /// or ended a transaction.
     pub version: i16,
 }
 

@@ -35,8 +35,8 @@ pub(super) struct Session {
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
     last_order: u64,
-    /// The partitions that the next fetch must read, as keys into `order`. The others are idle: the client has caught
-    /// up on them, so they are skipped until they change.
+    /// The partitions that the next fetch must read, as keys into `order`. The session's other partitions are skipped
+    /// until they change, because the client has caught up on them.
     awake: BTreeSet<u64>,
     resting: BTreeMap<PartitionKey, u64>,
 }
@@ -136,9 +136,8 @@ impl Session {
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Records the sender and API version of the latest fetch, given in `asker`. If either has changed, the client may
-    /// be allowed to read more, so the session stops skipping its idle partitions. Returns those partitions, or nothing
-    /// if there was no change.
+    /// Stores `asker`, the sender and API version of the latest fetch. If either has changed, the client may be able to
+    /// read more, so all idle partitions become active again. Returns the reactivated partitions.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();
@@ -177,9 +176,11 @@ impl Session {
         self.order.values().map(|cached| &cached.planned)
     }
 
-    /// Returns whether an incremental fetch response must include the partition: it has records (`bytes` is their
-    /// size), an error, a diverging epoch or changed offsets. Records the offsets in `data` as sent
-    /// (`FetchSession.CachedPartition.maybeUpdateResponseData`).
+    /// Returns whether an incremental fetch response must include the partition, and records the offsets in `data` as
+    /// sent (`FetchSession.CachedPartition.maybeUpdateResponseData`).
+    ///
+    /// The partition is included if it has records, an error, a diverging epoch or changed offsets. `bytes` is the size
+    /// of its records.
     pub(super) fn maybe_update_response_data(
         &mut self,
         planned: &PlannedPartition,

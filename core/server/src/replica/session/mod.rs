@@ -34,8 +34,8 @@ const FINAL_EPOCH: i32 = -1;
 /// The first Fetch version that identifies topics by id.
 const BY_ID_SINCE: i16 = 13;
 
-/// Whether Kafka's fetch session cache has a shard for `session_id`. Kafka fails the fetch if not, which happens for
-/// ids near `i32::MAX` and for very negative ones (`FetchSessionCache.getCacheShard`).
+/// Whether `session_id` falls in the range of one of Kafka's fetch session cache shards. Kafka fails a fetch with any
+/// other id, such as one near `i32::MAX` (`FetchSessionCache.getCacheShard`).
 pub fn has_shard(session_id: i32) -> bool {
     const SHARDS: i32 = 8;
     const RANGE: i32 = i32::MAX / SHARDS;
@@ -63,16 +63,16 @@ pub struct Requester {
 pub struct Sessions {
     rng: fastrand::Rng,
     sessions: BTreeMap<i32, Session>,
-    /// The (partition, session id) pairs in which the partition is idle: the fetcher is up to date on it, so fetches
-    /// skip it until it changes.
+    /// The idle partitions of all fetch sessions, as (partition, session id). A partition is idle if the fetcher is up
+    /// to date on it. Fetches skip it until it changes.
     resting: BTreeSet<(PartitionKey, i32)>,
-    /// Updates to the followers' last caught-up times, queued until `take_caught_up` is called. One is added whenever a
-    /// follower's session stops skipping a partition as idle.
+    /// Pending updates to the followers' last caught-up times, drained by `take_caught_up`. An update is queued when a
+    /// follower's fetch session stops skipping an idle partition.
     level: Vec<CaughtUp>,
 }
 
-/// An update to a follower's last caught-up time: `follower` had all of partition `key` at the time `until`. The leader
-/// needs it because fetches that skip an idle partition do not update that time.
+/// A report that `follower` was caught up on partition `key` at the time `until`. The leader needs it because fetches
+/// that skip an idle partition do not update the follower's last caught-up time.
 #[derive(Clone, Copy, Debug)]
 pub struct CaughtUp {
     pub key: PartitionKey,
@@ -165,8 +165,8 @@ impl Sessions {
         session.maybe_update_response_data(planned, data, bytes) || !answer.incremental
     }
 
-    /// Marks a partition as idle, meaning that the fetcher is up to date on it. Later fetches skip it until
-    /// [`Self::wake`] is called. The `answer` argument identifies the fetch session.
+    /// Marks the partition `planned` as idle in the fetch session `answer`, because the fetcher is up to date on it.
+    /// Later fetches skip the partition until [`Self::wake`] is called.
     pub fn mark_idle(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
             && session.mark_idle(planned, key)
@@ -194,8 +194,8 @@ impl Sessions {
         self.level.extend(follower.map(|follower| CaughtUp { key, follower, until }));
     }
 
-    /// Removes and returns the times until which followers were caught up on partitions that their sessions had been
-    /// skipping as idle. The caller applies them to the leader's follower state.
+    /// Removes and returns the pending updates to the followers' last caught-up times. They cover the partitions that
+    /// fetches skipped as idle. The caller applies them to the leader's follower state.
     pub fn take_caught_up(&mut self) -> Vec<CaughtUp> {
         std::mem::take(&mut self.level)
     }
@@ -217,14 +217,15 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
-    /// Whether a fetch session has already sent its client the high watermark and log start offset in `data`, as the
-    /// latest values for a partition. `answer` identifies the session, and `planned` the partition.
+    /// Whether the high watermark and log start offset in `data` are the ones last sent to the client. `answer`
+    /// identifies the fetch session, and `planned` the partition.
     #[cfg(debug_assertions)]
     pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
     }
 
-    /// Creates a session for these partitions and returns its id, or 0 if the cache is full.
+    /// Creates a fetch session for `partitions` and returns its id. If the cache is full, evicts the least recently
+    /// used session first. Returns 0 if that session was used too recently to be evicted.
     fn create(&mut self, partitions: &[PlannedPartition], asker: Requester, by_id: bool, now: Time) -> i32 {
         if self.sessions.len() >= SLOTS {
             let oldest = self.sessions.iter().min_by_key(|(_, s)| s.last_used).map(|(&id, s)| (id, s.last_used));
