@@ -11,8 +11,8 @@ use super::{
     paths::{Object, PropertyArgs},
 };
 
-/// The cost of one function call or property access, charged against the limit on the work of evaluating an expression.
-/// It is high because many of them scan the whole cluster state.
+/// The units of work that one function call or property access counts towards an evaluation's work limit. The cost is
+/// high because many calls scan the whole cluster state.
 const CALL_WORK: usize = 20;
 
 /// The context for evaluating a goal expression: the observed cluster state and events, the variable bindings, and the

@@ -10,13 +10,13 @@ use lab_runtime::{seam::Time, trace::Event, view::ClusterView};
 
 use super::{Expr, Fact, Scope, Value, expr::Node, facts};
 
-/// The learner's activity that does not affect the cluster but that a lesson goal can test: stepping through events and
-/// answering questions.
+/// The learner's progress outside the cluster: the events stepped through and the questions answered. Lesson goals can
+/// test both.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Learner {
     /// The number of times that the learner has advanced the simulation by a single event.
     pub stepped: i64,
-    /// The text of the answer to each answered question, and whether it was correct.
+    /// Maps each answered question to (the learner's answer, whether it was correct).
     pub answers: BTreeMap<String, (String, bool)>,
 }
 
@@ -28,8 +28,8 @@ pub struct Evidence {
     pub learner: Learner,
     /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
     seen: u64,
-    /// The conditions of the `held(condition, duration)` calls being tracked, keyed by a text form of each condition.
-    /// Each is stored with the times at which it became true or false.
+    /// The tracked conditions of `held(condition, duration)` calls, keyed by a text form of the condition. Each value
+    /// is (condition, changes), and each change is (time, new truth value).
     held: BTreeMap<String, (Expr, Vec<(Time, bool)>)>,
 }
 
@@ -123,7 +123,7 @@ impl Evidence {
         found.map_or(Value::None, |p| p.acks.as_str().into())
     }
 
-    /// Returns the consumer's group id.
+    /// Returns the consumer's group id, or `Value::None` if the consumer is unknown or has no group.
     pub(super) fn group_of(&self, consumer: NodeId) -> Value {
         let found = self.view.consumers().find(|c| c.id == consumer).and_then(|c| c.group_id.as_deref());
         found.map_or(Value::None, Value::from)
@@ -136,8 +136,8 @@ impl Evidence {
         found.map_or(Value::None, |c| Value::Int(c.processing_ms as i64))
     }
 
-    /// Returns how many times the applications in `group` have processed the record at `offset`. If `group` is `none`,
-    /// counts the applications without a group.
+    /// Returns how many times the applications in consumer group `group` have processed the record at `offset`. If
+    /// `group` is `Value::None`, counts the applications that have no group.
     pub(super) fn processed(&self, group: &Value, partition: &TopicPartition, offset: i64) -> i64 {
         let same = |fact: &&Fact| {
             fact.name == "Processed"
@@ -179,8 +179,8 @@ impl Evidence {
         self.facts.iter().rev().find(covers).map_or(Value::None, |fact| fact.field("epoch"))
     }
 
-    /// Returns the key of the record at `offset`. Returns `Value::None` if it has no key, or is no longer among the
-    /// recent records that the cluster view holds for each replica.
+    /// Returns the key of the record at `offset` in `partition`. Returns `Value::None` if the record has no key or is
+    /// too old, since the cluster view holds only each replica's latest records.
     pub(super) fn key_at(&self, partition: &TopicPartition, offset: i64) -> Value {
         let replicas = self.view.nodes.iter().filter_map(|node| node.broker.as_ref()?.replica(partition));
         let record = replicas.flat_map(|r| &r.tail).find(|record| record.offset == offset);

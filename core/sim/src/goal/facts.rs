@@ -37,11 +37,11 @@ impl Fact {
 /// to derive it from trace events.
 pub(super) struct FactType {
     pub name: &'static str,
-    /// The names of this event's fields. `at_ms` and `at_us` are not listed, because every event has them. Topic fields
-    /// hold strings; partition, node and offset fields hold numbers.
+    /// The names of the fields that goals can read on this event. The time fields `at_ms` and `at_us` are not listed,
+    /// because every event has them. A topic is a string; a partition, node or offset is a number.
     pub fields: &'static [&'static str],
-    /// A function that converts a trace event into zero or more goal events of this type, and returns the fields of
-    /// each. Its `Evidence` argument is the cluster history observed before the trace event.
+    /// Converts a trace event into zero or more goal events of this type, and returns the fields of each. The
+    /// `Evidence` argument is the cluster history before the trace event.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
@@ -326,8 +326,8 @@ fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
     from..=to.min(from.saturating_add(MAX_FACTS_PER_READ))
 }
 
-/// Whether the event happened on a broker or controller rather than a client. `known` supplies the cluster view in
-/// which the node is looked up.
+/// Whether `event` happened on a broker or controller rather than a client. The node is looked up in the latest cluster
+/// state in `known`.
 fn is_server(event: &Event, known: &Evidence) -> bool {
     known.view.kind(event.node).is_some_and(NodeKind::is_server)
 }

@@ -17,7 +17,7 @@ pub(super) struct Function {
     pub name: &'static str,
     /// The usage string shown in error messages.
     pub usage: &'static str,
-    /// The minimum number of positional arguments; `most` is the maximum.
+    /// The minimum number of positional arguments.
     pub least: usize,
     pub most: usize,
     /// The number of leading arguments that are event patterns, such as `LeaderElected{}`, rather than values.
@@ -35,8 +35,8 @@ pub(super) enum ReturnKind {
     Cluster,
     /// The function returns the same type as its first argument, as `now` does.
     Same,
-    /// The function returns a recorded event if its argument is an event pattern, and a plain value if it is a list, as
-    /// `first` and `last` do.
+    /// The result depends on the argument: an event pattern yields a recorded event, and a list yields a plain value.
+    /// Used by `first` and `last`.
     EventOrValue,
 }
 
@@ -186,9 +186,8 @@ impl<'a> Call<'_, 'a> {
         self.scope.budget.spend(work)
     }
 
-    /// Adds the cost of scanning all recorded events to the work spent on this evaluation, and fails if that exceeds
-    /// the work limit. The cost is low, one unit per 64 events, so that goals can still be evaluated late in a long
-    /// run.
+    /// Charges one scan of all recorded events against this evaluation's work limit, and fails if the limit is
+    /// exceeded. A scan costs only one unit per 64 events, so that goals still work late in a long run.
     fn spend_on_facts(&self) -> Result<(), GoalError> {
         self.spend(self.evidence().facts.len() / 64)
     }
@@ -227,9 +226,9 @@ impl<'a> Call<'_, 'a> {
         Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &wanted)).collect())
     }
 
-    /// Implements the goal functions `first` and `last`, which pick one matching event or one list item. The `wanted`
-    /// callback maps the number of candidates to the index to pick. The result is the goal language's `none` if there
-    /// are no candidates.
+    /// Returns one matching event or one list item, for the goal functions `first` and `last`. The `wanted` callback
+    /// receives the number of candidates and returns the index to pick. Returns `Value::None` if there are no
+    /// candidates.
     fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.matching_facts(0)?;

@@ -71,10 +71,11 @@ pub(super) fn offsets_partitions(view: &ClusterView) -> i32 {
     paths::of_topic(view, OFFSETS_TOPIC).len() as i32
 }
 
-/// Returns the total milliseconds for which the partitions of `group` had no consumer, between the start of observation
-/// and `until`. The time is summed over the partitions, and each counts only after it has first had a consumer.
+/// Returns the milliseconds for which the partitions of `group` had no consumer, summed over all partitions. Covers the
+/// time from the start of observation to `until`.
 ///
-/// Only consumers that report their assignments in the trace, as simulated ones do, are taken into account.
+/// The time before a partition's first consumer is not counted. Only consumers that trace their assignments are seen;
+/// simulated consumers do.
 pub(super) fn paused_ms(group: &str, until: Time, evidence: &Evidence) -> i64 {
     let mut readers: BTreeMap<String, Value> = BTreeMap::new();
     let start = evidence.marks.get("start").unwrap_or(&evidence.view);

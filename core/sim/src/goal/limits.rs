@@ -7,8 +7,8 @@ use std::sync::{
 
 use super::{Expr, GoalError, Value};
 
-/// The maximum length of a goal expression's text, in bytes. It also keeps a rejected syntax tree shallow enough to be
-/// dropped without overflowing the stack.
+/// The maximum length of a goal expression's text, in bytes. This also bounds the depth of the syntax tree, so that
+/// dropping a rejected tree cannot overflow the stack.
 const MAX_TEXT_BYTES: usize = 10_000;
 /// The maximum depth of a syntax tree. Checking and evaluating recurse once per level, and a browser's stack is small.
 const MAX_DEPTH: usize = 256;

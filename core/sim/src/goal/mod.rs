@@ -46,7 +46,7 @@ pub use vocabulary::{Words, vocabulary};
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{problem}; {cure}")]
 pub struct GoalError {
-    /// Byte offset in the text of the expression.
+    /// The position of the error, as a byte offset into the expression's text.
     pub at: usize,
     pub problem: String,
     pub cure: String,
