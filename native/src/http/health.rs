@@ -24,8 +24,8 @@ pub(super) async fn handle(State(server): State<Server>) -> Health {
     }
 }
 
-/// Returns the HTTP status and body of `/healthz` for a cluster. Only a storage error on a running node gives 503,
-/// because users kill, pause and isolate nodes on purpose.
+/// Returns the HTTP status and body of `/healthz` for a cluster: 503 if a running node has a storage error, and
+/// otherwise 200. Unavailable nodes do not count as unhealthy, because users kill, pause and isolate nodes on purpose.
 fn of_cluster(nodes: &[NodeMetrics]) -> Health {
     let line = |node: &NodeMetrics| {
         let error = storage_error(node.report.as_ref()?)?;

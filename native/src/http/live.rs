@@ -107,11 +107,11 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
     }
 }
 
-/// Handles one JSON message, `text`, that the web page sent over the WebSocket.
+/// Handles `text`, a JSON request from the web page. Returns the response, or `None` if the response will be sent later
+/// on the `done` channel.
 ///
-/// Returns the response if it is ready immediately. Otherwise returns `None`, and the response is sent later on the
-/// `done` channel. If the message is a command typed into the page's terminal, the command's output is sent on the
-/// `tell` channel.
+/// A request may be a command typed into the page's terminal. The output of such a command is sent on the `tell`
+/// channel.
 fn handle_message(
     text: &str,
     cluster: &Handle,

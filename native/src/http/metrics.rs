@@ -119,8 +119,8 @@ const GAUGES: &[Row<i64>] = &[
     }),
 ];
 
-/// The Prometheus counters. Each has a name, a help text, and a function that reads its value from a node's report, or
-/// returns `None` if the counter does not apply to that node. The encoder appends `_total` to each name.
+/// The Prometheus counters, as (name, help text, getter). The getter reads the value from a node's report, and returns
+/// `None` if the counter does not apply to that node. The encoder appends `_total` to each name.
 const COUNTERS: &[Row<u64>] = &[
     ("kafka_server_socketserver_bytesin", "Bytes read from connections", |r| Some(r.counters.bytes_in)),
     ("kafka_server_socketserver_bytesout", "Bytes written to connections", |r| Some(r.counters.bytes_out)),

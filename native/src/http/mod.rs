@@ -91,8 +91,8 @@ pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdList
     Ok((listener, address))
 }
 
-/// Serves `/metrics` and `/healthz` for one node. For each HTTP request it sends a reply channel through `reports`, on
-/// which the node returns its current metrics.
+/// Serves `/metrics` and `/healthz` for one node on `listener`. Each HTTP request fetches fresh metrics from the node:
+/// it sends a one-shot sender through `reports`, and the node replies on that.
 pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
     async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
         let (reply, answer) = oneshot::channel();
@@ -116,8 +116,8 @@ async fn page(State(server): State<Server>, uri: Uri, headers: HeaderMap) -> Res
     page::respond(server.files, uri.path(), &headers)
 }
 
-/// Returns the session token. Other sites cannot read it, because the response has no CORS header and the `Host` check
-/// rejects their domain names.
+/// Handles `/api/session`: returns the secret token that the page needs to open the cluster's WebSocket. Other sites
+/// cannot read the token, because the response has no CORS header and the `Host` check rejects their domain names.
 async fn session(State(server): State<Server>, headers: HeaderMap) -> Response {
     if !same_origin(&headers) {
         return (StatusCode::FORBIDDEN, "another site's page may not use this cluster\n").into_response();

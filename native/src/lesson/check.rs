@@ -34,8 +34,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const LATE_MS: u64 = 800;
 /// The timeout for the cluster, its topics and its clients to come up.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
-/// The time limit for the condition of a script's `until` command to become true, and for the lesson's goals to be met
-/// after the script ends.
+/// The time limit for each wait in a lesson's solution script. It applies to every `until` command, and to the final
+/// wait for the lesson's goals.
 const UNTIL: Duration = Duration::from_secs(60);
 
 /// The result of checking a lesson on a real cluster.
@@ -49,7 +49,8 @@ pub struct Report {
     pub troubles: Vec<String>,
 }
 
-/// Runs the lesson's solution scripts concurrently, each on its own cluster.
+/// Checks that the lesson's solution scripts meet its goals on a real cluster, and returns a report of any failures.
+/// The scripts run concurrently, each on its own cluster. Scripts that are meant to fail are skipped.
 pub fn check(lesson: &Lesson) -> Outcome<Report> {
     let began = Instant::now();
     let scripts: Vec<&Script> = lesson.scripts.iter().filter(|script| script.fails.is_none()).collect();
@@ -226,8 +227,8 @@ impl<'a> ScriptRunner<'a> {
         }
     }
 
-    /// Updates the lesson's progress with the cluster's current state and its events in time order. The newest events
-    /// are held back, because earlier ones from other processes may still arrive.
+    /// Updates the lesson's progress from the cluster's latest state and events. Events newer than `LATE_MS` wait for a
+    /// later call, so that events from different processes are applied in time order.
     fn observe(&mut self) {
         while let Ok(events) = self.events.try_recv() {
             self.late.extend(events);

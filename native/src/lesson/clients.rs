@@ -32,8 +32,8 @@ pub use crate::deprecated::lesson_clients::*;
 /// The interval at which a lesson's clients produce any background records that are due, and report their events.
 const TICK: Duration = Duration::from_millis(50);
 
-/// A periodic report from the producers and consumers that a lesson runs on a real cluster. It carries their new events
-/// and current state to the supervisor, which manages the cluster's processes.
+/// The new events and current state of a lesson's producers and consumers on a real cluster. It is sent periodically to
+/// the supervisor, which manages the cluster's processes.
 #[derive(Debug, Default)]
 pub struct ClientsReport {
     pub events: Vec<Event>,

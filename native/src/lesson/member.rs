@@ -19,12 +19,13 @@ use crate::{
 pub(super) struct Member {
     config: ClientConfig,
     client: Option<RunningClient>,
-    /// The deadline of a requested stop, after which the client is killed.
+    /// The deadline for the client's clean shutdown, after which it is killed. `None` unless the client has been asked
+    /// to stop.
     ends: Option<Instant>,
     /// The client's last known state, as shown on the web page. It is retained after the client stops.
     view: ClientView,
     numbering: Numbering,
-    /// Traced events that have not been reported yet.
+    /// The client's trace events that have not been sent to the supervisor yet.
     events: Vec<Event>,
     happened: Vec<(Time, EventKind)>,
     clock: Clock,

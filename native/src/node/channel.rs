@@ -67,11 +67,11 @@ pub struct Report {
     pub controller: Option<ControllerView>,
     pub broker: Option<BrokerView>,
     pub counters: Counters,
-    /// Resident memory.
+    /// The process's resident set size (physical memory in use), in bytes.
     pub rss_bytes: u64,
     /// The CPU time (user plus system) that the process has used since it started, in milliseconds.
     pub cpu_ms: u64,
-    /// Request metrics of the listeners, by API.
+    /// The request count and latency of each Kafka API that this node has served.
     pub requests: Vec<RequestMetrics>,
     /// The number of ISR shrinks that this node has requested.
     pub isr_shrinks: u64,

@@ -107,7 +107,7 @@ pub fn random_u64() -> u64 {
     getrandom::u64().expect("the system has random bytes")
 }
 
-/// Returns a random ID in the format of Kafka's tools.
+/// Returns a random Kafka UUID, for use as a cluster ID, an incarnation ID or a session token.
 pub fn random_uuid() -> Uuid {
     Uuid::random(&mut fastrand::Rng::with_seed(random_u64()))
 }
@@ -210,8 +210,8 @@ async fn run_async(
     Ok(())
 }
 
-/// A node's running broker and controller, and the state that decides when it next reports to the supervisor (the
-/// parent process that manages the cluster).
+/// A node's running broker and controller, with its connection to the supervisor and its reporting schedule. The
+/// supervisor is the parent process that manages the cluster.
 struct Supervised {
     machines: Vec<Running>,
     /// The channel for sending messages to the supervisor. `None` if the node has no supervisor, or after a write to it
@@ -220,7 +220,8 @@ struct Supervised {
     next_report: Instant,
     /// Whether a browser has the cluster's page open. If so, the node reports more often and in full detail.
     watched: bool,
-    /// Whether the supervisor has requested a report that includes partitions.
+    /// Whether the next report must list partitions, replicas and consumer groups, because the supervisor has requested
+    /// them.
     asked: bool,
     ready: bool,
     began: Instant,
@@ -285,8 +286,8 @@ type UnixStreamStd = std::os::unix::net::UnixStream;
 /// Starts the node's broker, its controller or both, each on its own thread, and returns their handles. They listen on
 /// `ports` and send their trace events to `events`.
 ///
-/// `lock` is the data directory's lock, which is renewed before the threads start. Starting a recording opens and
-/// closes the lock file, and closing it releases a POSIX lock.
+/// `lock`, the data directory's lock, is acquired again before the threads start. This is needed because `--record`
+/// reads every file in the directory, and closing the lock file releases its POSIX lock.
 fn start(
     config: &ServerConfig,
     ports: Ports,
@@ -366,8 +367,8 @@ async fn kept_frame(machines: &[Running], frame: EventId) -> Option<CapturedFram
     None
 }
 
-/// Collects the reports of the state machines and merges them into one. `detail` controls whether it includes
-/// partitions, records and clients.
+/// Returns the node's status report, which combines the reports of its broker and controller. `detail` selects whether
+/// partitions, records and clients are included.
 async fn report(machines: &[Running], detail: Detail) -> Report {
     let mut whole =
         Report { whole: detail != Detail::Bare, rss_bytes: resident_bytes(), cpu_ms: cpu_ms(), ..Report::default() };
