@@ -90,11 +90,11 @@ pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
-/// Rewrites an absolute `log.dirs` as a relative path, so that the cluster directory can be moved. Releases up to 0.2.0
-/// wrote an absolute path. `bytes` is the content of a `server.properties`, and the new content is returned.
+/// Takes the content of a `server.properties`, and returns it with an absolute `log.dirs` made relative, so that the
+/// cluster directory can be moved. Releases up to 0.2.0 wrote an absolute path.
 ///
-/// `recorded` is the node's directory according to `cluster.json`. The content is changed only if `log.dirs` is the
-/// `data` subdirectory of that directory.
+/// `recorded` is the node's directory according to `cluster.json`. The content is returned unchanged unless `log.dirs`
+/// is `recorded/data`.
 pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.

@@ -19,7 +19,7 @@ use crate::driver::throttle::{self, Category};
 /// The minimum interval between identical log lines. Warnings about repeating failures are rate-limited by [`throttle`]
 /// instead.
 const DEDUP_WINDOW: Duration = Duration::from_secs(10);
-/// The maximum number of lines tracked for deduplication.
+/// The maximum number of recent log lines that are remembered in order to suppress duplicates.
 const MAX_TRACKED_LINES: usize = 256;
 
 #[derive(Debug, Default)]

@@ -243,8 +243,8 @@ fn run_job(job: Job) -> JobResult {
     job.run()
 }
 
-/// Converts a trace event of `node` into the event that the page shows. IDs restart with each run of a node, so
-/// `incarnation`, which identifies the run, is mixed in to keep them unique.
+/// Converts a trace event of `node` into the event that the web page shows. Event IDs start over when a node restarts,
+/// so `incarnation`, a number that differs between runs, is mixed into them.
 fn event(node: NodeId, incarnation: u64, traced: Traced) -> Event {
     let unique = |id: EventId| EventId(id.0 ^ ((incarnation & 0xff) << 28));
     let cause = traced.cause.map(unique);

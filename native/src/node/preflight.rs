@@ -59,8 +59,8 @@ pub(crate) fn meta_properties(data_dir: &Path) -> Option<MetaProperties> {
     MetaProperties::read(&identity(data_dir).ok()?).ok()?
 }
 
-/// Returns an in-memory disk with a copy of the directory's `meta.properties`. A `FileDisk` is not used, because
-/// opening one would create a missing directory.
+/// Returns an in-memory disk that holds a copy of the `meta.properties` in `data_dir`, if there is one. This lets
+/// startup checks read the file without opening a `FileDisk`, which would create a missing directory.
 fn identity(data_dir: &Path) -> Outcome<MemDisk> {
     let (path, mut disk) = (data_dir.join(META_PROPERTIES), MemDisk::new());
     let reading = || format!("cannot read {}", path.display());
@@ -158,10 +158,11 @@ impl Target<'_> {
     }
 }
 
-/// Checks that it is safe to start a controller whose data directory has no metadata log.
+/// Checks that a controller with no metadata log in its data directory will not start an empty cluster by mistake. The
+/// brokers of an empty cluster would delete every replica.
 ///
-/// Fails if the log is in `metadata.log.dir`, which is not supported, or if this is the only voter and the directory
-/// already has partitions. Starting would then create an empty cluster, whose brokers would delete every replica.
+/// Fails if the log is in `metadata.log.dir`, which is not supported. Also fails if this is the only voter and the
+/// directory already has partitions.
 fn check_metadata_is_here(config: &ServerConfig) -> Outcome {
     let data_dir = &config.data_dir;
     let elsewhere = config.node.properties.get("metadata.log.dir").map(Path::new);

@@ -16,9 +16,11 @@ use crate::driver::TappedFrame;
 
 /// The length of a latency window. Percentiles cover the current window and the previous one.
 const WINDOW: Duration = Duration::from_secs(30);
-/// The maximum number of tracked connections with pending requests.
+/// The maximum number of connections on which pending requests are timed for the latency metrics. At this limit, all
+/// pending timings are discarded.
 const MAX_CONNS: usize = 20_000;
-/// The maximum number of tracked requests per connection. A producer with `acks=0` never gets a response to remove one.
+/// The maximum number of pending requests that are timed per connection. Without a limit, Produce requests with
+/// `acks=0` would accumulate, because they get no response.
 const MAX_PENDING: usize = 256;
 
 /// The request count and latency of one Kafka API, such as Produce, on one node. The count and total time are since the
@@ -56,7 +58,8 @@ impl RequestMetrics {
 
 #[derive(Default)]
 pub(super) struct Requests {
-    /// The correlation ID, API key and arrival time of each pending request.
+    /// The requests on each connection that are awaiting a response, oldest first, as (correlation ID, API key, arrival
+    /// time). Used to measure latency.
     open: HashMap<ConnId, VecDeque<(i32, i16, Instant)>>,
     apis: BTreeMap<i16, ApiMetrics>,
 }

@@ -24,9 +24,9 @@ use lab_core::{
 /// The parts of the cluster metadata on disk that determine whether Kafka Lab can start a node on that data directory.
 #[derive(Debug, Default)]
 pub(super) struct StoredMetadata {
-    /// Finalized feature levels (KIP-584), and `kraft.version` (KIP-853).
+    /// The level of each finalized feature (KIP-584), by feature name. Includes `kraft.version` (KIP-853).
     pub(super) features: BTreeMap<String, i16>,
-    /// Dynamic broker configuration by broker id and key.
+    /// The values of dynamic broker configs, keyed by (broker ID, config name).
     pub(super) broker_configs: BTreeMap<(String, String), String>,
     /// The decoding error of the first record that Kafka Lab cannot read.
     pub(super) unreadable: Option<String>,
@@ -35,11 +35,11 @@ pub(super) struct StoredMetadata {
 }
 
 impl StoredMetadata {
-    /// Reads the latest snapshot and the metadata log in `data_dir`, and returns their summary. Stops at the first
+    /// Returns a summary of the latest metadata snapshot in `data_dir` and the log after it. Reading stops at the first
     /// corrupt batch, which the node's own recovery repairs or reports.
     ///
-    /// If `is_controller` is set and the log has no `metadata.version` yet, also reads the bootstrap checkpoint, which
-    /// holds the initial records written by formatting (Kafka: `ActivationRecordsGenerator`).
+    /// Formatting writes the initial records to a bootstrap checkpoint. These are included if `is_controller` is set
+    /// and the log has no `metadata.version` yet (Kafka: `ActivationRecordsGenerator`).
     pub(super) fn read(data_dir: &Path, is_controller: bool) -> Self {
         let mut stored = Self::default();
         let log_dir = data_dir.join(METADATA_DIR);

@@ -24,14 +24,15 @@ use crate::driver::TappedFrame;
 /// The maximum number of requests per second that a broker or controller samples for display on the web page. It is
 /// also the burst size.
 const RATE: u64 = 20;
-/// The number of tokens in the sampling rate limiter that are reserved for foreground requests. Sampling a request for
-/// the web page costs one token. Background traffic, such as heartbeats and empty fetches, cannot use the reserve, so
-/// it cannot crowd out other requests.
+/// The number of rate limiter tokens that background traffic, such as heartbeats and empty fetches, may not use.
+/// Sampling a request for the web page costs one token. The reserve keeps background traffic from crowding out other
+/// requests.
 const FOREGROUND_RESERVE: u64 = 10;
 /// The maximum number of bytes retained per frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
 const MAX_TOTAL_BYTES: usize = 4 << 20;
-/// The maximum number of tracked connections.
+/// The maximum number of connections for which the request sampler keeps state. At this limit, the state of all
+/// connections is discarded.
 const MAX_CONNS: usize = 1000;
 
 /// Samples the requests and responses of one broker or controller, so that the web page can show them and their bytes.
@@ -46,8 +47,8 @@ pub(super) struct Watch {
     pub(super) names: TopicNames,
     kept: VecDeque<(EventId, Bytes, u32)>,
     kept_bytes: usize,
-    /// The tokens available in the token bucket that limits request sampling, multiplied by 1,000. Sampling one request
-    /// subtracts 1,000.
+    /// The balance of the token bucket that limits request sampling, in thousandths of a token. Sampling one request
+    /// costs one token.
     allowance: u64,
     allowed_at: Time,
     tell: mpsc::Sender<Vec<Event>>,
@@ -178,10 +179,10 @@ impl Watch {
     }
 }
 
-/// Returns the ID under which the web page shows the client that sent or receives a frame, or `None` if it is unknown.
+/// Returns the ID that the web page uses for the client on a frame's connection, or `None` if it is unknown.
 ///
-/// For a request, the ID is derived from the remote address and from the Kafka client ID in the request's `bytes`. It
-/// is cached in `followed`, the connection's state. A response has no client ID, so the cached value is returned.
+/// For a request, derives the ID from the remote address and the `client.id` in `bytes`, and caches it in the
+/// connection's state, `followed`. For a response, returns the cached ID.
 fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;

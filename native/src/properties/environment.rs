@@ -8,8 +8,8 @@ type Pairs = Vec<(String, String)>;
 
 const ADVERTISED: &str = "advertised.listeners";
 
-/// The space-separated variables of the `apache/kafka` Docker image that configure the JVM or logging instead of Kafka,
-/// without their `KAFKA_` prefix.
+/// The `KAFKA_*` environment variables that are not broker settings, separated by spaces and without the prefix. The
+/// `apache/kafka` Docker image uses them for other purposes, such as JVM options and logging.
 const NOT_SETTINGS: &str = "VERSION HEAP_OPTS LOG4J_OPTS OPTS JMX_OPTS JVM_PERFORMANCE_OPTS GC_LOG_OPTS JMX_HOSTNAME \
                             LOG4J_ROOT_LOGLEVEL LOG4J_LOGGERS TOOLS_LOG4J_LOGLEVEL";
 
@@ -74,11 +74,11 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     pairs
 }
 
-/// Returns the default settings for a single-node cluster, which start from [`SINGLE_NODE`].
+/// Returns the default settings for a single-node cluster: [`SINGLE_NODE`], plus default listeners if `has_listeners`
+/// is false.
 ///
-/// Default listeners are added unless `has_listeners` says that the user has set `listeners`. The broker advertises
-/// `advertised`, or `PLAINTEXT://localhost:9092` if that is `None`, and binds the same ports on all interfaces. The
-/// controller binds `localhost:9093`.
+/// `advertised` is the user's `advertised.listeners`, and defaults to `PLAINTEXT://localhost:9092`. With the default
+/// listeners, the broker binds the advertised ports on all interfaces, and the controller binds `localhost:9093`.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = super::parse(SINGLE_NODE);
     if !has_listeners {

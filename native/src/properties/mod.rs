@@ -53,7 +53,7 @@ pub struct ServerConfig {
 pub struct BadValue {
     pub key: String,
     pub value: String,
-    /// A description of the allowed values.
+    /// The explanation that ends the error message. It usually describes the values that the key allows.
     pub allowed: String,
 }
 
@@ -99,9 +99,9 @@ pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
     Ok(reader.warnings.pop())
 }
 
-/// The settings in milliseconds that can also be given in coarser units, such as `log.retention.hours` for
-/// `log.retention.ms`. Each entry lists the millisecond key, then its alternative keys in order of precedence, each
-/// with the number of milliseconds in its unit.
+/// The millisecond settings that have alternative keys in coarser units, such as `log.retention.hours` for
+/// `log.retention.ms`. Each entry is (millisecond key, alternatives). The alternatives are (key, milliseconds per
+/// unit), in order of precedence.
 const COARSE: [(&str, &[(&str, i64)]); 2] = [
     ("log.retention.ms", &[("log.retention.minutes", 60_000), ("log.retention.hours", 3_600_000)]),
     ("log.roll.ms", &[("log.roll.hours", 3_600_000)]),
