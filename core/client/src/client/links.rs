@@ -22,7 +22,8 @@ pub(crate) struct Links<T> {
     network: NetworkClient<T>,
     bootstrap: BTreeMap<Peer, Endpoint>,
     brokers: BTreeMap<Peer, Endpoint>,
-    /// The reason why a request could not be sent. It is never cleared, because a retry would fail the same way.
+    /// An error message, set if a broker supports no usable version of a request. It is never cleared, because a retry
+    /// would fail the same way.
     request_error: Option<String>,
     /// The broker that most recently refused a connection. Cleared when that broker responds.
     unreachable: Option<Peer>,
@@ -96,8 +97,8 @@ impl<T> Links<T> {
         self.network.version::<R>(NodeId(peer), limit)
     }
 
-    /// Like [`Self::version`], returns the highest version of request type `R`, up to `limit`, that this client and the
-    /// broker `peer` share. If the connection is ready but they share none, also sets [`Self::request_error`]
+    /// Returns the highest version of request `R`, at most `limit`, that both this client and the broker `peer`
+    /// support. If the broker is connected but no version fits, also sets [`Self::request_error`]
     /// (`UnsupportedVersionException`).
     pub(crate) fn negotiate<R: Request>(&mut self, peer: Peer, limit: i16) -> Option<i16> {
         let version = self.version::<R>(peer, limit);
@@ -114,8 +115,8 @@ impl<T> Links<T> {
         self.request_error.as_deref().or(self.network.encode_error())
     }
 
-    /// Returns a `cannot connect to HOST:PORT` message for the server that last refused a connection. Returns `None` if
-    /// there is none or it has responded since. For a bootstrap address, a response from any server clears the error.
+    /// Returns `cannot connect to HOST:PORT` for the server that last refused a connection, if any. The error is
+    /// cleared when that server responds, or when any server responds if it was a bootstrap address.
     pub(crate) fn connect_error(&self) -> Option<String> {
         self.unreachable.map(|peer| format!("cannot connect to {}", self.address(peer)))
     }

@@ -214,9 +214,8 @@ impl Metadata {
         }
     }
 
-    /// Applies the new-leader hint in a Produce or Fetch error response (KIP-951): caches the broker `leader` as the
-    /// partition's leader in the leader epoch `epoch`. Returns whether the cache changed. It does not change if the
-    /// partition is unknown, the hint names no leader, or the epoch is not newer.
+    /// Caches a partition's new leader and leader epoch, as reported in a Produce or Fetch error response (KIP-951).
+    /// Returns `false` and changes nothing if the partition is unknown, `leader` is negative or `epoch` is not newer.
     pub(super) fn hint(&mut self, ctx: &mut Ctx<'_>, topic: &str, partition: i32, leader: Peer, epoch: i32) -> bool {
         let Some(known) = self.topics.get_mut(topic).and_then(|t| t.partitions.get_mut(partition as usize)) else {
             return false;

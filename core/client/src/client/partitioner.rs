@@ -63,9 +63,9 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// Counts `bytes` as appended to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). Once the total
-    /// reaches a limit, the next keyless record picks a partition again. The limit is `batch_size` if `all_full` is
-    /// set, meaning that the partition has no partly filled batch. Otherwise it is twice `batch_size`.
+    /// Adds `bytes` to the total sent to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). The
+    /// partitioner picks a partition again after `batch_size` bytes if all of the partition's batches are full
+    /// (`all_full`), and otherwise after twice as many.
     pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {

@@ -23,8 +23,8 @@ pub(super) struct Position {
     pub(super) asked: Option<i64>,
     /// Records fetched but not yet returned to the application.
     pub(super) records: VecDeque<FetchedRecord>,
-    /// The timestamp types of the most recently fetched records, with one entry for each change of type. An entry is
-    /// (first offset, whether the type is LogAppendTime).
+    /// The offsets at which the timestamp type of the fetched records changes, in ascending order. The flag is `true`
+    /// if the records from that offset on use LogAppendTime.
     timestamp_types: Vec<(i64, bool)>,
     /// Whether the application paused the partition (`KafkaConsumer.pause`).
     pub(super) paused: bool,
@@ -102,8 +102,9 @@ impl Position {
         self.records.clear();
     }
 
-    /// Handles OFFSET_OUT_OF_RANGE: clears the position, so that it is looked up again according to the `reset` policy.
-    /// If the policy is a fixed offset or timestamp, falls back to the earliest offset. `now_ms` is the Unix time.
+    /// Handles OFFSET_OUT_OF_RANGE by clearing the position, so that the consumer looks it up again with the `reset`
+    /// policy. A policy that names a fixed offset or timestamp resets to the earliest offset. `now_ms` is the Unix
+    /// time.
     pub(super) fn out_of_range(&mut self, reset: OffsetReset, now_ms: i64) {
         self.fetch_offset = None;
         (self.last_epoch, self.given_epoch) = (-1, -1);

@@ -150,9 +150,8 @@ impl Membership {
         true
     }
 
-    /// Builds the offset commit for a transaction: the `offsets` of the partitions that this member owns, with its
-    /// member ID and generation. The coordinator uses the last two to fence a member that was removed from the group
-    /// (KIP-447).
+    /// Returns the `offsets` to commit in a transaction, limited to the partitions that this member owns. Adds the
+    /// member ID and generation, so that the coordinator can fence a removed member (KIP-447).
     pub(in crate::client) fn offsets_for_transaction(
         &self,
         mut offsets: BTreeMap<TopicPartition, OffsetAndEpoch>,

@@ -59,8 +59,8 @@ pub(super) enum Poll {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The value of `sent` when the coordinator last accepted an offset commit, or 0 if it has accepted none. Equal to
-    /// `sent` if the latest commit succeeded.
+    /// The number of the last OffsetCommit request that the coordinator accepted, counting from 1. 0 if it has accepted
+    /// none.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
@@ -112,24 +112,24 @@ pub(super) struct Membership {
     assignor: Option<Assignor>,
     /// Whether the member must rejoin as soon as possible.
     rejoin: bool,
-    /// Whether the offset commit that precedes a rejoin, a revocation or leaving the group was already attempted. That
-    /// commit is attempted only once.
+    /// Whether the member has already tried to commit its offsets before the upcoming rejoin, revocation or departure
+    /// from the group. It tries only once.
     prepared: bool,
     /// The API version and bytes of a JoinGroup response, kept until the application is next inside `poll()`.
     join_answer: Option<(i16, Bytes)>,
-    /// An assignment that was received but not yet applied.
+    /// The partitions assigned by the last SyncGroup response, kept until the member applies them inside `poll()`.
     given: Option<BTreeSet<TopicPartition>>,
     /// Whether the member lost its partitions, and the application has not been notified yet.
     lost: bool,
     owned: BTreeSet<TopicPartition>,
-    /// The (member ID, generation) under which the partitions in `owned` were assigned. The generation alone is not
-    /// unique: one that never got an assignment is not persisted, so a new coordinator may reuse its number.
+    /// The member ID and generation under which this member received its current partitions. The generation alone is
+    /// ambiguous: a new coordinator may reuse the number of a generation that never got an assignment.
     owned_as: (String, i32),
     /// The partitions that the member owned before its last eager revocation, and their generation. Sticky assignors
     /// try to restore them.
     had: (Vec<TopicPartition>, i32),
-    /// The partition count of each topic when this member, as group leader, last computed the assignment. A change
-    /// triggers a rebalance. `None` if this member is not the leader.
+    /// The partition count of each topic, by name, from which this member computed the group's assignment. If a count
+    /// changes, the member triggers a rebalance. `None` unless this member is the group leader.
     shared_out: Option<BTreeMap<String, i32>>,
 
     /// Owned partitions whose committed offsets have not been fetched yet.
@@ -226,7 +226,7 @@ impl Membership {
         self.last_error.as_deref()
     }
 
-    /// Whether the member has left the group, or does not need to.
+    /// Whether the member has finished leaving the group, or has stopped with a fatal error.
     pub(super) fn has_left(&self) -> bool {
         self.fatal || self.leaving == Leaving::Done
     }
@@ -297,8 +297,8 @@ impl Membership {
         }
     }
 
-    /// Applies the group events that must wait until the application is inside `poll()`: a JoinGroup response, a new
-    /// assignment, or the loss of all partitions. `positions` holds the offsets to commit before a revocation.
+    /// Applies the group events that were deferred until the next `poll()`: a JoinGroup response, a new assignment, or
+    /// the loss of all partitions. `positions` holds the offsets to commit before a revocation.
     fn catch_up(
         &mut self,
         ctx: &mut Ctx<'_>,

@@ -139,10 +139,9 @@ impl Membership {
         self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
-    /// Computes the group's assignment with `assignor`, and returns each member's share for the leader's SyncGroup
-    /// request (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if the JoinGroup `response` sets
-    /// `skip_assignment`, as it does when a static leader rejoins (KIP-814). Always stores the topics' partition
-    /// counts, so that a later change triggers a rebalance.
+    /// Computes the group's assignment as group leader, and returns each member's part for the SyncGroup request
+    /// (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if the coordinator says to skip the assignment
+    /// because a static leader rejoined (KIP-814). Also stores the partition counts, to detect later changes.
     fn perform_assignment(
         &mut self,
         assignor: Assignor,
@@ -205,10 +204,9 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// Applies the assignment from the last SyncGroup response, if one is pending
-    /// (`ConsumerCoordinator.onJoinComplete`). Revokes the partitions that this member no longer owns. If the
-    /// application commits on revocation, first commits the offsets in `positions`, and leaves the assignment for a
-    /// later call. Call this only inside `poll()`.
+    /// Applies the pending assignment from SyncGroup, and revokes the partitions that it omits
+    /// (`ConsumerCoordinator.onJoinComplete`). If the application commits on revocation, this first commits
+    /// `positions`, and a later call applies the assignment. Call this only inside `poll()`.
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();

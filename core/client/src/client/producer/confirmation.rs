@@ -32,9 +32,9 @@ impl Producer {
         }
     }
 
-    /// Reports `acks=0` batches as failed, because their connection closed before the broker confirmed reading them.
-    /// Each entry of `batches` is (topic, partition, `Batch::serial`). They are not retried, since `acks=0` means at
-    /// most once. A broker closes the connection when an `acks=0` request fails (`KafkaApis.handleProduceRequest`).
+    /// Fails the `acks=0` batches whose connection closed before the broker confirmed them, without a retry. A broker
+    /// closes the connection when such a request fails (`KafkaApis.handleProduceRequest`). Each entry of `batches` is
+    /// (topic, partition, `Batch::serial`).
     pub(super) fn unconfirmed(&mut self, ctx: &mut Ctx<'_>, batches: Vec<(String, i32, u64)>) {
         for (topic, partition, serial) in batches {
             if let Some(batch) = self.queue(&topic, partition).and_then(|queue| queue.take_in_flight(serial)) {

@@ -56,9 +56,8 @@ enum Tag {
     EndTxn,
     /// A Produce request, with the topic, partition and `Batch::serial` of each of its batches.
     Produce(Vec<(String, i32, u64)>),
-    /// An ApiVersions request that follows an `acks=0` Produce request on the same connection. Brokers handle requests
-    /// in order, so its response proves that the broker has read the Produce request. Holds the (topic, partition,
-    /// `Batch::serial`) of each batch in it.
+    /// An ApiVersions request that confirms the preceding `acks=0` Produce request, since a broker handles a
+    /// connection's requests in order. Holds the topic, partition and `Batch::serial` of each batch to confirm.
     Confirmation(Vec<(String, i32, u64)>),
 }
 
@@ -83,8 +82,7 @@ pub struct Producer {
     identity_failures: u32,
     identity_not_before_ms: u64,
     transactions: Transactions,
-    /// The outcome of the last transaction that an EndTxn response completed. Holds the transaction's (producer ID,
-    /// epoch), and `true` if it committed.
+    /// The last transaction that EndTxn completed, as ((producer ID, epoch), whether it committed).
     last_verdict: Option<((i64, i16), bool)>,
     /// Whether `init_transactions` was called. If so, the producer requests its producer ID without waiting for the
     /// first record.
@@ -223,8 +221,8 @@ impl Producer {
         Some(self.metadata.topic_error(topic)).filter(|&code| code != 0).map(ErrorCode::from_code)
     }
 
-    /// Returns the reason why the buffered records can never be sent, if any: a request cannot be encoded, the broker
-    /// lacks an API, or a topic is invalid or not authorized (`Metadata.maybeThrowExceptionForTopic`).
+    /// Returns an error message if the buffered records can never be sent (`Metadata.maybeThrowExceptionForTopic`). The
+    /// causes are a request that cannot be encoded, an API that the broker lacks, and an invalid or unauthorized topic.
     pub fn fatal_error(&self) -> Option<String> {
         let of_topic = || {
             let error = self.topics.keys().filter_map(|topic| self.topic_error(topic)).find(|e| !e.is_retriable())?;
