@@ -72,11 +72,11 @@ impl Api for AddPartitionsToTxnRequest {
 
 impl Broker {
     /// Checks one transaction of an AddPartitionsToTxn request: the sender must be authorized and the partitions must
-    /// exist. For a verify-only transaction, also checks that the partitions were already added. `of_client` is true if
-    /// a client sent the request, and false if a broker did.
+    /// exist. In verify-only mode, the partitions must also be in the transaction already. `of_client` is true if the
+    /// sender is a client rather than a broker.
     ///
-    /// Returns the error code of each partition so far, and the operation that the coordinator must still perform. The
-    /// operation is `None` if a check failed or the transaction is verify-only.
+    /// Returns each partition's error code, and the operation that tells the coordinator to add the partitions. There
+    /// is no operation in verify-only mode or after a failed check.
     fn check_partitions(
         &self,
         reply: &Reply,
@@ -194,8 +194,8 @@ fn result_of(
     AddPartitionsToTxnResult { transactional_id: asked.transactional_id.clone(), topic_results: topics.collect() }
 }
 
-/// Removes duplicate partitions from AddPartitionsToTxn results, and drops topics without partitions. Kafka does the
-/// same when it rejects or verifies individual partitions (`AddPartitionsToTxnResponse.resultForTransaction`).
+/// Returns the AddPartitionsToTxn results with each partition listed once, and without topics that have no partitions
+/// (Kafka: `AddPartitionsToTxnResponse.resultForTransaction`).
 fn deduplicate_results(results: Vec<AddPartitionsToTxnTopicResult>) -> Vec<AddPartitionsToTxnTopicResult> {
     let mut topics: BTreeMap<String, BTreeMap<i32, AddPartitionsToTxnPartitionResult>> = BTreeMap::new();
     for topic in results.into_iter().filter(|topic| !topic.results_by_partition.is_empty()) {

@@ -130,9 +130,9 @@ fn invalid_request<T>(why: &str) -> Result<T, Rejection> {
     Err((ErrorCode::InvalidRequest, Some(why.to_owned())))
 }
 
-/// Builds the response to a partly forwarded AlterConfigs or IncrementalAlterConfigs request, with one result per
-/// resource in `changes`, in order. Each resource gets the broker's own result from `answered` if there is one, and
-/// otherwise the controller's result from `rest`. A resource that is in neither gets UNKNOWN_SERVER_ERROR.
+/// Builds the response to a config change that was partly forwarded to the controller, with one result per resource in
+/// `changes`. It merges the broker's own results (`answered`) with the controller's (`rest`), and prefers the broker's.
+/// A resource with neither gets UNKNOWN_SERVER_ERROR.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],
     answered: LocalResults,

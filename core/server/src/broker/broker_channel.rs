@@ -95,11 +95,11 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Sends the queued items, as one request per destination broker, connecting first if needed. `write` builds a
-    /// request from the items, and `version` is its API version.
+    /// Sends the queued items in one request per destination broker, connecting first if needed. The closure `write`
+    /// builds that request, and `version` is its API version.
     ///
-    /// Items fail if their request has timed out, or if `image` shows their broker as fenced or unknown.
-    /// `take_responses` returns them without a response.
+    /// An item fails if its request times out, or if its broker is fenced or unknown. Failed items are returned by
+    /// `take_responses`, without a response.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

@@ -23,14 +23,15 @@ pub struct Client {
     id: String,
     /// The name and version of the client software, sent since ApiVersions v3 (KIP-511).
     software: String,
-    /// The version last used for each API.
+    /// The API version of this client's latest request to each API, keyed by API key.
     versions: BTreeMap<i16, i16>,
     requests: u64,
     last: Option<(i16, Time)>,
-    /// The ID of the fetch session that the consumer last used, or 0 if there is none. The session holds the consumer's
-    /// position in each partition.
+    /// The ID of the consumer's latest fetch session, or 0 if it has none. It is used to look up the consumer's fetch
+    /// offsets for display.
     session: i32,
-    /// The partitions and offsets of the consumer's last Fetch request, if it used no fetch session. Otherwise empty.
+    /// The partitions and offsets in the consumer's latest Fetch request, kept for display. Empty if the consumer uses
+    /// a fetch session, because the session stores them.
     positions: Vec<PlannedPartition>,
 }
 

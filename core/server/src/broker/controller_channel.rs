@@ -76,9 +76,9 @@ impl<P: Clone> ControllerChannel<P> {
         self.enqueue(ctx, request, purpose, deadline);
     }
 
-    /// Queues a request for the controller that the caller encodes itself. `write` receives the correlation ID and
-    /// returns the frame. `purpose` is the caller's context, which is returned with the response. The request is
-    /// retried until `deadline`, or forever if that is `None`.
+    /// Queues a request for the controller, encoded by the closure `write` from a correlation ID. The request is
+    /// retried until `deadline`, or forever if that is `None`. The caller's context, `purpose`, is returned with the
+    /// response.
     pub fn send_raw(
         &mut self,
         ctx: &Ctx,
@@ -135,16 +135,17 @@ impl<P: Clone> ControllerChannel<P> {
         self.take_events(ctx.now.mono);
     }
 
-    /// Resends a request on a new connection, ahead of all queued requests. Call it when the response to `question` was
-    /// NOT_CONTROLLER or was malformed.
+    /// Queues the request in `question` again, ahead of all others, and disconnects so that it is sent on a new
+    /// connection. Call it after a NOT_CONTROLLER or malformed response.
     pub fn retry(&mut self, ctx: &mut Ctx, question: ControllerRequest<P>) {
         self.waiting.push_front(question);
         self.disconnect(ctx);
     }
 
-    /// Sends the next queued request to the active `controller`, if one is known, connecting first if needed. Drops the
-    /// requests whose deadline has passed, and returns the context (`purpose`) that the caller attached to each of
-    /// them.
+    /// Sends the next queued request to the active controller, connecting first if needed. `controller` is `None` if no
+    /// controller is known.
+    ///
+    /// Also drops the requests whose deadline has passed, and returns the context that the caller attached to each.
     pub fn drive(&mut self, ctx: &mut Ctx, controller: Option<&(NodeId, Endpoint)>) -> Vec<P> {
         let now = ctx.now.mono;
         let is_over = |q: &ControllerRequest<P>| q.deadline.is_some_and(|deadline| deadline <= now);

@@ -17,14 +17,14 @@ use crate::{
 /// The maximum number of log bytes replayed in one step, so that the broker keeps serving requests during a load.
 const REPLAY_BYTES: usize = 1 << 20;
 
-/// The interface through which the broker runs a group or transaction coordinator, so that both share the code that
-/// loads and appends to their logs.
+/// The broker's common interface to the group and transaction coordinators. It lets both share the code that loads and
+/// appends to their logs.
 pub(super) trait Coordinator: CoordinatorShard {
     /// Returns the coordinator's runtime and the broker's metadata image.
     fn runtime(broker: &mut Broker) -> (&mut CoordinatorRuntime<Self>, &MetadataImage);
 
-    /// Performs an action specific to this kind of coordinator, such as sending a response. Log appends never arrive
-    /// here, because `Broker::drive_coordinator` performs them for every coordinator.
+    /// Performs an action that the coordinator requested, such as sending a response. It is never called for log
+    /// appends, which `Broker::drive_coordinator` performs itself.
     fn perform(broker: &mut Broker, ctx: &mut Ctx, effect: Self::Effect);
 }
 

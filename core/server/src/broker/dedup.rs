@@ -10,9 +10,8 @@ pub struct Deduplicator<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// The position of a partition in a request's deduplicated lists: `topic` indexes the list of topics, and `partition`
-/// indexes that topic's list of partitions. An index equal to the length of the caller's list means that the entry is
-/// new and must be appended.
+/// The position of a partition in a deduplicated request: the index of its topic, and its index within that topic. An
+/// index one past the end of the caller's list marks a new entry, which the caller must append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub topic: usize,

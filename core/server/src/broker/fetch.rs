@@ -101,9 +101,8 @@ impl Broker {
         }
     }
 
-    /// Responds to a Fetch request with the top-level `error` and the given `session_id`
-    /// (`FetchRequest.getErrorResponse`). The parameter `asked` holds the request's topics. Before version 13, the
-    /// response also repeats the error for each of their partitions.
+    /// Sends a Fetch response that fails the whole request with `error` (`FetchRequest.getErrorResponse`). Before
+    /// version 13, it also repeats the error for each partition of the requested topics, given in `asked`.
     fn fetch_failed(
         &mut self,
         ctx: &mut Ctx,

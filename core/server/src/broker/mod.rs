@@ -123,7 +123,7 @@ pub struct Broker {
     image: MetadataImage,
 
     replicas: ReplicaManager,
-    /// Produce requests whose records are being validated by a background job.
+    /// The Produce requests whose records a background job is validating, keyed by the job's token.
     validating: BTreeMap<Token, PendingValidation>,
 
     producer_ids: ProducerIds,
