@@ -48,11 +48,11 @@ impl Broker {
         self.forward_some(ctx, asked, LocalResults::new());
     }
 
-    /// Forwards a client's request, or the part of it that the broker has not handled itself, to the controller.
+    /// Forwards all or part of a client's request to the controller.
     ///
-    /// For a partly handled config change, the parameter `answered` holds the broker's own results, which are later
-    /// merged into the response; otherwise it is empty. The request's `frame` must contain only the resources to
-    /// forward, and its `body` must be the client's original request.
+    /// If the broker handled part of a config change itself, `answered` holds those results for the final response.
+    /// Otherwise it is empty. `asked.frame` must encode only the part to forward, and `asked.body` the whole original
+    /// request.
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
         let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
@@ -79,11 +79,10 @@ impl Broker {
         self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
-    /// Handles the controller's response to a forwarded request, and responds to the client. `envelope` is that
-    /// response, or `None` if it was malformed.
+    /// Passes the controller's response to a forwarded request on to the client.
     ///
-    /// If the response was malformed or reports NOT_CONTROLLER, the client keeps waiting and the Envelope request,
-    /// given in `question`, is retried.
+    /// If `envelope` is `None` (a malformed response) or reports NOT_CONTROLLER, resends the Envelope request in
+    /// `question` instead.
     pub(super) fn handle_envelope_response(
         &mut self,
         ctx: &mut Ctx,
@@ -139,9 +138,8 @@ impl Broker {
         Ok(())
     }
 
-    /// Passes the controller's DescribeQuorum response on to the client. If `response` is `None` (malformed), the
-    /// client gets UNKNOWN_SERVER_ERROR. If the responding node is not the quorum leader, the client keeps waiting and
-    /// the request, given in `question`, is retried.
+    /// Passes the controller's DescribeQuorum response on to the client. If the responding node is not the quorum
+    /// leader, resends the request in `question` instead. A malformed response (`None`) becomes UNKNOWN_SERVER_ERROR.
     pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,

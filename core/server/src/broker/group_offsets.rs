@@ -223,13 +223,12 @@ impl Broker {
     }
 }
 
-/// Returns the results of an OffsetCommit or OffsetDelete response in Kafka's order: unauthorized and unknown
-/// partitions first, with repeated topics merged (`OffsetCommitResponse.Builder.merge`,
-/// `OffsetDeleteResponse.Builder.merge`). A topic without partitions counts as unknown. If nothing is unauthorized or
-/// unknown, `topics` is returned unchanged.
+/// Reorders the results of an OffsetCommit or OffsetDelete response to match Kafka
+/// (`OffsetCommitResponse.Builder.merge`, `OffsetDeleteResponse.Builder.merge`). `topics` pairs each topic with its
+/// partition results, and `error_code` reads a result's error code.
 ///
-/// `topics` holds (topic, results of its partitions) pairs, and the function `error_code` extracts the error code from
-/// one result.
+/// Unauthorized and unknown partitions come first, as do topics without partitions. If there are any of these, repeated
+/// topics are also merged.
 fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

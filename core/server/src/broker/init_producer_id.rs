@@ -25,7 +25,8 @@ use crate::transaction::{Producer, init_producer_id::Init};
 
 const RETRY_MS: u64 = 100;
 
-/// The current block of producer IDs, and the requests waiting for one.
+/// The block of producer IDs that the controller allocated to this broker, and the InitProducerId requests that are
+/// waiting for an ID.
 #[derive(Clone, Debug, Default)]
 pub struct ProducerIds {
     next: i64,

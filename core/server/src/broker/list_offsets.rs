@@ -85,9 +85,9 @@ impl Api for ListOffsetsRequest {
 }
 
 impl Broker {
-    /// Returns the offset, timestamp and leader epoch that a ListOffsets request asks for in one partition of `topic`,
-    /// or `Ok(None)` if no offset matches (`Partition.fetchOffsetForTimestamp`). The parameter `asked` is the request's
-    /// entry for that partition.
+    /// Looks up the offset for one partition entry (`asked`) of a ListOffsets request
+    /// (`Partition.fetchOffsetForTimestamp`). Returns the offset with its timestamp and leader epoch, or `Ok(None)` if
+    /// no offset matches.
     ///
     /// A consumer (`replica_id` is -1) sees the log only up to the high watermark, or up to the last stable offset if
     /// `read_committed` is set.

@@ -173,9 +173,9 @@ pub(super) fn is_internal(topic: &str) -> bool {
     matches!(topic, "__consumer_offsets" | "__transaction_state" | "__share_group_state")
 }
 
-/// Validates the topics of a Metadata request, and returns them without duplicates. If any topic has an ID, only the
-/// topics with IDs are kept (`KafkaApis.handleTopicMetadataRequest`). On failure, returns (error for the whole request,
-/// original topics), so that the response can list each topic with that error.
+/// Validates the topics of a Metadata request, and returns them without duplicates. If any topic has an ID, those
+/// without one are dropped (`KafkaApis.handleTopicMetadataRequest`). An error fails the whole request, and is returned
+/// with the original topics so that the response can list them.
 fn requested_topics(
     topics: Vec<MetadataRequestTopic>,
     version: i16,

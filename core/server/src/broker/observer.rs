@@ -131,7 +131,8 @@ impl Delta {
 }
 
 impl Broker {
-    /// Handles the Raft client's events: replays committed records and snapshots, and publishes the changes.
+    /// Replays newly committed metadata records and snapshots into the broker's metadata image. Once the broker has
+    /// caught up after startup, also passes the changes on to the replicas and coordinators.
     pub(super) fn observe(&mut self, ctx: &mut Ctx) {
         // Publish records that were committed together in one step, as `MetadataLoader` does. Publishing them one by
         // one would let a leader act on a stale ISR.
@@ -214,9 +215,8 @@ impl Broker {
         ctx.out.because(cause);
     }
 
-    /// Applies some of the partition metadata changes that are queued in the replica manager, and then notifies the
-    /// broker's components that partition leadership may have changed. Any remaining changes are applied by later
-    /// calls.
+    /// Applies the next portion of the replica manager's queued partition changes. Then notifies the broker's
+    /// components that leadership may have changed. Call it again while changes remain.
     pub(super) fn catch_up(&mut self, ctx: &mut Ctx) {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);

@@ -36,18 +36,16 @@ use crate::{
 /// The first version that identifies topics by ID.
 const BY_ID_SINCE: i16 = 13;
 
-/// A Produce request that is waiting for a background job to validate its records. The field `opened` maps the job's
-/// results back to the request: for each batch in the job, it holds an index into `plan.topics` and an index into that
-/// topic's partitions.
+/// A Produce request that is waiting for a background job to validate its records. `opened` gives the position in
+/// `plan` of each batch in the job, as (topic position, partition position).
 #[derive(Clone, Debug)]
 pub struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
-/// The batches of a Produce request that must be validated in a background job. The field `jobs` holds each batch with
-/// its topic's validation rules. The parallel list `opened` locates each batch in the request, as (index into its
-/// topics, index into that topic's partitions).
+/// The batches of a Produce request that need validation in a background job. `jobs` pairs each batch with its topic's
+/// validation rules. `opened` gives each batch's position in the request, as (topic position, partition position).
 #[derive(Default)]
 struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -242,9 +240,9 @@ fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     }
 }
 
-/// The partitions of a Produce request, with duplicates merged (`KafkaApis.handleProduceRequest`). If a partition is
-/// listed twice, the later batch replaces the earlier one. If the later entry is invalid, for example because its batch
-/// is malformed, the earlier batch is still appended but the response reports the error.
+/// The partitions of a Produce request, with duplicates merged (`KafkaApis.handleProduceRequest`). A later batch for a
+/// partition replaces the earlier one, unless it is invalid. In that case the earlier batch is appended, but the
+/// response reports the later one's error.
 #[derive(Default)]
 struct Merged {
     topics: Vec<PlannedTopic>,
@@ -252,11 +250,11 @@ struct Merged {
 }
 
 impl Merged {
-    /// Adds one partition entry of a Produce request, merging it with any earlier entry for the same partition.
+    /// Adds one partition entry of a Produce request, merging it with any earlier entry for that partition.
     ///
-    /// The parameter `planned` is (partition index, partition key if the topic ID is known). The parameter `checked` is
-    /// the entry's batch, or the error found before deduplication, such as a failed authorization. The parameter
-    /// `refused` is an error that Kafka raises only after deduplication, such as an invalid `acks` value.
+    /// `planned` holds the partition's index and, if the topic ID is known, its key. `checked` holds the batch, or an
+    /// error that Kafka finds before merging, such as a failed authorization. `refused` holds an error that Kafka finds
+    /// after merging, such as invalid `acks`.
     fn add(
         &mut self,
         name: &str,
