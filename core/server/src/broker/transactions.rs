@@ -67,8 +67,8 @@ pub(super) struct Transactions {
     pub verifier: Verifier,
     /// The WriteTxnMarkers requests in progress on this broker, by the connection on which each arrived.
     pub marking: BTreeMap<ConnId, PendingMarkers>,
-    /// The AddPartitionsToTxn requests that are waiting for the coordinator, by a sequence number taken from
-    /// `last_adding`.
+    /// The AddPartitionsToTxn requests that are waiting for the transaction coordinator. The key is an ID generated
+    /// from the counter `last_adding`.
     pub adding: BTreeMap<u64, PendingAddPartitions>,
     pub last_adding: u64,
 }

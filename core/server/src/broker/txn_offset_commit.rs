@@ -62,9 +62,9 @@ impl Guarded for TxnOffsetCommitRequest {
     }
 }
 
-/// Reorders the topics of a TxnOffsetCommit request so that the response has the same order as Kafka's
-/// (`KafkaApis.handleTxnOffsetCommitRequest`). Drops existing topics for which no partitions are listed. If any topic
-/// or partition does not exist, also merges repeated topics and puts each topic's unknown partitions first.
+/// Reorders a TxnOffsetCommit request so that its response is ordered as in Kafka
+/// (`KafkaApis.handleTxnOffsetCommitRequest`). An existing topic that lists no partitions is dropped. If any topic or
+/// partition is unknown, repeated topics are merged and each topic's unknown partitions move to the front.
 fn normalize_topics(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
     request.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
     let is_there = |topic: &TxnOffsetCommitRequestTopic| {
@@ -101,13 +101,11 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
 }
 
 impl Broker {
-    /// Determines whether the transaction coordinator must verify a transactional offset commit before it is appended.
-    /// As in [`Self::verify_produce`], only a transaction's first write to a partition is verified. Fails if the
-    /// producer epoch is stale.
+    /// Checks whether a transactional offset commit needs verification by the transaction coordinator. Only a
+    /// transaction's first write to a partition does. Fails if the producer epoch is stale.
     ///
-    /// If verification is needed, returns a token that the later append must present to the log (the verification
-    /// guard), and the group's `__consumer_offsets` partition. Returns `Ok(None)` if it is not needed, or if this
-    /// broker is not the group's coordinator.
+    /// Returns the verification guard (a token that permits the later append) and the `__consumer_offsets` partition to
+    /// verify. Returns `Ok(None)` if no verification is needed or this broker is not the group's coordinator.
     fn verify_offsets(
         &mut self,
         group_id: &str,
@@ -143,10 +141,8 @@ impl Broker {
         })
     }
 
-    /// Resumes a TxnOffsetCommit request that waited for the transaction coordinator to confirm that the group's
-    /// `__consumer_offsets` partition is in the transaction. On success, `verified` holds the token (verification
-    /// guard) that permits the append, and the offsets go to the group coordinator. On failure, the client gets the
-    /// error.
+    /// Resumes a TxnOffsetCommit request after transaction verification. On success, passes the offsets to the group
+    /// coordinator, with the token in `verified` that permits their append. On failure, sends the error to the client.
     pub(super) fn offset_commit_verified(
         &mut self,
         ctx: &mut Ctx,

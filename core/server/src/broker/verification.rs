@@ -99,9 +99,9 @@ impl Verifier {
 type Errors = BTreeMap<TopicPartition, ErrorCode>;
 
 impl Broker {
-    /// Appends a Produce request's batches, after transaction verification if they need it. Before a transaction's
-    /// first write to a partition, the request waits for the transaction coordinator to confirm that the partition is
-    /// in the transaction. `retries` counts earlier attempts at this check, and is 0 for a new request.
+    /// Appends a Produce request's batches, verifying their transaction first if needed. On a transaction's first write
+    /// to a partition, the coordinator must confirm that the partition is in the transaction. `retries` counts the
+    /// earlier verification attempts.
     pub(super) fn verify_produce(&mut self, ctx: &mut Ctx, mut plan: ProducePlan, retries: u32) {
         let Some(transactional_id) = plan.transactional_id.clone() else { return self.append_records(ctx, plan) };
         let supports = match plan.version {
@@ -136,9 +136,9 @@ impl Broker {
         self.verify(ctx, Verification { transactional_id, producer, supports, partitions, then });
     }
 
-    /// Whether a transaction's first write to a partition must be checked with the transaction coordinator. That is the
-    /// case if the broker config enables verification, and always for a client that relies on the broker to add
-    /// partitions to its transaction (`ImplicitPartitions`).
+    /// Whether a transaction's first write to a partition must be verified with the transaction coordinator. True if
+    /// the broker config enables verification, or if the client relies on the broker to add partitions to its
+    /// transaction.
     pub(super) fn requires_verification(&self, supports: SupportedOperation) -> bool {
         supports == SupportedOperation::ImplicitPartitions || self.image.verifies_transactions(&self.config)
     }
@@ -269,8 +269,8 @@ fn produce_error(error: ErrorCode, supports: SupportedOperation) -> Rejection {
     }
 }
 
-/// Returns, for each transactional ID in `items`, the producer ID and epoch of the pending verification with the
-/// highest epoch. Only that producer is verified with the coordinator, because the older epochs are fenced.
+/// Returns the producer with the highest epoch for each transactional ID in `items`. Only that producer needs
+/// verification, because older epochs are fenced.
 fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
     let mut newest: BTreeMap<String, Producer> = BTreeMap::new();
     for Verification { transactional_id, producer, .. } in items {

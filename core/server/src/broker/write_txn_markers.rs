@@ -40,8 +40,7 @@ const TV_UNKNOWN: i8 = -1;
 pub struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
-    /// The indices in `parts` of the markers that were passed to the replica manager for appending, in the order in
-    /// which it returns their results.
+    /// The indices in `parts` of the markers that the replica manager is appending. Its results arrive in this order.
     produced: Vec<usize>,
 }
 
@@ -144,8 +143,8 @@ fn planned(now_ms: i64, key: PartitionKey, name: &str, end: EndMarker, transacti
 }
 
 impl Broker {
-    /// Records the append results for the WriteTxnMarkers request on `conn`, and responds once every marker has a
-    /// result. The results arrive as a Produce `response`, because markers are appended through the Produce path.
+    /// Records the results of appending transaction markers for the WriteTxnMarkers request on `conn`. Responds once
+    /// every marker has a result. The results come as a Produce response, because markers use the Produce path.
     pub(super) fn markers_written(&mut self, ctx: &mut Ctx, conn: ConnId, response: &ProduceResponse) {
         let Some(marking) = self.transactions.marking.get_mut(&conn) else { return };
         let errors = response.responses.iter().flat_map(|topic| &topic.partition_responses).map(|part| part.error_code);
@@ -155,10 +154,11 @@ impl Broker {
         self.maybe_complete_markers(ctx, conn);
     }
 
-    /// Records the `result` of a marker that the group coordinator wrote to `__consumer_offsets`, and responds once
-    /// every marker has a result. `part` identifies the WriteTxnMarkers request and the marker in it. Errors such as
-    /// NOT_COORDINATOR become NOT_LEADER_OR_FOLLOWER, because the sender addresses partition leaders, not group
-    /// coordinators.
+    /// Records the result of a marker that the group coordinator wrote to `__consumer_offsets`. Responds to the
+    /// WriteTxnMarkers request identified by `part` once all its markers have a result.
+    ///
+    /// Errors such as NOT_COORDINATOR become NOT_LEADER_OR_FOLLOWER, because the sender expects a partition leader's
+    /// errors.
     pub(super) fn group_marker_written(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
         let error = match result {
             Ok(()) => ErrorCode::None,

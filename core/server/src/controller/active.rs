@@ -168,11 +168,10 @@ impl Controller {
         active.waiting.push_back(DeferredResponse { offset, to, answer, not_controller });
     }
 
-    /// Runs the closure `decide` on the active controller's state and returns its result. Returns `None` if this
-    /// controller is not active or is shutting down.
+    /// Calls the closure `decide` with the active controller's state and returns its result. Returns `None` if this
+    /// controller is inactive or shutting down.
     ///
-    /// The parameter `asker` holds the principal and the API of the request being handled, for authorization checks. It
-    /// is `None` for the controller's own tasks.
+    /// `asker` is the principal and API to authorize, or `None` for the controller's own tasks.
     fn decide<T>(
         &mut self,
         ctx: &Ctx<'_>,
@@ -194,12 +193,11 @@ impl Controller {
         }))
     }
 
-    /// Appends the given metadata records to the metadata log, and applies them to the active controller's uncommitted
-    /// state. Fails if this node is no longer the quorum leader.
+    /// Appends the records in `decided` to the metadata log, and applies them to the controller's uncommitted state.
+    /// Fails if this node is no longer the quorum leader.
     ///
-    /// If there are more than `MAX_RECORDS` records, they are split into several batches, so the write is not atomic.
-    /// If a crash loses the later batches, the next leader recomputes them (Kafka: `QuorumController.appendRecords`,
-    /// non-atomic results).
+    /// More than `MAX_RECORDS` records take several batches, so the write is then not atomic. If a crash loses the
+    /// later batches, the next leader recomputes them (Kafka: `QuorumController.appendRecords`).
     fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
         for batch in decided.split(MAX_RECORDS) {
             let Some(active) = self.active.as_mut() else { break };

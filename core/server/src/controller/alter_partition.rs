@@ -100,9 +100,9 @@ fn members(data: &PartitionData, version: i16) -> Vec<BrokerState> {
     data.new_isr.iter().map(|&broker_id| BrokerState { broker_id, broker_epoch: -1 }).collect()
 }
 
-/// Validates one partition's ISR change in an AlterPartition request, and returns the error code if it must be rejected
-/// (Kafka: `ReplicationControlManager.validateAlterPartitionData`). `broker` is the sender, `partition` is the current
-/// state, `data` is the request's entry for the partition, and `asked` lists the proposed ISR members.
+/// Validates the ISR change that `broker` requests for one partition (Kafka:
+/// `ReplicationControlManager.validateAlterPartitionData`). `data` is the partition's entry in the AlterPartition
+/// request, and `asked` is the proposed ISR. Returns the error code if the change must be rejected.
 fn check(
     broker: NodeId,
     partition: &PartitionRegistration,

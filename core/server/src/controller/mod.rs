@@ -380,8 +380,8 @@ impl Controller {
         Some(())
     }
 
-    /// Decodes and handles a request from a broker. Also tells the I/O driver which broker is on this connection, using
-    /// `broker_id` to read the sender's id from the request. Returns `None` if the request is malformed.
+    /// Decodes and handles a broker's request, and tells the I/O driver which broker uses this connection. The function
+    /// `broker_id` reads the sender's ID from the request. Returns `None` if the request is malformed.
     fn read_from_broker<R: Command>(
         &mut self,
         ctx: &mut Ctx<'_>,
