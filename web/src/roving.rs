@@ -38,9 +38,9 @@ pub fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
     true
 }
 
-/// Returns the index of the grid cell that the up or down arrow key moves to from `items[at]`, or -1 if there is none.
-/// `by` is 1 for down and -1 for up. Picks the nearest column in the next non-empty row, reading each item's position
-/// from its `data-cell="row,column"` attribute.
+/// Returns the index of the grid cell below (`by` = 1) or above (`by` = -1) `items[at]`, or -1 if there is none. That
+/// is the cell with the nearest column in the next non-empty row. Positions come from the `data-cell="row,column"`
+/// attribute.
 fn below(items: &[HtmlElement], at: usize, by: isize) -> isize {
     let place = |item: &HtmlElement| {
         let cell = item.get_attribute("data-cell")?;

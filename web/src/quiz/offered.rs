@@ -22,7 +22,8 @@ pub(super) struct WaitingProps {
     pub focus: Callback<String>,
 }
 
-/// The placeholder for a question that cannot be asked yet: the reason, and a button that is enabled once it can be.
+/// Renders a placeholder that explains why a quiz question cannot be asked yet. Its "Ask me now" button is enabled once
+/// the question is ready.
 #[component]
 pub(super) fn Waiting(props: &WaitingProps) -> Html {
     let lab = use_lab();

@@ -115,9 +115,9 @@ impl Canvas {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// Draws the connecting line `wire`, and `content` as a message moving along a longer route that includes it. The
-    /// route passes through the points in `before`, follows the line, and then continues to the point `end`, if given.
-    /// `flight` gives the message's progress. If animation is off, draws only the line.
+    /// Draws the connecting line `wire`, and animates `content` along it according to the progress of `flight`. The
+    /// animation starts with the points in `before` and, if `end` is given, continues past the line to that point. If
+    /// animation is off, only the line is drawn.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,

@@ -33,8 +33,8 @@ pub(super) struct Cx<'a> {
     pub pointed: Option<&'a Part>,
     /// The commands, such as `kill` and `start`, that get a button in the diagram.
     pub verbs: &'a [&'static str],
-    /// The nodes on which the lesson step expects the learner to act. If not empty, only nodes of the same kinds get
-    /// buttons.
+    /// The nodes that the lesson step asks the learner to act on. If this list is not empty, only nodes of a listed
+    /// node's kind (broker, consumer and so on) get buttons such as Kill.
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
     /// The records that a consumer group skipped or processed twice, which the diagram marks.
@@ -75,8 +75,8 @@ impl<'a> Cx<'a> {
         self.is_lit(part).then_some("is-lit")
     }
 
-    /// Returns `chip`, the tile that represents a record, with highlighting for the record's key applied. The tile is
-    /// faded if the lesson step highlights only other keys, and emphasized if the user is hovering over its key.
+    /// Returns the record tile `chip` with key highlighting applied. The tile is emphasized while the user hovers over
+    /// its key, and faded if the lesson step highlights only other keys.
     pub(super) fn styled(&self, chip: Chip) -> Chip {
         let is_its = |part: &Part| part.kind == "key" && part.name.is_some() && part.name == chip.key;
         let mut keys = self.highlights.iter().filter(|part| part.kind == "key").peekable();
@@ -107,8 +107,8 @@ impl<'a> Cx<'a> {
         flights.map(|flight| i64::from(flight.payload.count)).sum()
     }
 
-    /// Returns the half-open range of offsets to draw for the log of partition `name`. It begins at the log start
-    /// offset. It extends past the log end offset to leave space for the records in flight, plus `free` empty slots.
+    /// Returns the half-open offset range (start, end) to draw for partition `name`. The range covers the whole log,
+    /// the records in flight to it, and `free` further empty slots.
     pub(super) fn extent(&self, name: &TopicPartition, free: i64) -> (i64, i64) {
         self.log(name).map_or((0, 0), |log| (log.log_start_offset, log.log_end_offset + self.incoming(name) + free))
     }
@@ -148,8 +148,8 @@ impl<'a> Cx<'a> {
         if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
     }
 
-    /// Returns the log offset at which the animation of the Produce request `flight` ends. If the broker has already
-    /// appended the records, this is the first record's offset. Otherwise it is the log end offset.
+    /// Returns the offset at which the first record of the Produce request `flight` lands in the broker's log. This is
+    /// the log end offset unless the broker has already appended the record.
     pub(super) fn destination(&self, flight: &Flight) -> i64 {
         let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
         let first = flight.payload.records.first().filter(|_| flight.is_past);
@@ -174,9 +174,9 @@ impl<'a> Cx<'a> {
             && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
     }
 
-    /// Returns the index, in the consumer list `among`, of the recipient of the Fetch response `flight`, or `None` if
-    /// it is not listed. If the recipient's id is unknown, as on a live cluster, picks the first consumer that reads
-    /// the response's partition.
+    /// Finds the consumer that receives the Fetch response `flight`, and returns its index in `among`, or `None` if it
+    /// is not there. On a live cluster the recipient's id can be unknown; the first consumer that reads the partition
+    /// is then chosen.
     pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
         let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
         let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);

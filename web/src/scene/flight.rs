@@ -20,8 +20,8 @@ const METADATA_TOPIC: &str = "__cluster_metadata";
 const MAX_FLIGHTS: usize = 24;
 /// The fraction of its path that an animated message travels before it stops, if the network link is cut.
 const BEFORE_CUT: f64 = 0.35;
-/// The length of the longest sequence of messages that a diagram animates for one record, such as produce, replicate,
-/// acknowledge. Messages that were sent more than this many animation durations ago are no longer drawn.
+/// The maximum number of consecutive animations for one record, such as produce, replicate and acknowledge. A message
+/// is no longer drawn once it is older than this many animation durations.
 const MAX_HOPS: f64 = 3.0;
 
 /// The kind of a protocol message that a lesson diagram animates, such as a Produce request or a Fetch response to a
@@ -55,8 +55,8 @@ impl Hop {
 }
 
 impl Subject {
-    /// Returns the kinds of message that this diagram animates, in the order in which a record passes through them,
-    /// such as produce, replicate, acknowledge. Kinds in the same inner slice share a place in that order.
+    /// Returns the message kinds that this diagram animates, grouped into consecutive stages, such as produce, then
+    /// replicate, then acknowledge. Each inner slice is one stage.
     fn hops(&self) -> &'static [&'static [Hop]] {
         match self.scene {
             Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
@@ -78,9 +78,8 @@ impl Subject {
         }
     }
 
-    /// Returns the kind of the network message `frame` and its position in this diagram's animation order, as listed by
-    /// `hops`. Returns `None` if the diagram does not animate the message. `brokers` lists the broker ids, which
-    /// distinguish follower fetches from consumer fetches.
+    /// Returns (message kind, index of its animation stage in `hops`) for `frame`, or `None` if this diagram does not
+    /// animate that message. The ids in `brokers` distinguish follower fetches from consumer fetches.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
@@ -115,14 +114,14 @@ impl Subject {
 pub(super) struct Flight {
     pub hop: Hop,
     pub frame: FrameFacts,
-    /// The part of the message that this animation represents: its data for one partition, such as the records. Empty
-    /// if the message has no partition data.
+    /// The message's data for the one partition that this animation shows, such as its records. Empty if the message
+    /// has no partition data.
     pub payload: Payload,
-    /// The fraction of its path that the message has travelled, from 0 to 1. Negative if its animation has not started,
-    /// because an earlier message for the same record is still being animated.
+    /// The fraction of its path that the message has travelled, from 0 to 1. The value is negative while the message
+    /// waits for an earlier animation, as an acknowledgement waits for replication.
     pub progress: f64,
-    /// Whether the message has already arrived and is animated after the fact, so that the cluster view already shows
-    /// its effect.
+    /// Whether this animation replays a message that has already been delivered. If so, the cluster view already shows
+    /// the message's effect.
     pub is_past: bool,
 }
 
@@ -132,9 +131,10 @@ impl Flight {
     }
 }
 
-/// Returns the messages to animate now in the diagram that `subject` specifies, each with its progress. `events` is the
-/// history up to now. `speed` is cluster time divided by real time while no message is in flight. If `is_live` is true,
-/// the cluster is real and cannot be slowed, so messages are animated after they have arrived.
+/// Returns the messages that the diagram `subject` is animating now, each with its progress. `events` is the event
+/// history so far, and `speed` is the playback speed (cluster time per real time) between messages.
+///
+/// Set `is_live` for a real cluster. It cannot be slowed down, so its messages are animated after they arrive.
 pub(super) fn flights(
     subject: &Subject,
     view: &ClusterView,

@@ -11,7 +11,7 @@ use crate::{
     memory::{Memory, Outcome, Sitting},
 };
 
-/// The maximum number of recent results, and of lessons to review, listed beside an interview question.
+/// The maximum length of the "Results so far" and "Review next" lists beside an interview question.
 const RECENT: usize = 4;
 
 #[component]
@@ -115,9 +115,9 @@ fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
     }
 }
 
-/// Renders the "Review next" list, which links to the lessons for the questions on which the learner missed points.
-/// Shows only the last `limit` lessons. If `is_kept` is true and browser storage works, adds a note that the results
-/// are saved.
+/// Renders the "Review next" list: links to at most `limit` lessons in which the learner most recently missed points.
+/// `is_kept` is whether this interview is stored; if so, and if browser storage works, a note says that the results are
+/// saved.
 fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
     let mut rows: Vec<(&Outcome, &Entry)> = Vec::new();
     for outcome in outcomes.iter().filter(|outcome| !outcome.is_complete()) {
