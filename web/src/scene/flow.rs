@@ -23,12 +23,11 @@ use crate::{
     model::health::{count, runs},
 };
 
-/// How many of a consumer's earlier records, beyond those on screen, are searched to detect that a record was delivered
-/// twice.
+/// The number of a consumer's older, off-screen records that are searched for duplicate deliveries.
 const REPEATS_WITHIN: usize = 200;
 
-/// The layout of one partition in the flow diagram: its box, its offset axis, and the route of its line from the
-/// partitioner.
+/// The layout of one partition in the diagram that follows records from producer to consumer. It holds the partition's
+/// box, its record positions, and the route of the line from the partitioner.
 struct Lane {
     name: TopicPartition,
     card: Rect,
@@ -185,9 +184,8 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, layout: &Layout<'_>, partitions: u
     }
 }
 
-/// Renders the contents of the partitioner's box, which explain how the producer chose the newest record's partition.
-/// `last` holds that record's key and partition, or `None` if there is no record yet. `partitions` is the topic's
-/// partition count.
+/// Renders the contents of the partitioner's box: how the producer chose a partition for the newest record. `last` is
+/// that record's (key, partition), if there is one. `partitions` is the topic's partition count.
 fn partitioner(cx: &Cx<'_>, last: Option<(Option<&str>, &TopicPartition)>, partitions: usize) -> Html {
     let title = widgets::title("split", "Partitioner", Html::default());
     let Some((key, name)) = last else { return html! { <>{ title }<small>{ "No record yet" }</small></> } };

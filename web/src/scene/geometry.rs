@@ -182,8 +182,8 @@ fn distance(a: Point, b: Point) -> f64 {
     ((a.0 - b.0).powi(2) + (a.1 - b.1).powi(2)).sqrt()
 }
 
-/// The offset axis of a drawn log: a row or column of equal rectangles (slots), one per record. A record stays in its
-/// slot until the log outgrows the axis, and then all records scroll.
+/// Maps a log's offsets to screen positions: a row or column of equal rectangles (slots), one per record. The records
+/// scroll only when the log has outgrown the slots.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Axis {
     pub first: i64,

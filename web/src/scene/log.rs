@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{icon::Glyph, model::health::count, pace};
 
-/// Padding above the records in a segment's box. `BESIDE` and `BELOW` pad the other sides.
+/// The padding in pixels above the records in a log segment's box.
 const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
@@ -76,8 +76,8 @@ impl SegmentLayout {
         shelf
     }
 
-    /// Returns the rectangle in which the record at `offset` is drawn. If that record is not drawn, for example because
-    /// compaction removed it, returns the next offset's rectangle. Returns `None` beyond the log end offset.
+    /// Returns the rectangle of the first drawn record at or after `offset`, so that offsets removed by compaction are
+    /// skipped. The log end offset has an empty rectangle of its own; later offsets return `None`.
     fn slot(&self, offset: i64) -> Option<Rect> {
         self.slots.range(offset..).next().map(|(_, slot)| *slot)
     }
@@ -249,9 +249,8 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segment
     committed(cx, canvas, log, shelf, frame);
 }
 
-/// Draws labelled markers for the last stable offset and the high watermark of `log`. The first appears only while it
-/// is below the high watermark, and the second only while it is below the log end offset. `shelf` gives the records'
-/// positions, and `frame` is the log's box.
+/// Draws markers for the last stable offset and the high watermark of `log`, each only while it holds back records from
+/// consumers. `shelf` gives the records' positions, and `frame` is the log's box.
 fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let stable = ("last-stable-offset", "Last stable offset", log.last_stable_offset, log.high_watermark, false);
     for (part, name, offset, next_limit, is_below) in

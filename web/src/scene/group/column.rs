@@ -73,8 +73,8 @@ impl<'a> GroupBox<'a> {
     }
 }
 
-/// Returns the index in `boxes` of the consumer group whose progress the diagram shows. This is the group that the
-/// lesson step highlights, or else the group of a highlighted consumer, or else the first group.
+/// Returns the index in `boxes` of the consumer group whose progress the diagram shows. The order of preference is: the
+/// group that the lesson step highlights, the group of a highlighted consumer, the first group.
 pub(super) fn focus(cx: &Cx<'_>, boxes: &[GroupBox<'_>]) -> usize {
     let name = |kind| cx.highlight(kind).and_then(|part| part.name.as_ref());
     let of_consumer = || cx.view.consumers().find(|it| Some(&it.name) == name("consumer"))?.group_id.as_ref();

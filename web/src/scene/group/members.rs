@@ -128,8 +128,8 @@ impl Member<'_> {
     }
 }
 
-/// Draws a consumer group's box with its members. `has_others` is whether the diagram shows other groups too. If so,
-/// the heading includes the group's committed offset or lag, and the Add button's label names the group.
+/// Draws a consumer group's box with its members. Set `has_others` if the diagram shows several groups. The heading
+/// then includes this group's committed offset or lag.
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_others: bool) {
     let &GroupBox { summary, view: group, ref members, ref add, area } = group;
     let part = format!("group:{}", summary.id);

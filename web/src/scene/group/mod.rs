@@ -54,9 +54,9 @@ impl Progress<'_> {
         (self.log.high_watermark - self.next()).max(0)
     }
 
-    /// Returns `chip`, the tile for the record at `offset`, styled to show the consumer group's progress. The tile is
-    /// highlighted while the record is being processed, and grey afterwards. It gets a label if the group skipped the
-    /// record or processed it twice.
+    /// Styles `chip`, the tile of the record at `offset`, to show the consumer group's progress, and returns it. A
+    /// record is highlighted while it is being processed and grey afterwards. Records that were skipped or processed
+    /// twice get a label.
     fn chip(&self, cx: &Cx<'_>, offset: i64, chip: Chip) -> Chip {
         let is_its =
             |it: &&ProcessingAnomaly| it.offset == offset && it.partition == self.log.name && it.group == self.group;
@@ -226,9 +226,9 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-/// Draws the line from partition `name` to the member of `group` that owns it, with any records in flight. `card` is
-/// the partition's box. `is_focus` is whether this is the group whose progress the diagram shows. If no running member
-/// owns the partition, that group gets a broken line and other groups get none.
+/// Draws the line from the box `card` of partition `name` to its owner in `group`, with any records in flight. Set
+/// `is_focus` for the group whose progress the diagram shows. Only that group gets a broken line when the partition has
+/// no running owner.
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);

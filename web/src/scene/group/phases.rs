@@ -17,13 +17,12 @@ pub(super) struct Phases {
     pub all: [(&'static str, String); 4],
     /// The index in `all` of the rebalance phase in progress, or 4 when the group is stable.
     pub current: usize,
-    /// The index of the first rebalance phase that is not complete. It can be lower than `current`, because in an eager
-    /// rebalance some members are still revoking partitions while others have rejoined.
+    /// The index in `all` of the first incomplete rebalance phase. It can be lower than `current`: in an eager
+    /// rebalance, some members rejoin while others are still revoking partitions.
     pub first_open: usize,
 }
 
-/// A summary of a group's latest rebalance: the number of partitions revoked, and whether it is a cooperative
-/// rebalance's second round.
+/// A summary of a consumer group's latest rebalance. `revoked` is the number of partitions that the members gave up.
 #[derive(Default)]
 struct Round {
     revoked: usize,
@@ -100,8 +99,8 @@ impl Phases {
     }
 }
 
-/// Returns, for each assigned or revoked partition, the (start, end) periods between a revocation and the next
-/// assignment. A period that has not ended lasts until `now`.
+/// Returns each partition's consumption pauses as (start, end) times. A pause lasts from the partition's revocation
+/// until its next assignment, or until `now` if it is still unassigned.
 pub(crate) fn pauses(events: &[Event], now: Time) -> BTreeMap<&TopicPartition, Vec<(Time, Time)>> {
     let (mut pauses, mut since) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
     for event in events {
@@ -128,8 +127,8 @@ mod tests {
     use super::*;
     use crate::backend::Sim;
 
-    /// Simulates a third consumer joining a group that uses the partition assignment `strategy`. Returns the names of
-    /// the rebalance phases that the diagram shows, in order, with `stable` for no rebalance.
+    /// Simulates a third consumer joining a group with the given assignment `strategy`. Returns the names of the
+    /// rebalance phases shown, in order. The name `stable` means that no rebalance is in progress.
     fn phases_of_a_join(strategy: &str) -> Vec<&'static str> {
         let members = "consumer A subscribe=orders group.id=g,consumer B subscribe=orders group.id=g,consumer C subscribe=orders group.id=g runs=later";
         let scenario = format!(
