@@ -239,9 +239,9 @@ struct Cards {
 }
 
 impl Cards {
-    /// Returns the connecting line between two nodes of the quorum diagram, or `None` if either is not drawn. `from` is
-    /// a voter. If `is_broker` is true, `to` is a broker and the line curves down to it. Otherwise `to` is another
-    /// voter, and the line arcs above the voters.
+    /// Returns the line from the voter `from` to the node `to`, or `None` if either is not drawn. `is_broker` is
+    /// whether `to` is a broker rather than another voter. Lines to brokers curve down, and lines between voters arc
+    /// above them.
     fn wire(&self, cx: &Cx<'_>, from: NodeId, to: NodeId, is_broker: bool) -> Option<Wire> {
         let find = |cards: &[(NodeId, Rect)], id| cards.iter().find(|(node, _)| *node == id).map(|(_, card)| *card);
         let start = find(&self.voters, from)?;

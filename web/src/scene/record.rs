@@ -24,7 +24,7 @@ pub(super) enum Look {
     /// Drawn in grey, because the consumer group has already read the record.
     Read,
     Truncated,
-    /// Drawn without a key, as a transaction marker or as the placeholder for a batch whose records are unknown.
+    /// Drawn without a key. Used for transaction markers, and for batches whose records are unknown.
     Control,
 }
 
@@ -103,9 +103,8 @@ impl Chip {
         )
     }
 
-    /// Renders the contents of a record's tile: its key, value and label. `shape` selects which parts are shown, and
-    /// `key` supplies the key's letter. Pass `is_named` as true if the enclosing button has its own accessible name;
-    /// the contents are then hidden from screen readers.
+    /// Renders the key, value and label inside a record's tile, as far as `shape` has space for them. Set `is_named` if
+    /// the enclosing button has its own accessible name, to hide these contents from screen readers.
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =

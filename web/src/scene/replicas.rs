@@ -159,8 +159,8 @@ impl<'a> Replicas<'a> {
         );
     }
 
-    /// Renders a note for the replica on `node`. The note says that it is an eligible leader replica (KIP-966), or how
-    /// long it has lagged if it is an in-sync follower at least `NOTABLE_LAG_MS` behind. Renders nothing otherwise.
+    /// Renders a status note for the replica on `node`, if one applies. An eligible leader replica (KIP-966) is
+    /// labelled as such. An in-sync follower shows its lag time once that reaches `NOTABLE_LAG_MS`.
     fn detail(&self, cx: &Cx<'_>, node: &NodeView) -> Html {
         let leader = self.leader().filter(|(leader, _)| runs(leader)).and(cx.log(&self.partition.name));
         let behind_ms = leader.and_then(|log| {

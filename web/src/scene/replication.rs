@@ -208,8 +208,8 @@ fn controller(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: R
     }
 }
 
-/// Draws the offset labels in `area`, below the replicas' rows, and a vertical high watermark line across the rows,
-/// starting at the y coordinate `rows_top`.
+/// Draws the offset labels in `area`, which lies below the replicas' rows. Also draws the high watermark as a vertical
+/// line through the rows, whose top edge is at `rows_top`.
 fn offsets(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, area: Rect, rows_top: f64) {
     let (axis, mark) = (&replicas.axis, replicas.high_watermark);
     let x = axis.slot(mark).x - (axis.step.0 - axis.origin.w) / 2.0;

@@ -33,9 +33,8 @@ pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     }
 }
 
-/// Renders the records of `replica`, which is hosted on `node`, as tiles at the positions that `axis` gives. Recently
-/// truncated records are shown too. The `style` callback receives each remaining record with its tile, and returns the
-/// tile to draw.
+/// Renders the log of `replica` on broker `node` as record tiles along `axis`, including recently truncated records.
+/// The `style` callback can restyle the tile of each record that is still in the log.
 pub(super) fn log(
     cx: &Cx<'_>,
     node: NodeId,
@@ -70,8 +69,8 @@ pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&Rec
     html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }
 }
 
-/// Returns the tile to draw for `record`, tagged `duplicate` if a producer retry stored it a second time. A duplicate
-/// has the same key, value and timestamp as an earlier record in `replica`.
+/// Returns the tile for `record`, labelled `duplicate` if a non-idempotent producer's retry appears to have written it
+/// twice. Duplicates are recognized by an earlier record in `replica` with the same key, value and timestamp.
 pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
     let is_original = |other: &RecordView| {
         other.offset < record.offset
@@ -110,9 +109,8 @@ pub(super) fn offset_labels(axis: &Axis, end: i64, shift: (f64, f64), size: (f64
     html! { <div aria-hidden="true">{ for axis.offsets().filter(|offset| *offset < end).map(label) }</div> }
 }
 
-/// Renders a countdown timer as a ring that empties. `left_ms` is the remaining time, and `total_ms` is the time that a
-/// full ring represents. `part` is the identifier by which lessons highlight the timer. `is_warning` selects the
-/// warning style.
+/// Renders a countdown as a ring that empties, with `left_ms` of `total_ms` remaining. `part` is the name by which
+/// lessons highlight this timer, such as `session-timer`.
 pub(super) fn timer(cx: &Cx<'_>, part: &'static str, left_ms: u64, total_ms: u64, is_warning: bool) -> Html {
     let percent = (100 * left_ms / total_ms.max(1)).min(100);
     html! {
@@ -134,8 +132,8 @@ pub(super) fn pending<'a>(
     batches
 }
 
-/// Returns tiles for the records in a producer's unacknowledged `batches`, as far as the cluster view lists them. The
-/// tiles are drawn as outlines.
+/// Returns an outlined tile for each previewed record in a producer's unacknowledged `batches`. The cluster view may
+/// preview only some of a batch's records.
 pub(super) fn pending_chips(cx: &Cx<'_>, batches: &[&PendingBatch]) -> Vec<Chip> {
     batches
         .iter()
@@ -191,9 +189,9 @@ pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: S
     received_from(cx, records, 0, shape, has_origin)
 }
 
-/// Renders a consumer's received `records`, each given as (partition, offset), starting at index `first`. A record that
-/// also occurs earlier in the list is labelled "again". `shape` is the layout of each record's tile. If `has_origin` is
-/// true, each tile is captioned with its partition and offset.
+/// Renders a consumer's received records, given as (partition, offset), as tiles of the given `shape`. Only
+/// `records[first..]` is shown, but the whole list is searched for repeats, which are labelled "again". `has_origin`
+/// captions each tile with its partition and offset.
 pub(super) fn received_from(
     cx: &Cx<'_>,
     records: &[(&TopicPartition, i64)],

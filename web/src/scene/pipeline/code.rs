@@ -3,8 +3,7 @@
 use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
 use yew::prelude::*;
 
-/// One line of the displayed Java code, as (text, application state in which the line is highlighted). The state is
-/// `None` for a line that is never highlighted.
+/// One line of displayed Java code: its text, and the application state in which it is highlighted (`None` if never).
 type Line = (&'static str, Option<CodePosition>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,9 +54,9 @@ pub(crate) fn java(line: &str) -> Html {
     html! { <>{ for code.split_inclusive([' ', '(', ')']).map(word) }if !comment.is_empty() { <span>{ comment }</span> }</> }
 }
 
-/// Renders Java code equivalent to the application's consume-transform-produce loop, with the current line highlighted.
-/// `fitting` is the maximum number of lines to show. `is_sending` is whether the application has a Produce request in
-/// flight, which highlights the `send` call.
+/// Renders the application's consume-transform-produce loop as Java code, showing at most `fitting` lines around the
+/// highlighted current line. Set `is_sending` while a Produce request is in flight, so that the `send` call can be
+/// highlighted.
 pub(super) fn listing(application: &ApplicationView, is_sending: bool, fitting: usize) -> Html {
     let lines = if application.exactly_once { TRANSACTIONAL } else { AT_LEAST_ONCE };
     let at = match application.phase {

@@ -91,9 +91,8 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect) {
     );
 }
 
-/// Draws the connecting line from a producer to `topic`, and the producer's records in flight on it. `view` is the
-/// producer's state, and `card` is its box. If `has_commits` is true, its commit requests, such as EndTxn, are animated
-/// on this line too.
+/// Draws the line from the producer `view`, whose box is `card`, to `topic`, and animates the producer's records along
+/// it. If `has_commits` is set, commit requests such as EndTxn also travel along this line.
 fn write(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect, topic: &Topic, has_commits: bool) {
     let wire = between(card, topic.card);
     if view.acked_offsets.iter().any(|(name, _)| name.topic == topic.name) {

@@ -210,9 +210,9 @@ fn application(cx: &Cx<'_>, canvas: &mut Canvas, view: &ApplicationView, card: R
     canvas.card(cx, card.named(name, state).of_node(consumer.id), content);
 }
 
-/// Draws a payment gateway with a list of its charges, to show a side effect outside Kafka. Each record that the
-/// `applications` process counts as a charge, even if its transaction aborts. `card` is the gateway's box, and its
-/// connecting line starts at the y coordinate `from_y`.
+/// Draws a payment gateway in the box `card`, as an example of a side effect outside Kafka. It lists one charge for
+/// each record that the `applications` processed, even in an aborted transaction. The line to the gateway starts at the
+/// y coordinate `from_y`.
 fn external(cx: &Cx<'_>, canvas: &mut Canvas, applications: &[&ApplicationView], card: Rect, from_y: f64) {
     let own = cx.events.iter().filter(|event| applications.iter().any(|it| it.consumer.id == event.node));
     let charges: Vec<(&TopicPartition, i64)> = own
