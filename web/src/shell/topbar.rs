@@ -20,8 +20,8 @@ pub struct TopBarProps {
     /// Whether to use the phone layout, in which only the title, Build and Share stay outside the menu.
     #[prop_or_default]
     pub is_phone: bool,
-    /// Whether the guide column is open, and the callback that opens or closes it. `None` if the column cannot be
-    /// closed.
+    /// The state of the Sandbox's side column with the guided tour, as (is open, callback that opens or closes it).
+    /// `None` if the column cannot be closed.
     #[prop_or_default]
     pub guide: Option<(bool, Callback<bool>)>,
 }

@@ -14,8 +14,8 @@ use crate::{
 
 /// The glossary tooltip's width in CSS pixels, which must match the stylesheet.
 const WIDTH: f64 = 280.0;
-/// The space, in CSS pixels, that the glossary tooltip needs below its element. If there is less, it is shown above the
-/// element.
+/// The height in CSS pixels reserved for a glossary tooltip. If the space below the explained element is smaller, the
+/// tooltip opens above that element.
 const HEIGHT: f64 = 130.0;
 
 #[derive(Clone, PartialEq)]
@@ -58,9 +58,9 @@ pub fn WordCard() -> Html {
     }
 }
 
-/// Returns the tooltip for the element that the DOM `event` targets, or `None` if it has none. The content comes from
-/// the nearest element with a `data-tells` or `data-word` attribute. The first holds a title line and a body; the
-/// second names a glossary entry.
+/// Returns the tooltip for the target of the DOM `event`, or `None` if it has none. The nearest enclosing element with
+/// one of two attributes supplies the text: `data-tells` holds a title line and a body, and `data-word` names a
+/// glossary entry.
 fn tooltip_for(event: &Event) -> Option<Tooltip> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-word], [data-tells]").ok()??;
     let (name, also, means): (AttrValue, AttrValue, AttrValue) = match element.get_attribute("data-tells") {

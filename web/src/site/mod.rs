@@ -39,8 +39,8 @@ fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Scrolls a newly opened page to the top. If no element has the keyboard focus, as when the clicked link was removed
-/// with the old page, focuses `heading`.
+/// Scrolls a newly opened page to the top. Also focuses `heading` if the keyboard focus was lost, which happens when
+/// the clicked link disappears with the old page.
 fn show_top(heading: &NodeRef) {
     gloo::utils::window().scroll_to_with_x_and_y(0.0, 0.0);
     let has_lost_focus = gloo::utils::document().active_element().is_none_or(|active| active.tag_name() == "BODY");

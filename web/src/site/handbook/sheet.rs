@@ -11,8 +11,8 @@ pub(super) struct SheetProps {
     /// An extra label for the line above the handbook page's title, such as "Module 2".
     #[prop_or_default]
     pub context: Option<AttrValue>,
-    /// Whether the URL points to an entry within the handbook page. The content then scrolls to that entry, so the page
-    /// does not scroll to its top.
+    /// Whether the URL points to an entry within this handbook page. If so, the page skips its usual scroll to the top,
+    /// so that the entry stays in view.
     #[prop_or_default]
     pub has_target: bool,
     /// Whether the URL names a handbook page or entry that does not exist. If so, a notice is shown above the content.

@@ -76,7 +76,8 @@ impl Chapter {
         format!("#handbook={}/{}", self.slug(), article.name.replace(' ', "-"))
     }
 
-    /// Finds the article whose name, or else alias, matches `target`, the last part of a handbook URL.
+    /// Returns the article that `target`, the last part of a handbook URL, refers to. Names are tried before aliases,
+    /// ignoring case.
     pub(super) fn find(self, target: &str) -> Option<&'static Article> {
         let target = target.replace("%20", "-");
         let is_target = |name: &str| name.replace(' ', "-").eq_ignore_ascii_case(&target);
@@ -101,7 +102,8 @@ fn sorted(mut articles: Vec<Article>) -> Vec<Article> {
     articles
 }
 
-/// Returns the lessons that mention one of `names`. Lessons that have the name in their title or key terms come first.
+/// Returns up to `MAX_LESSONS` lessons that mention any of `names`. A mention in a lesson's title or key terms ranks
+/// first.
 fn lessons_naming(names: &[&str]) -> Vec<&'static Entry> {
     static KEYWORDS: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| LIST.iter().map(|l| l.keywords().collect()).collect());
     let is_subject = |lesson: &Entry| {

@@ -57,8 +57,9 @@ fn server_default(key: &ConfigKey) -> &'static str {
     }
 }
 
-/// Adds a definition of the setting `name` to `articles`, creating its article if necessary. `label` is the scope, such
-/// as `Topic`, and `text` is the description. Scopes with the same default and description share a definition.
+/// Adds the `default` and the description `text` of the setting `name` to its article, which is created if necessary.
+/// `label` names the setting's scope, such as `Topic`. Scopes with the same default and description are merged into one
+/// definition.
 fn add(articles: &mut Vec<Article>, name: &'static str, label: &str, default: &str, text: String) {
     let default = readable(name, default).map_or_else(|| default.into(), |short| format!("{default} ({short})"));
     let new = Definition { label: label.into(), default: Some(default), text };

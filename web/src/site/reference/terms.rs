@@ -32,8 +32,8 @@ pub(super) fn articles() -> Vec<Article> {
     glossary::words().iter().map(article).collect()
 }
 
-/// Returns the other names of a glossary entry. For an ordinary term, these are its synonyms and abbreviations. For a
-/// protocol request, it is the two-letter label of that request in the cluster diagram.
+/// Returns a glossary entry's synonyms and abbreviations. For a protocol request, returns the request's two-letter
+/// label in the cluster diagram instead.
 pub(crate) fn aliases(word: &Word) -> Vec<&'static str> {
     if !word.is_message {
         return word.aliases();

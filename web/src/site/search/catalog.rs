@@ -37,8 +37,8 @@ impl Kind {
         }
     }
 
-    /// Returns the ranking weight of this kind of search result, in percent. An item's score is multiplied by it.
-    /// Lessons have the highest weight, so they rank first among equal matches.
+    /// Returns the percentage by which the scores of search results of this kind are multiplied. Lessons have the
+    /// highest, so they rank first among equal matches.
     pub(super) fn weight(self) -> u32 {
         match self {
             Self::Lesson => 100,
@@ -50,13 +50,12 @@ impl Kind {
     }
 }
 
-/// The part of a searchable item (such as its title or description) that a piece of text comes from. The discriminant
-/// is the weight of a match in that part, in percent.
+/// The field of a searchable item, such as its title, that a piece of text comes from. Each variant's value is the
+/// ranking weight of a match in that field, in percent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     Title = 100,
-    /// A name that the item is also found by: one of a lesson's key terms, or an alias of a glossary term, setting or
-    /// error.
+    /// An alternative name for the search item: a lesson's key term, or an alias of a glossary term, setting or error.
     Term = 85,
     Keyword = 50,
     /// Supporting text, such as a description or the name of the course module that contains a lesson.

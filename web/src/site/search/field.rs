@@ -67,7 +67,8 @@ pub(crate) fn SearchField(props: &SearchFieldProps) -> Html {
     }
 }
 
-/// Focuses the input on Ctrl+K, and on `/` on screens that do not use that key for the console.
+/// Installs the keyboard shortcuts that focus the search field `input`: Ctrl+K, and `/` on pages where that key does
+/// not open the console. Calls `on_reveal` first if the field is hidden.
 #[hook]
 fn use_shortcuts(input: &NodeRef, on_reveal: &Callback<()>) {
     // A hidden input cannot take the focus until the menu has been rendered, so an effect moves it.
