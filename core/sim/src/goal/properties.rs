@@ -222,7 +222,8 @@ pub(super) fn property_signatures(kind: Kind) -> impl Iterator<Item = &'static s
     PROPERTIES.iter().copied().flatten().filter(move |property| property.of == kind).map(|property| property.name)
 }
 
-/// Names that lesson authors may try but the language does not have, as (name, error message, hint).
+/// Names that lesson authors may try but that the goal language does not support. Each entry is (name, error message,
+/// hint for fixing it).
 pub(super) const UNSUPPORTED_NAMES: &[(&str, &str, &str)] = &[
     ("share", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),
     ("ShareState", "share groups (KIP-932) are not implemented", "use a consumer group: group(\"billing\")"),

@@ -85,8 +85,9 @@ pub(super) fn lost(evidence: &Evidence, filter: &Filter) -> i64 {
     lost
 }
 
-/// Counts duplicates in a topic: records with the same key, value and producer in one partition, which indicate missing
-/// idempotence (KIP-98). Only the latest records of each log are in the view, so older ones are not counted.
+/// Counts the duplicate records in `topic`, which indicate missing idempotence (KIP-98). A duplicate has the same key,
+/// value and producer id as an earlier record in its partition. Only each log's latest records are compared, because
+/// the cluster view holds no others.
 pub(super) fn dup(evidence: &Evidence, topic: &str) -> i64 {
     let of_topic = evidence.view.headline().into_iter().map(|h| h.partition).filter(|p| p.name.topic == topic);
     let in_partition = |p: PartitionView| {

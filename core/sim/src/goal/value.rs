@@ -31,7 +31,8 @@ impl Value {
         }
     }
 
-    /// Returns the name of this value's type, for error messages. `sort` also orders mixed lists by it.
+    /// Returns the name of this value's type for error messages, such as "a number". The goal function `sort` also uses
+    /// it to order values of different types.
     pub(super) fn kind(&self) -> &'static str {
         match self {
             Self::None => "none",

@@ -9,7 +9,7 @@ use super::{
 /// One section of the goal language's reference documentation: a heading and the property, function or event names
 /// listed under it.
 pub struct Words {
-    /// The heading, such as `a partition`, `functions` or `events`.
+    /// The heading of this section of the goal language's reference, such as `the cluster`, `functions` or `events`.
     pub of: &'static str,
     pub words: Vec<String>,
 }

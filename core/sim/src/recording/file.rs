@@ -25,8 +25,8 @@ pub struct Header {
     /// The version of Kafka Lab that made the recording.
     pub made_by: String,
     pub program: Program,
-    /// The counters for event ids, connection ids and tokens when the process started, so that a replay allocates the
-    /// same ids. They may be nonzero, because a simulated node keeps counting across restarts.
+    /// The values of the counters for event ids, connection ids and tokens at process start. A replay resumes from them
+    /// to allocate the same ids. They may be nonzero, because a simulated node keeps counting across restarts.
     pub numbering: Numbering,
 }
 
@@ -46,8 +46,8 @@ pub(super) enum Entry<I> {
     /// An input and the time at which it arrived, written before the state machine handles it. An `input` of `None`
     /// marks the process start.
     Told { now: Now, input: Option<I> },
-    /// The outcome of handling the preceding input. `errors` lists the disk calls that failed, each with its position
-    /// among this input's disk calls. `hash` covers all of the program's outputs and disk changes so far.
+    /// The outcome of handling the preceding input. `errors` lists the failed disk calls as (index among this input's
+    /// disk calls, error). `hash` covers all of the program's outputs and disk changes so far.
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
     /// The process exited cleanly.
     End,
@@ -79,7 +79,7 @@ pub(super) fn is_recording(bytes: &[u8]) -> bool {
     bytes.starts_with(MAGIC.as_bytes())
 }
 
-/// Reads entries one by one.
+/// A decoder that reads the entries of a recording one at a time.
 #[derive(Clone, Debug)]
 pub(super) struct Reader {
     rest: Bytes,

@@ -11,12 +11,12 @@ use serde::Deserialize;
 
 use super::file::Entry;
 
-/// The version of Kafka Lab's first release. Its recordings are tried with the legacy decoder first, because the
-/// current decoder would accept some of their entries but misread them.
+/// The version of Kafka Lab's first release. Its recordings go to the legacy decoder first, because the current decoder
+/// would silently misread some entries.
 pub(super) const FIRST_RELEASE: &str = "0.1.0";
 
-/// A placeholder for a background job's result that an older release recorded in an encoding that can no longer be
-/// read. The replay recomputes the result by running the job again.
+/// A placeholder for a background job result that an older release recorded in an unreadable encoding. The replay runs
+/// the job again to get the real result.
 pub(super) const UNKNOWN_RESULT: JobResult = JobResult::Validated(Vec::new());
 
 #[derive(Deserialize)]
@@ -37,8 +37,8 @@ enum OldInput {
     JobDone { token: Token },
 }
 
-/// `DiskError` as older recordings encode it. Variants are encoded by position, and `Broken` has moved since
-/// `TooManyOpenFiles` was added.
+/// The layout of `DiskError` in older recordings. Variants are encoded by position, and adding `TooManyOpenFiles`
+/// changed the position of `Broken`.
 #[derive(Deserialize)]
 enum OldDiskError {
     NotFound(String),

@@ -49,8 +49,8 @@ pub enum ReplayError {
     Damaged { at: u64, what: String },
     #[error("the recorded program failed to start: {why}")]
     NotStarted { why: String },
-    /// The replay diverged from the recording: handling `input` had different effects. `inputs` is the number of
-    /// earlier inputs that matched.
+    /// The replay diverged from the recording. `input` describes the first input whose effects differed, and `inputs`
+    /// counts the inputs that matched before it.
     #[error(
         "{input} had a different outcome: hash {replayed:016x} instead of {recorded:016x}. {}",
         mismatch_hint(made_by)

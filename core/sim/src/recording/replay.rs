@@ -35,9 +35,9 @@ pub struct Replayed {
     /// The number of outputs that the program produced, such as sent frames and disk sync requests. Trace events are
     /// not counted.
     pub outputs: u64,
-    /// The time of the last input.
+    /// The recorded time at which the last replayed input arrived.
     pub at: Time,
-    /// Whether the process exited cleanly. Otherwise it was killed or is still running.
+    /// Whether the recording ends with a clean exit. If not, the recorded process was killed or is still running.
     pub ended: bool,
 }
 
@@ -47,7 +47,7 @@ impl Recording {
         is_recording(bytes)
     }
 
-    /// Reads the header. The rest is read while it is replayed.
+    /// Opens a recording by parsing its header. The entries are parsed later, during the replay.
     pub fn open(bytes: impl Into<Bytes>) -> Result<Self, ReplayError> {
         let (header, entries) = Reader::open(bytes.into())?;
         Ok(Self { header, entries })
@@ -62,8 +62,8 @@ impl Recording {
         Ok(inputs)
     }
 
-    /// Runs the program again on a disk in memory, with the files, inputs and disk errors of the recording, and compares
-    /// the hash after each input.
+    /// Runs the recorded program again on an in-memory disk, with the recorded files, inputs and disk errors. Fails at
+    /// the first input whose outputs or disk changes differ from the recording.
     pub fn replay(&self) -> Result<Replayed, ReplayError> {
         let mut entries = self.entries.clone();
         let mut files = Vec::new();
@@ -120,18 +120,18 @@ struct Replay<'a> {
     out: Outbox,
     watch: Watch,
     process: Option<Process>,
-    /// The background jobs that have been started but not completed, by token. They are kept only when another version
-    /// made the recording, so that a job whose recorded result cannot be decoded can be run again.
+    /// The unfinished background jobs, by token, kept so that a job can be run again if its recorded result cannot be
+    /// decoded. Empty unless another version of Kafka Lab made the recording.
     jobs: BTreeMap<Token, Job>,
     done: Replayed,
 }
 
 impl Replay<'_> {
-    /// Replays one `input`, or the process start if it is `None`. Fails if the resulting disk errors and hash differ
-    /// from the recorded ones in `did`.
+    /// Replays one `input`, or the process start if it is `None`. Fails if the outcome differs from `did`, which holds
+    /// the recorded (disk errors, hash).
     ///
-    /// `did` is `None` if the recorded process died while handling this input. The input is then run to reproduce the
-    /// crash, but is neither compared nor counted.
+    /// `did` is `None` if the recorded process died on this input. The input then runs only to reproduce the crash, and
+    /// is not compared or counted.
     fn step(
         &mut self,
         now: Now,

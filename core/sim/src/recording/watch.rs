@@ -11,24 +11,24 @@ use lab_common::hash::Fold;
 use lab_runtime::seam::{Output, Part};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
-/// Tracks a state machine's effects during recording or replay: a running hash of its outputs and disk changes, and the
-/// disk errors for the current input. Both modes use this type, so that they hash identically.
+/// Tracks a state machine's effects: a running hash of its outputs and disk changes, and the current input's disk
+/// errors. Recording and replay share this type, so that they compute the same hash.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watch {
     fold: Fold,
-    /// Identifies each file by the order in which it was opened.
+    /// Maps each open file to a number assigned in order of opening. The hash uses these numbers, because file ids
+    /// differ between disk implementations.
     files: BTreeMap<FileId, u64>,
     opened: u64,
     /// The number of fallible disk calls made so far for the current input. It serves as the index of the next call,
     /// which is how a recording identifies a call that failed.
     calls: Cell<u32>,
     errors: RefCell<Vec<(u32, DiskError)>>,
-    /// During replay, the recorded disk errors to inject while handling the current input, as (index of the disk call,
-    /// error).
+    /// The recorded disk errors that the replay must inject for the current input, as (index of the disk call, error).
     planned: RefCell<VecDeque<(u32, DiskError)>>,
     /// The file modification times that were read while handling the current input.
     times: RefCell<Vec<Option<i64>>>,
-    /// During replay, the recorded file modification times to return, in order, while handling the current input.
+    /// The recorded file modification times that the replay must return for the current input, in order.
     planned_times: RefCell<VecDeque<Option<i64>>>,
     pub(super) outputs: u64,
 }
@@ -136,8 +136,8 @@ pub(super) struct WatchedDisk<'a> {
 }
 
 impl WatchedDisk<'_> {
-    /// Runs `run`, a disk call that modifies files. If it succeeds, the change is added to the hash of the program's
-    /// effects: `kind` is a code for the operation, and `names` are the paths involved.
+    /// Runs the disk call `run`, which modifies files, and returns its result. On success, adds the operation code
+    /// `kind` and the paths in `names` to the hash of the program's effects.
     fn change<T>(
         &mut self,
         kind: u64,
