@@ -15,12 +15,13 @@ use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMa
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acked {
-    /// The acknowledged batches, by partition and base offset.
+    /// The batches acknowledged with acks=all, by partition and then by base offset. Every later leader must have them.
     batches: BTreeMap<TopicPartition, SharedMap<i64, Batch>>,
-    /// For each producer and partition, maps a record's handle to the offset at which it was acknowledged. A handle is
-    /// a number that increases in send order.
+    /// Maps each (producer, partition) to its acknowledged records, as a map from send order to offset. Used to check
+    /// that offsets increase in send order.
     order: BTreeMap<(NodeId, TopicPartition), SharedMap<u64, i64>>,
-    /// For each leader replica, the leader epoch in which its log was last checked. The check runs once per epoch.
+    /// Maps each (broker, partition) to the last leader epoch in which that leader's log was checked for acknowledged
+    /// batches. This limits the check to once per epoch.
     looked: BTreeMap<(NodeId, PartitionKey), i32>,
 }
 

@@ -31,44 +31,47 @@ use super::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
-    /// For each partition name, the keys of the deleted partitions that had that name.
+    /// Maps each partition name to the keys of deleted partitions with that name. Used to recognize acknowledgements
+    /// that were in flight when a topic was recreated.
     former: BTreeMap<TopicPartition, Vec<PartitionKey>>,
     logs: BTreeMap<PartitionKey, CommittedLog>,
     /// Maps each partition name to the key (topic id and index) of the partition that has it now. Clients identify
     /// partitions by name only.
     names: BTreeMap<TopicPartition, PartitionKey>,
-    /// For each replica, the offset up to which its log has been compared with the partition's committed history.
+    /// Maps each (broker, partition) to the offset up to which that replica has been compared with the committed
+    /// history. The next check resumes there.
     compared: BTreeMap<(NodeId, PartitionKey), i64>,
-    /// The replicas that were leaders at their last check. Needed because a leader may advance its high watermark and
-    /// step down between two checks, which would otherwise look as if a follower had advanced it.
+    /// The (broker, partition) pairs that were leaders at their last check. A leader may advance its high watermark and
+    /// then step down between two checks. That must not be reported as an advance by a follower.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
-    /// The result records of consume-transform-produce applications, queued for the exactly-once checker once their
-    /// transaction has ended. Each is (output partition, record, whether the transaction committed). `take_outputs`
-    /// drains the queue.
+    /// The output records of consume-transform-produce applications whose transactions have ended, queued for the
+    /// exactly-once checker. Each entry is (output partition, record, whether the transaction committed).
     outputs: Vec<(TopicPartition, Output, bool)>,
 }
 
-/// The canonical committed history of a partition.
+/// The checker's reference history of one partition's committed batches. Every replica's log is compared with it.
 #[derive(Clone, Debug, Default)]
 struct CommittedLog {
     /// The identifying header fields of each committed batch, such as its leader epoch, checksum and producer id, by
     /// base offset.
     batches: SharedMap<i64, BatchIdentity>,
     end: i64,
-    /// The newest epoch of each producer id, and the last sequence number in that epoch.
+    /// Maps each producer id to (newest producer epoch, last sequence number in that epoch). Used to detect missing and
+    /// duplicate sequence numbers.
     sequences: BTreeMap<i64, (i16, i32)>,
     memories: ProducerStateHistory,
     once: StoredOnce,
     transactions: Transactions,
     outputs: Outputs,
     matching: LogMatching,
-    /// Whether the partition has had compaction enabled, so that records and whole batches may be missing from its log.
+    /// Whether compaction has ever been enabled for the partition. If so, records and whole batches may be missing from
+    /// its log.
     is_compacted: bool,
     has_lost: bool,
 }
 
-/// Read-only references to the other checkers whose state is needed to check a committed batch.
+/// The state of the other checkers that is needed to check a committed batch.
 #[derive(Clone, Copy)]
 pub(super) struct CheckContext<'a> {
     pub(super) losses: &'a Losses,
@@ -287,12 +290,11 @@ impl Committed {
         }
     }
 
-    /// Checks that a batch acknowledged with acks=all is in the partition's committed history at `base_offset`
-    /// (`DelayedProduce`). Adds a violation to `found` if not, unless an unclean election or a topic deletion explains
-    /// its absence.
+    /// Checks that a batch acknowledged with acks=all is in the committed history at `base_offset` (`DelayedProduce`).
+    /// Adds a violation to `found` if it is missing, unless an unclean election or a topic deletion explains that.
     ///
-    /// Returns whether the caller should go on to check the batch's durability and order. That requires the batch to be
-    /// committed, and its leader to have still had the producer's state when appending it.
+    /// Returns `true` if the batch is committed and the leader that appended it had not lost the producer's state. Only
+    /// then should the caller check its durability and order.
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,
@@ -462,9 +464,9 @@ impl CommittedLog {
         }
     }
 
-    /// Truncates the committed history to offset `from` after an unclean election, and rebuilds each producer's last
-    /// sequence number. Only batches at or after `start`, the new leader's log start offset, are used, because the
-    /// leader may not know earlier producers.
+    /// Truncates the committed history to offset `from` after an unclean election. Rebuilds the producers' sequence
+    /// numbers from the batches since `start`, the new leader's log start offset, because that leader may not know
+    /// earlier producers.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);

@@ -16,30 +16,33 @@ use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {
     histories: BTreeMap<PartitionKey, History>,
-    /// The offset up to which the log cleaner had compacted each replica at its last check, or `None` if it had not
-    /// compacted it.
+    /// Maps each (broker, partition) to the offset up to which that replica was compacted at its last check, or `None`
+    /// if it was not compacted. A change triggers the compaction checks.
     cleaned: BTreeMap<(NodeId, PartitionKey), Option<i64>>,
 }
 
-/// Every record ever committed to a compacted partition.
+/// The records committed to a compacted partition, including those that compaction has since removed. Compacted logs
+/// are compared with this history.
 #[derive(Clone, Debug, Default)]
 struct History {
     records: SharedMap<i64, Written>,
     end: i64,
-    /// Maps each non-transactional producer id to the last offset of its newest batch on any replica. Compaction must
-    /// retain that batch.
+    /// Maps each non-transactional producer id to the last offset of that producer's newest batch on any replica.
+    /// Compaction must keep that batch.
     producers: BTreeMap<i64, i64>,
-    /// The offsets of the tombstones that each replica had after its last cleaning.
+    /// Maps each broker to the offsets of the tombstones in its replica after the last compaction. Used to check that a
+    /// deleted value does not outlive its tombstone.
     tombstones: BTreeMap<NodeId, Vec<i64>>,
-    /// The last unclean election that affected this history, as (new leader epoch, first offset that it may have lost).
-    /// Records before that offset are no longer checked: compaction may have removed them in favor of newer values that
-    /// the election then lost.
+    /// The last unclean election that lost records of this partition, as (new leader epoch, first offset that may be
+    /// lost). Earlier records are no longer checked, because compaction may have removed them in favor of values that
+    /// are now lost.
     cut: Option<(i32, i64)>,
 }
 
 #[derive(Clone, Debug)]
 struct Written {
-    /// The base offset of the record's batch.
+    /// The base offset of the batch that contains this record. Used to look up whether the record's transaction
+    /// committed.
     batch: i64,
     key: Bytes,
     /// The hash of the value, or `None` for a tombstone.
@@ -150,8 +153,8 @@ impl History {
     }
 
     /// Checks the compacted part of a replica's log on broker `id`, and adds any violation to `found`. Each key must
-    /// appear at most once, and a deleted value must not remain after its tombstone is removed. The `there` map holds
-    /// the records now in that log, by offset.
+    /// appear at most once, and a deleted value must not outlive its tombstone. The `there` argument maps each offset
+    /// to the record now in the log.
     fn check_cleaned(
         &mut self,
         id: NodeId,

@@ -19,8 +19,9 @@ use super::{Exemption, Findings, losses::Losses};
 pub(super) struct Deletions {
     /// The DeleteGroups and OffsetDelete requests that have no response yet, by broker and connection.
     requests: BTreeMap<(NodeId, ConnId), Request>,
-    /// The successful deletions, keyed by group and partition. A partition of `None` means that the whole group was
-    /// deleted.
+    /// Maps each successfully deleted (group, partition) to the position of its `__consumer_offsets` log when the
+    /// request arrived. A partition of `None` stands for the whole group. Offsets written before that position must not
+    /// reappear.
     done: BTreeMap<(String, Option<TopicPartition>), Position>,
 }
 
@@ -32,8 +33,8 @@ struct Request {
     groups: BTreeMap<String, Position>,
 }
 
-/// A snapshot of a group's `__consumer_offsets` partition, taken when a DeleteGroups or OffsetDelete request arrives.
-/// Offsets written before that point must stay deleted.
+/// The state of a group's `__consumer_offsets` partition when a DeleteGroups or OffsetDelete request arrives. If the
+/// request succeeds, the affected offsets written before `log_end_offset` must stay deleted.
 #[derive(Clone, Copy, Debug)]
 struct Position {
     leader_epoch: i32,
@@ -71,7 +72,7 @@ impl Deletions {
         }
     }
 
-    /// Drops the requests of a broker whose process has ended.
+    /// Discards the pending deletion requests of broker `id`, whose process has exited.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.requests.retain(|(node, _), _| *node != id);
     }

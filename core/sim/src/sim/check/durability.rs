@@ -17,8 +17,8 @@ pub(super) struct Durability {
     voters: BTreeMap<NodeId, Synced>,
 }
 
-/// A cursor over the fsynced part of one voter's metadata log, so that each check reads only the new bytes of the
-/// newest segment.
+/// A read position in the fsynced part of one voter's metadata log. It lets each durability check read only the new
+/// bytes.
 #[derive(Clone, Debug, Default)]
 struct Synced {
     segment: String,
@@ -49,7 +49,8 @@ impl Durability {
 }
 
 impl Synced {
-    /// Returns the offset up to which the metadata log is durable on this disk.
+    /// Reads the newly fsynced batches of the metadata log on `disk`, and returns the end offset of the log's durable
+    /// part.
     fn read(&mut self, disk: &MemDisk) -> i64 {
         let segment = disk.files().map(|(path, _)| path).filter(|path| path.starts_with(DIR) && path.ends_with(".log"));
         let Some(segment) = segment.last() else { return 0 };

@@ -18,7 +18,7 @@ pub(super) struct Output {
     group: String,
     input: TopicPartition,
     offset: i64,
-    /// The offset of the output record.
+    /// The offset of this result record in the output partition.
     at: i64,
     producer_id: i64,
 }
@@ -29,8 +29,8 @@ pub(super) struct Output {
 pub(super) struct Outputs {
     /// The result records written by transactions that are still open, by producer id.
     open: BTreeMap<i64, Vec<Output>>,
-    /// The result records whose transactions have ended since the last `take_ended`, as (record, whether the
-    /// transaction committed).
+    /// The result records of transactions that have ended, queued until `take_ended` is called. Each entry is (record,
+    /// whether its transaction committed).
     ended: Vec<(Output, bool)>,
 }
 
@@ -61,17 +61,20 @@ impl Outputs {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
-    /// For each (group, input partition), maps every processed input offset to the (partition, offset) of its committed
-    /// result record.
+    /// The committed results for each (group, input partition). The inner map leads from an input offset to the
+    /// (partition, offset) of its result record. Used to detect duplicate and missing results.
     done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
-    /// The lowest processed input offset, by group and input partition.
+    /// Maps each (group, input partition) to the lowest input offset processed, even in an aborted transaction. The
+    /// search for missing results starts there.
     first: BTreeMap<(String, TopicPartition), i64>,
-    /// For each consumer group, the (output partition, producer id) pairs through which its application has written
-    /// results.
+    /// Maps each consumer group to the (output partition, producer id) pairs of its results. Used to decide whether an
+    /// unclean election affects the group.
     writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
-    /// Deleted topics, whose names may have been reused.
+    /// The names of topics that were deleted and recreated. Their offsets start again, so duplicate results that
+    /// involve them are not reported.
     deleted: BTreeSet<String>,
-    /// Groups whose offsets an administrator may have deleted, so that they process records again.
+    /// The groups whose offsets an administrator may have deleted. They may process records again, so their duplicate
+    /// results are not reported.
     rewound: BTreeSet<String>,
 }
 
@@ -107,9 +110,8 @@ impl ExactlyOnce {
         }
     }
 
-    /// Whether an unclean election may have broken exactly-once processing for consumer group `group`. That is so if it
-    /// may have lost records of the `input` partition or the output topics, the group's committed offsets, or its
-    /// producers' transaction state.
+    /// Whether an unclean election may have broken exactly-once processing for `group`. True if it may have lost
+    /// records of `input` or of an output topic, the group's offsets, or a producer's transaction state.
     fn has_lost(&self, group: &str, input: &TopicPartition, losses: &Losses) -> bool {
         let mut writers = self.writers.get(group).into_iter().flatten();
         losses.affects_partition(input)

@@ -1,8 +1,8 @@
 //! The cases in which a check is waived, because Apache Kafka makes no guarantee there. The fuzzer reports how often each
 //! one applies.
 
-/// A reason to skip an invariant check, in a case where Apache Kafka itself makes no guarantee. The first five variants
-/// concern liveness (`fuzz/exemptions.rs`), and the others follow from an unclean election (`losses.rs`).
+/// A reason to skip an invariant check because Apache Kafka itself makes no guarantee. The first five variants apply to
+/// liveness checks (`fuzz/exemptions.rs`). The others apply after an unclean election (`losses.rs`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::sim) enum Exemption {
     HangingTransaction,

@@ -27,24 +27,29 @@ use super::{Exemption, Findings, losses::Losses};
 pub(super) struct Groups {
     /// The id of the member that owns each partition, keyed by (group, generation, partition).
     owners: BTreeMap<(String, i32, TopicPartition), String>,
-    /// For each group and partition, the highest committed offset that has been replicated, as (leader epoch of the
-    /// coordinator that had it, offset).
+    /// Maps each (group, partition) to (coordinator's leader epoch, highest replicated offset commit). No coordinator
+    /// in that epoch or a later one may hold a lower offset.
     committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
-    /// Partitions in which a consumer was deliberately rewound.
+    /// The partitions whose committed offsets may decrease, because a consumer seeked in them or their topic was
+    /// recreated.
     sought: BTreeSet<TopicPartition>,
-    /// Groups for which an old OffsetCommit request was sent again, so that their committed offsets may go back.
+    /// The groups whose committed offsets may decrease, because an old OffsetCommit was resent or a command-line tool
+    /// changed their offsets.
     repeated: BTreeSet<String>,
-    /// Groups that an administrator may have deleted, after which their generations start again.
+    /// The groups that an administrator may have deleted. Their generation numbers may restart, so the generation
+    /// checks skip them.
     deleted: BTreeSet<String>,
-    /// The newest generation in which a member of each group received an assignment.
+    /// Maps each group to the newest generation in which a member received an assignment. Used to detect offset commits
+    /// accepted from an older generation.
     newest: BTreeMap<String, i32>,
-    /// Each consumer's last offset commit, as (the number of commits it has sent, the group's newest generation when
-    /// this one was sent).
+    /// Maps each consumer to (number of offset commits sent, the group's newest generation when the last one was sent).
+    /// That commit must be rejected if it carries an older generation.
     sent: BTreeMap<NodeId, (u64, i32)>,
-    /// A fingerprint of each consumer's assignment at its last check, to skip the many inputs that change nothing.
+    /// Maps each consumer to a hash of its generation, member id and assignment. Partition ownership is checked again
+    /// only when that hash changes.
     looked: BTreeMap<NodeId, Fold>,
-    /// The restarted consumers whose group has not rebalanced since they rejoined. The value is the generation that
-    /// they rejoined in, or `None` until they do.
+    /// Maps each restarted consumer to the generation in which it rejoined its group, or `None` until it rejoins. The
+    /// entry is removed when the consumer reaches another generation.
     returned: BTreeMap<NodeId, Option<i32>>,
 }
 
@@ -114,7 +119,8 @@ impl Groups {
         self.returned.get(&id).is_some_and(Option::is_some)
     }
 
-    /// Records a seek in this partition, after which its committed offset may go back.
+    /// Records that a consumer seeked in `partition`. From then on, committed offsets in that partition are allowed to
+    /// decrease.
     pub(super) fn sought(&mut self, partition: &TopicPartition) {
         self.sought.insert(partition.clone());
     }
@@ -135,9 +141,11 @@ impl Groups {
         self.sought.contains(partition) || self.repeated.contains(group)
     }
 
-    /// Checks that the committed offsets of the groups that broker `id` coordinates never decrease, even across a
-    /// coordinator change. Adds any violation to `found`. A deposed coordinator is exempt because it may be behind, and
-    /// so are offsets after a seek, a resent commit or a loss in an unclean election.
+    /// Checks that no committed offset decreases in the groups that broker `id` coordinates, even across a coordinator
+    /// change. Adds any violation to `found`.
+    ///
+    /// A deposed coordinator is exempt, because it may be behind. A decrease is also allowed after a seek, a resent
+    /// commit or a loss in an unclean election.
     pub(super) fn broker(&mut self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
         for (_, CoordinatorContext { shard, leader_epoch, .. }) in
             broker.groups().contexts().filter(|(_, c)| c.is_active())

@@ -18,7 +18,7 @@ use super::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct HighWatermark {
-    /// The last observed state of each replica.
+    /// Maps each (broker, partition) to that replica's high watermark, log end offset and leadership at its last check.
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
 }
 
@@ -28,8 +28,9 @@ struct ReplicaState {
     leads_in: Option<i32>,
     high_watermark: i64,
     log_end: i64,
-    /// Whether the replica has replicated anything since its process started. Until it has, the leader may still rely
-    /// on the offset that the replica reported before the restart.
+    /// Whether the replica's log end offset has changed as a follower since its process started. Until then the leader
+    /// may rely on an offset from before the restart, so the replica is not checked against the leader's high
+    /// watermark.
     has_copied: bool,
 }
 
@@ -74,8 +75,8 @@ impl HighWatermark {
     }
 
     /// Checks that broker `id`, the leader of partition `p`, was allowed to advance its high watermark. The ISR must
-    /// meet `min.insync.replicas`, and each in-sync follower must have the records. The `read` argument is the leader's
-    /// metadata offset, which determines the `min.insync.replicas` value that it knew.
+    /// meet `min.insync.replicas`, and each in-sync follower must have the records. `min.insync.replicas` is looked up
+    /// as of `read`, the broker's metadata offset.
     fn check_advance(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
         let high_watermark = p.high_watermark();
         let (min_isr, known) = (ledger.min_isr(&p.name.topic, read), ledger.at(p.key, p.registration.partition_epoch));
@@ -97,8 +98,8 @@ impl HighWatermark {
         }
     }
 
-    /// Checks that the replica in `joined`, which has just joined the ISR, has every record below offset `committed`.
-    /// It needs them because it may be elected leader immediately (`Partition.isFollowerInSync`).
+    /// Checks that a replica that has just joined the ISR has every record below the offset `committed`. The replica
+    /// may be elected leader immediately, so it must not be behind (`Partition.isFollowerInSync`).
     pub(super) fn joined(&self, joined: Joined, committed: i64, found: &mut Findings) {
         found.cover("a replica joins the ISR");
         let seen = self.replicas.get(&(joined.replica, joined.key));

@@ -92,8 +92,8 @@ pub struct Checks {
     exactly_once: exactly_once::ExactlyOnce,
     sessions: sessions::Sessions,
     answers: responses::Responses,
-    /// A hash of each controller's quorum and metadata state at its last check. The check is skipped if an input has
-    /// not changed it.
+    /// Maps each controller to a hash of its quorum and metadata state at its last check. A controller is checked again
+    /// only when that hash changes.
     looked: BTreeMap<NodeId, u64>,
     looked_at_partitions: BTreeMap<NodeId, Vec<PartitionFingerprint>>,
     looked_at_quorum: BTreeMap<NodeId, u64>,
