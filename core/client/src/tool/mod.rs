@@ -213,9 +213,9 @@ impl Tool {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// Like [`Self::start`], but for a web console that is connected to a real cluster instead of a simulated one. A
-    /// `localhost` bootstrap address selects this cluster only if its port is a broker's port or 9092 to 9094. Any
-    /// other port may belong to another cluster.
+    /// Starts the command line in `config.line` in a web console that is connected to a real cluster. Unlike in
+    /// [`Self::start`], `localhost` refers to that cluster only with a broker's port or a port from 9092 to 9094. Other
+    /// ports may belong to another cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
@@ -254,9 +254,8 @@ impl Tool {
         if matches!(self.work, Work::Asks(_)) { None } else { self.out.take() }
     }
 
-    /// Reports whether the caller wrote the last chunk from [`Self::take_output`] to standard output. If `succeeded` is
-    /// false, the tool treats standard output as closed from then on. The caller may report such a failure at any time,
-    /// even with no chunk pending.
+    /// Reports to the tool whether the last chunk from [`Self::take_output`] was written to standard output. After a
+    /// failure, the tool treats standard output as closed. The caller may report a failure even if no chunk is pending.
     pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
         if !succeeded {
             self.out.close_stdout();
@@ -384,9 +383,8 @@ impl Tool {
         Ok(())
     }
 
-    /// Runs an admin tool's main function again from the start, so that it can use a newly arrived response. Requests
-    /// that an earlier run already made are served from the response cache. The run stops when the tool finishes, or at
-    /// the first request with no cached response.
+    /// Runs an admin tool's main function from the start, replaying the cached responses to its earlier requests. The
+    /// run ends when the tool finishes or needs a response that has not arrived.
     fn rerun(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
         self.out = answers.warnings.clone();
@@ -408,9 +406,8 @@ impl Tool {
         }
     }
 
-    /// Appends the tool's pending output to `screen`, the text of the web page's console. Does nothing if the tool runs
-    /// as a standalone program. For the console producer and consumer, drops the older half of the text when it exceeds
-    /// `KEPT_BYTES`.
+    /// Moves the tool's pending output to the web page's console, if the tool runs there. If a console producer or
+    /// consumer exceeds `KEPT_BYTES` of output, the older half is dropped.
     fn show(&mut self) {
         let Some(screen) = &mut self.screen else { return };
         while let Some((_, chunk)) = self.out.take() {

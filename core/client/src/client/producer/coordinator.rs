@@ -44,9 +44,8 @@ impl Producer {
         }
     }
 
-    /// Returns the broker ID of a coordinator, if its connection is ready. Otherwise starts the lookup or the
-    /// connection, and returns `None`. The parameter `of` selects the group or the transaction coordinator, and `key`
-    /// is the matching group ID or transactional ID.
+    /// Returns the broker ID of the coordinator for `key`, a group ID or transactional ID. If the coordinator is
+    /// unknown or not connected, starts the lookup or the connection and returns `None`.
     pub(super) fn find_coordinator(&mut self, ctx: &mut Ctx<'_>, of: CoordinatorType, key: &str) -> Option<Peer> {
         // Metadata omits a fenced broker, so no connection attempt would ever fail and trigger a new lookup.
         let known = self.coordinator(of).peer.filter(|&peer| self.links.knows(peer));
@@ -97,9 +96,8 @@ impl Producer {
         }
     }
 
-    /// Schedules a retry with backoff after a coordinator request failed with `error`. The parameter `of` selects the
-    /// group or the transaction coordinator. Unless the error is CONCURRENT_TRANSACTIONS, the retry looks the
-    /// coordinator up again.
+    /// Schedules a retry with backoff after a request to the group or transaction coordinator failed. The retry looks
+    /// the coordinator up again, unless `error` is CONCURRENT_TRANSACTIONS.
     pub(super) fn coordinator_failed(&mut self, ctx: &Ctx<'_>, of: CoordinatorType, error: ErrorCode) {
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         let coordinator = self.coordinator(of);

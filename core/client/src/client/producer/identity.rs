@@ -63,10 +63,9 @@ impl Producer {
         self.identity_not_before_ms = ctx.ms() + backoff_ms(base, max, self.identity_failures, &mut self.rng);
     }
 
-    /// Recovers from a gap in a partition's sequence numbers, left by a failed or expired batch. Once that partition
-    /// has no batch in flight, bumps the producer epoch and restarts the partition's sequence at 0. Other partitions
-    /// switch to the new epoch when their batches from the old one have completed. A transactional producer aborts its
-    /// transaction instead.
+    /// Recovers from sequence number gaps left by failed or expired batches, by bumping the producer epoch. Each
+    /// partition restarts at sequence 0 once it has no batch in flight under the old epoch. A transactional producer
+    /// aborts its transaction instead.
     pub(super) fn resolve_sequences(&mut self) {
         let Some(mut identity) = self.identity else { return };
         if self.config.transactional_id.is_some() {

@@ -120,9 +120,9 @@ impl Producer {
         self.report(partition, batch, Ok(base_offset));
     }
 
-    /// Queues a failed in-flight batch for a retry, or fails it permanently if `error` is not retriable or no retries
-    /// are left. `serial` is the batch's ID, and `why` is the error text for the trace. Set `moved` if the response
-    /// named a new leader; the retry then skips the backoff.
+    /// Queues the in-flight batch with the ID `serial` for a retry, or fails it if `error` is not retriable or no
+    /// retries are left. `why` is the error text for the trace. `moved` means that the response named a new leader, so
+    /// the retry needs no backoff.
     #[expect(clippy::too_many_arguments)]
     pub(super) fn retry_or_fail(
         &mut self,
@@ -186,9 +186,8 @@ impl Producer {
         self.report(partition, batch, Err(error as i16));
     }
 
-    /// Reports records that were never added to a batch as failed with `error`, and aborts the open transaction, if
-    /// any. `handles` are the values that `send` returned for them, and `cause` is the trace event that led to the
-    /// failure.
+    /// Fails records that were never added to a batch, identified by the `handles` that `send` returned. Also aborts
+    /// the open transaction, unless it is already ending. `cause` is the trace event that led to the failure.
     pub(super) fn fail_records(
         &mut self,
         ctx: &mut Ctx<'_>,

@@ -59,8 +59,8 @@ impl Producer {
         leaders
     }
 
-    /// Returns the time at which the first pending batch of `queue` may be sent, or `u64::MAX` if there is none. Set
-    /// `pressed` if buffer memory is running low; a new batch then does not wait for `linger.ms`.
+    /// Returns the time at which the first pending batch of `queue` may be sent, or `u64::MAX` if there is none.
+    /// `pressed` means that buffer memory is low, so the batch does not wait for `linger.ms`.
     pub(super) fn due_at(&self, queue: &Queue, pressed: bool) -> u64 {
         let Some(first) = queue.pending.front() else { return u64::MAX };
         if first.attempts > 0 {

@@ -15,8 +15,8 @@ pub(super) struct Transactions {
     phase: Phase,
     /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
-    /// The application's most recent call, `begin` or `end`, in the current transaction. `None` if it has made neither
-    /// call; a timer then ends the transaction.
+    /// The application's last call to `begin` or `end` in this transaction. If `None`, a timer ends the transaction
+    /// instead.
     by_hand: Option<ManualTransaction>,
     ended: u64,
     /// Whether the last transaction committed. Cleared when the application takes the result.
@@ -63,9 +63,8 @@ impl Producer {
         matches!(self.transactions.phase, Phase::Begun | Phase::Fenced)
     }
 
-    /// Marks the current transaction as known to the brokers, so that ending it requires EndTxn. Call this after
-    /// sending a batch or offsets. Also opens the transaction at `now_ms` if none is open. Does nothing if the producer
-    /// is not transactional.
+    /// Records that a batch or offsets were sent in the current transaction, so that ending it requires EndTxn. Opens a
+    /// transaction if none is open. Does nothing if the producer is not transactional.
     pub(super) fn begin_transaction(&mut self, now_ms: u64) {
         self.transactions.is_known = self.config.transactional_id.is_some();
         if self.transactions.is_known && self.transactions.phase == Phase::Begun {
@@ -92,8 +91,7 @@ impl Producer {
         self.transactions.outcome.take()
     }
 
-    /// Returns the outcome of the last transaction that an EndTxn response completed, or `None` if there is none yet.
-    /// The outcome is the transaction's (producer ID, epoch), and `true` if this producer considers it committed.
+    /// Returns the last transaction that EndTxn completed, if any, as ((producer ID, epoch), whether it committed).
     pub fn last_verdict(&self) -> Option<((i64, i16), bool)> {
         self.last_verdict
     }
@@ -103,7 +101,8 @@ impl Producer {
         Some((self.config.transactional_id.as_deref()?, self.identity?.0))
     }
 
-    /// Whether the transaction is aborting or was aborted. In Java, the application's next call would throw.
+    /// Whether the transaction is aborting, or has aborted and the application has not taken that outcome yet. In this
+    /// state, Java's producer throws on the next call.
     pub(in crate::client) fn is_aborting(&self) -> bool {
         self.transactions.phase == Phase::Ending { committed: false } || self.transactions.outcome == Some(false)
     }
@@ -269,16 +268,16 @@ impl Producer {
         }
     }
 
-    /// Returns the transaction coordinator, if it is ready for a request.
+    /// Returns the broker ID of the transaction coordinator if its connection is ready. Otherwise starts the lookup or
+    /// the connection, and returns `None`.
     pub(super) fn own_coordinator(&mut self, ctx: &mut Ctx<'_>) -> Option<Peer> {
         let transactional_id = self.config.transactional_id.clone()?;
         self.find_coordinator(ctx, CoordinatorType::Transaction, &transactional_id)
     }
 
-    /// Aborts the transaction if a partition has a gap in its sequence numbers. Recovery needs a new producer epoch,
-    /// which a transactional producer gets only by ending its transaction. `identity` is the current (producer ID,
-    /// epoch). Partitions still on an older one switch to it and restart at sequence 0, once their earlier batches have
-    /// completed.
+    /// Aborts the transaction if a partition has a sequence number gap, because only ending a transaction bumps the
+    /// producer epoch. Also restarts idle partitions at sequence 0 if they do not yet use `identity`, the current
+    /// (producer ID, epoch).
     pub(super) fn resolve_in_transaction(&mut self, identity: (i64, i16)) {
         let mut has_gap = false;
         for queue in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {

@@ -20,9 +20,9 @@ pub const DEFAULT_CONFIG: i8 = 5;
 const SET: i8 = 0;
 const DELETE: i8 = 1;
 
-/// Returns all settings of the topic or broker called `name`, in the order of the DescribeConfigs response.
-/// `resource_type` is `TOPIC` or `BROKER`. With `include_synonyms`, each setting also lists its value at each level
-/// that defines it, such as the broker's default.
+/// Returns all settings of the topic or broker called `name`, in response order. `resource_type` is `TOPIC` or
+/// `BROKER`. With `include_synonyms`, each setting also lists the values that it overrides, such as the broker's
+/// default.
 pub fn describe_configs<C: Transport>(
     cluster: &mut C,
     resource_type: i8,

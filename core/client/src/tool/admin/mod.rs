@@ -26,10 +26,10 @@ pub trait Transport {
     /// The error returned when a request gets no response.
     type Error;
 
-    /// Builds a request, sends it to the destination `to`, and returns the response. The closure `request` builds it
-    /// for the negotiated API version, which is at most `limit`. The function `error` reads the response's error code,
-    /// so that a transient error can be retried. `call` names the operation in error messages, using its name in
-    /// Kafka's admin client, such as `describeConfigs`.
+    /// Sends a request that depends on the API version, and returns the response. The closure `request` receives the
+    /// negotiated version, which is at most `limit`. The function `error` extracts the response's error code, so that
+    /// transient errors can be retried. `call` is the Java admin client's name for the operation, such as
+    /// `describeConfigs`, and is used in error messages.
     fn request_with<R: Request>(
         &mut self,
         limit: i16,
@@ -39,9 +39,9 @@ pub trait Transport {
         error: fn(&R::Response) -> i16,
     ) -> Result<R::Response, Self::Error>;
 
-    /// Sends `request` to the destination `to` in the highest supported API version, and returns the response. The
-    /// function `error` reads the response's error code, so that a transient error can be retried. `call` names the
-    /// operation in error messages, such as `describeConfigs`.
+    /// Sends `request` in the highest supported API version, and returns the response. The function `error` extracts
+    /// the response's error code, so that transient errors can be retried. `call` names the operation in error
+    /// messages, such as `describeConfigs`.
     fn request<R: Request + Clone>(
         &mut self,
         call: &str,
@@ -59,8 +59,8 @@ pub trait Transport {
     /// Registers the address of a broker that the last metadata may not have listed.
     fn add_broker(&mut self, id: i32, host: &str, port: i32);
 
-    /// Called when a response has no entry for the requested resource. Returns an error to fail the operation, or `Ok`
-    /// to let it continue with a default result. `subject` is the kind of resource, such as `topic` or `group`.
+    /// Decides whether an operation fails when the response omits the requested resource. `Ok` lets the operation
+    /// continue with a default result. `subject` is the kind of resource, such as `topic` or `group`.
     fn missing_result(subject: Option<&str>) -> Result<(), Self::Error>;
 }
 
@@ -104,9 +104,9 @@ fn check<E>(code: i16, message: Option<String>, context: impl FnOnce() -> String
     if code == 0 { Ok(()) } else { Err(AdminError::Rejected { context: context(), code, message }) }
 }
 
-/// Returns the first entry of `results`, which come from a request about one resource. If the list is empty, returns
-/// the error from `Transport::missing_result`, or a default value if that returns `Ok`. `subject` is the kind of
-/// resource, such as `topic`.
+/// Returns the result of a request about one resource: the first entry of `results`. If there is none,
+/// `Transport::missing_result` decides between an error and a default value. `subject` is the kind of resource, such as
+/// `topic`.
 fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> Result<T, C::Error> {
     match results.into_iter().next() {
         Some(result) => Ok(result),
@@ -114,7 +114,7 @@ fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> R
     }
 }
 
-/// Maps the first element of the slice `all` with the closure `of`. Returns `U::default()` if the slice is empty.
+/// Applies a closure to the first element of a slice and returns the result, or `U::default()` if the slice is empty.
 pub(super) fn first<T, U: Default>(all: &[T], of: impl FnOnce(&T) -> U) -> U {
     all.first().map(of).unwrap_or_default()
 }
