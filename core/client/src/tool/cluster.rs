@@ -111,9 +111,8 @@ enum CachedResponse {
     Nothing(ToolError),
 }
 
-/// An admin tool's connections, and the responses that it has received so far. A tool cannot block, so its main
-/// function is run again from the start after each response. This cache supplies the responses to the requests that it
-/// already made.
+/// An admin tool's connections and the responses received so far. A tool cannot block, so it is rerun from the start
+/// after each response, and reads the earlier responses from this cache.
 #[derive(Clone, Debug)]
 pub(super) struct ResponseCache {
     links: Links<()>,
@@ -123,15 +122,15 @@ pub(super) struct ResponseCache {
     /// The number of cached responses that survive a retriable error: those received before the last
     /// [`Cluster::checkpoint`]. Later ones are discarded, and their requests are sent again.
     kept: usize,
-    /// The time of the first retriable error since the last `Cluster::checkpoint`, or `None` if there was none. The
-    /// tool stops retrying `api_timeout_ms` after this time.
+    /// The time at which the tool began to retry after a transient error. It stops retrying `api_timeout_ms` later.
+    /// `Cluster::checkpoint` resets this to `None`.
     restarted_ms: Option<u64>,
     /// Whether a broker has responded with NOT_CONTROLLER, so that the controller must be looked up.
     seeks_controller: bool,
     api_timeout_ms: u64,
     retry_backoff_ms: u64,
-    /// The warnings printed while the tool's settings were read. After each response, the tool runs again from the
-    /// start and its output is discarded. Each run's output begins with a copy of these warnings.
+    /// The warnings from parsing the tool's settings. They are kept here because the tool is rerun after each response,
+    /// and each run rebuilds its output starting with them.
     pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
@@ -193,8 +192,8 @@ impl ResponseCache {
         self.wake_ms
     }
 
-    /// Recomputes the time that `deadline_ms` returns: the next network timeout or, if no request is in flight, the
-    /// next attempt to send one.
+    /// Recomputes the next wake-up time, which is the next network timeout or the next attempt to send a request,
+    /// whichever is earlier.
     pub fn update_deadline(&mut self, now_ms: u64) {
         let rest = (!self.under_way).then_some(self.not_before_ms.max(now_ms + 50));
         self.wake_ms = self.links.deadline_ms(now_ms).into_iter().chain(rest).min();
@@ -302,9 +301,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(())
     }
 
-    /// Returns the ID of a broker that matches the destination `to` and is ready for the next request, or `None` if the
-    /// request cannot be sent now. If the API timeout has expired or the requested broker is unknown, also caches an
-    /// error as the request's result. `call` is the operation's name for that error message.
+    /// Returns the ID of a broker that matches the destination and can take a request now, or `None`. If the API
+    /// timeout has expired or the requested broker is unknown, also caches an error as the request's result. `call`
+    /// names the operation in that error.
     fn ready(&mut self, call: &str, to: Destination) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
@@ -329,10 +328,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Advances to the next cached response, and decides whether to retry the one just read, whose error code is
-    /// `code`. A transient error such as NOT_COORDINATOR discards the responses since the last `checkpoint` and returns
-    /// `Stop::Waits`, so that their requests are sent again. Returns `Ok` for any other code, for any response but the
-    /// newest, or once the API timeout has expired.
+    /// Consumes the current cached response, and returns `Ok` unless its error `code` calls for a retry. A new
+    /// transient error, such as NOT_COORDINATOR, returns `Stop::Waits` and resends all requests since the last
+    /// `checkpoint`. Retries stop when the API timeout expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,

@@ -31,8 +31,8 @@ pub(super) const CONFIGS: Spec = Spec {
     },
 };
 
-/// A kind of entity that `kafka-configs` can configure, as (`--entity-type` value, singular name for messages, resource
-/// type code for requests).
+/// A kind of entity that `kafka-configs` can configure. Holds its `--entity-type` value, its singular name and its
+/// resource type code, such as `("topics", "topic", 2)`.
 type EntityType = (&'static str, &'static str, i8);
 const KINDS: [EntityType; 3] = [("topics", "topic", TOPIC), ("brokers", "broker", BROKER), ("groups", "group", 32)];
 const UNSUPPORTED_KINDS: [&str; 5] = ["clients", "users", "ips", "client-metrics", "broker-loggers"];

@@ -61,9 +61,9 @@ pub(super) struct ConsoleConsumer {
 }
 
 impl ConsoleConsumer {
-    /// Starts `kafka-console-consumer` with the given flags. `client` supplies the consumer's node ID, random seed and
-    /// bootstrap servers. Set `is_piped` if output goes to a process's standard output rather than the web page's
-    /// console; the caller must then confirm each write with `written`.
+    /// Starts `kafka-console-consumer` with the given flags. `client` supplies the node ID, random seed and bootstrap
+    /// servers. `is_piped` means that output goes to a real standard output, not the web console. The caller must then
+    /// confirm each write by calling `written`.
     pub fn start(
         flags: &Flags,
         client: &AdminConfig,
@@ -150,8 +150,8 @@ impl ConsoleConsumer {
         out.error("ERROR The consumer did not close in time: its last offsets may not be committed.");
     }
 
-    /// Reports whether the caller wrote the pending records to standard output. If `succeeded` is set, they are added
-    /// to the count of processed messages. Otherwise the tool stops and commits no further offsets.
+    /// Completes the pending write to standard output. If it `succeeded`, its records count as processed. Otherwise the
+    /// tool stops and commits no further offsets.
     pub fn written(&mut self, now_ms: u64, succeeded: bool) {
         let records = self.unwritten.take().unwrap_or_default();
         self.last_ms = now_ms;

@@ -82,8 +82,8 @@ fn describe(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resu
     Ok(())
 }
 
-/// Parses the `--feature NAME=LEVEL` flags into a map from feature name to level. `command` is `upgrade`, `downgrade`
-/// or `disable`; `disable` takes only names and means level 0.
+/// Parses the `--feature NAME=LEVEL` flags into a map from feature name to level. If the subcommand `command` is
+/// `disable`, the flags hold only names and every level is 0.
 fn levels<'a>(command: &str, flags: &'a Flags) -> Result<BTreeMap<&'a str, i16>, Stop> {
     let mut levels = BTreeMap::new();
     for text in flags.values("feature") {

@@ -42,9 +42,8 @@ pub(super) enum Kind {
     Unsupported,
 }
 
-/// Returns the name and kind of each flag that a tool accepts: those declared in `list`, then those common to all
-/// tools. `list` holds flag names separated by spaces, each with the suffix of its `Kind`. Alias entries are skipped,
-/// such as `i:id`, which makes `-i` short for `--id`.
+/// Returns the name and kind of each flag that a tool accepts, including the flags common to all tools. `list` is the
+/// tool's flag declaration, such as `"list topic= config*"`. Aliases in it are skipped.
 pub(super) fn known(list: &'static str) -> impl Iterator<Item = (&'static str, Kind)> {
     list.split_whitespace().filter(|flag| !flag.contains(':')).chain(COMMON.split(' ')).map(|flag| {
         let marks = [('=', Kind::Value), ('*', Kind::Values), ('?', Kind::Optional), ('!', Kind::Unsupported)];
@@ -136,9 +135,9 @@ impl Flags {
         }
     }
 
-    /// Returns the one flag in `actions`, such as `list` or `describe`, that is on the command line. If there is not
-    /// exactly one, fails with a usage error that lists all actions. The parameter `last` is the separator before the
-    /// final action in that message, which differs between Kafka's tools.
+    /// Returns the single flag of `actions` that the user gave, such as `list` or `describe`. Fails with a usage error
+    /// that lists the actions if none or several were given. In that message, the separator `last` precedes the final
+    /// action, to match the wording of each Kafka tool.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {
@@ -168,9 +167,8 @@ impl Flags {
         flags.iter().try_for_each(|flag| self.exclude(flag, flags))
     }
 
-    /// Fails with a usage error if the command line has a flag that does not apply to `action`, such as `describe`. The
-    /// parameter `used` lists the flags that apply, separated by spaces. The flags common to all tools are always
-    /// allowed.
+    /// Fails with a usage error if the user gave a flag that does not apply to `action`, such as `describe`. The
+    /// allowed flags are those common to all tools and those in the space-separated list `used`.
     pub fn only(&self, action: &str, used: &'static str) -> Result<(), Stop> {
         let is_used = |flag: &str| flag == action || known(used).any(|(name, _)| name == flag);
         match self.given.iter().find(|(flag, _)| !is_used(flag)) {
@@ -179,10 +177,9 @@ impl Flags {
         }
     }
 
-    /// Returns the (key, value) properties that the flags listed in `names` supply
-    /// (`CommandLineUtils.parseKeyValueArgs`). Each flag takes either a properties file or `KEY=VALUE` arguments; an
-    /// argument without `=` has an empty value. If a key is repeated, the last value wins, and later flags in `names`
-    /// override earlier ones.
+    /// Collects (key, value) properties from the flags in `names`, each of which gives a properties file or `KEY=VALUE`
+    /// arguments (`CommandLineUtils.parseKeyValueArgs`). If a key is repeated, the last value wins, taking the flags in
+    /// the order of `names`.
     pub fn properties(&self, names: &[&str]) -> Vec<(&str, &str)> {
         let mut all: Vec<(&str, &str)> = Vec::new();
         for name in names {
@@ -201,9 +198,8 @@ fn conflict(flag: &str, other: &str) -> Result<(), Stop> {
     misused(format!("Option \"[{flag}]\" can't be used with option \"[{other}]\""))
 }
 
-/// Resolves `name`, as typed by the user, to a flag's full name and kind. `list` declares the tool's flags. `name` may
-/// be an alias or a prefix, and a prefix prefers supported flags to unsupported ones. Returns `None` if it matches no
-/// flag or is ambiguous.
+/// Returns the full name and kind of the flag that the user typed as `name`, which may be an alias or a prefix. `list`
+/// declares the tool's flags. Returns `None` if no flag matches or the prefix matches several supported flags.
 fn find(list: &'static str, name: &str) -> Option<(&'static str, Kind)> {
     let name = list.split_whitespace().find_map(|alias| alias.strip_prefix(name)?.strip_prefix(':')).unwrap_or(name);
     let candidates = || known(list).filter(|(flag, _)| !name.is_empty() && flag.starts_with(name));

@@ -68,9 +68,9 @@ impl GroupDescription {
         matches!(self.state.as_str(), "Empty" | "Dead")
     }
 
-    /// Returns the group's progress in each partition that is assigned to a member or has an offset in `committed`. The
-    /// `end` field of each entry is `None`, for the caller to fill in. Entries are grouped by member, largest
-    /// assignment first, and unassigned partitions come last.
+    /// Returns the group's progress in each partition that is assigned or has an offset in `committed`. The caller must
+    /// fill in the end offsets. Entries are grouped by member, largest assignment first, with unassigned partitions
+    /// last.
     pub fn offsets<'a>(&'a self, committed: &'a CommittedOffsets) -> Vec<PartitionOffsets<'a>> {
         let mut members: Vec<&Member> = self.members.iter().collect();
         members.sort_by_key(|member| Reverse(member.partitions.len()));

@@ -42,9 +42,9 @@ pub fn leaders<'a>(metadata: &MetadataResponse, partitions: impl IntoIterator<It
     partitions.into_iter().filter_map(leader).collect()
 }
 
-/// Returns, for each partition in `leaders`, the offset of the first record whose timestamp is at least `timestamp`, or
-/// -1 if there is none. Pass `EARLIEST` or `LATEST` to get the log start or end offset. `on_error` decides whether a
-/// partition's error fails the call or omits that partition. Sends one ListOffsets request per leader.
+/// Returns the offset of the first record at or after `timestamp` in each partition of `leaders`. The offset is -1 if
+/// there is no such record. Pass `EARLIEST` or `LATEST` for the log start or end offset. `on_error` decides whether a
+/// partition's error fails the call or omits that partition.
 pub fn list_offsets<C: Transport>(
     cluster: &mut C,
     leaders: &Leaders,

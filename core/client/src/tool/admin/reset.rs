@@ -31,9 +31,9 @@ struct Position {
     committed: Option<i64>,
 }
 
-/// Returns the new offset for each of `partitions` if a group were reset to `target`. Commits nothing. `committed`
-/// holds the group's current offsets. A partition is omitted if its new offset cannot be computed: for example, it has
-/// no entry in `leaders`, or a shift has no committed offset to start from.
+/// Computes the offsets to which a group would be reset, without committing them. `committed` holds the group's current
+/// offsets. Omits any partition whose new offset cannot be computed, for example because `target` needs a leader or a
+/// committed offset that is missing.
 pub fn plan_reset<'a, C: Transport>(
     cluster: &mut C,
     partitions: impl IntoIterator<Item = &'a TopicPartition>,
