@@ -53,7 +53,7 @@ const STATE: [Column; 7] = [
     ("#MEMBERS", 0),
 ];
 
-/// The columns that `--verbose` adds (KIP-1099). Classic groups have no epochs and no target assignment.
+/// The columns of `kafka-consumer-groups --describe` that appear only with `--verbose` (KIP-1099).
 const VERBOSE: [&str; 7] = [
     "LEADER-EPOCH",
     "CURRENT-EPOCH",
@@ -130,8 +130,8 @@ impl Table {
         self
     }
 
-    /// Builds the one-row table that `kafka-consumer-groups --describe --state` prints for a group
-    /// (`ConsumerGroupService.printStates`). The parameter `at` is the group's coordinator.
+    /// Builds the one-row table of `kafka-consumer-groups --describe --state`: the group's coordinator, assignor, state
+    /// and member count (`ConsumerGroupService.printStates`).
     pub(super) fn state(group: &str, description: &GroupDescription, at: &Coordinator) -> Self {
         let assignor = if description.assignor.is_empty() { NOTHING } else { &description.assignor };
         let at = format!("{}:{}  ({})", at.host, at.port, at.node_id);

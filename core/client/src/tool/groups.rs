@@ -114,9 +114,8 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     Ok(())
 }
 
-/// Returns the group states or types that the user listed, separated by commas, in `--state` or `--type`. `flag` is
-/// that option's name. Each word is matched against `valid` ignoring case, and an unknown word is a usage error.
-/// Returns an empty list if the option is absent.
+/// Parses the comma-separated value of `flag`, which is `state` or `type`, into entries of `valid`. Ignores case, and
+/// fails with a usage error on an unknown word. Returns an empty list if the flag is absent.
 fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'static str>, Stop> {
     let list = flags.value(flag).unwrap_or_default();
     let find = |word: &str| valid.iter().copied().find(|name| name.eq_ignore_ascii_case(word.trim()));

@@ -19,9 +19,8 @@ pub trait Host {
 /// The `Host` for tools that run in the web page's console. It has no files and reaches only the brokers in `cluster`.
 pub(super) struct Console<'a> {
     pub cluster: &'a [Endpoint],
-    /// Whether the console is connected to a real cluster instead of a simulated one. With a simulated cluster, every
-    /// `localhost` address refers to it. With a real one, the port must be a broker's port or in `USUAL_PORTS`, because
-    /// other ports may belong to another cluster.
+    /// Whether the console is connected to a real cluster rather than a simulated one. If so, `localhost` refers to it
+    /// only with a broker's port or one of `USUAL_PORTS`, because another local cluster may be running.
     pub is_live: bool,
 }
 
@@ -38,9 +37,9 @@ impl Host for Console<'_> {
         Err(format!("Cannot read {path}: this console has no files. `kafka-lab tool` reads them."))
     }
 
-    /// Resolves the `HOST:PORT` addresses in `named` to brokers of the console's cluster, and fails if none resolves.
-    /// An empty list selects all brokers. So does `localhost:9092`, so that commands copied from Kafka tutorials work
-    /// unchanged.
+    /// Returns the brokers of the console's cluster that the `HOST:PORT` addresses in `named` refer to, and fails if
+    /// there are none. An empty list or `localhost:9092` selects all brokers, so that commands from Kafka tutorials
+    /// work unchanged.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let mut all = if named.is_empty() { self.cluster.to_vec() } else { Vec::new() };
         for &address in named {

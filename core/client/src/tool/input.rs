@@ -3,9 +3,9 @@
 
 use super::END_OF_INPUT;
 
-/// Splits a console line into the command and the text for its standard input, given as `command <<< text` or `echo
-/// text | command`. Returns the command and the input lines, followed by `END_OF_INPUT`. A backslash followed by `n`
-/// separates lines in the text. The list is empty if no input is given.
+/// Splits `command <<< text` or `echo text | command` into the command and its lines of standard input. A backslash
+/// followed by `n` separates the lines, and `END_OF_INPUT` is appended. Any other line is returned whole, with no
+/// input.
 pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     let (command, text) = match (line.split_once(" <<< "), line.split_once(" | ")) {
         (Some((command, text)), _) => (command, text),

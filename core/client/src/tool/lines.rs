@@ -50,8 +50,8 @@ impl LineSplitter {
         self.is_too_long || !self.buffer.is_empty() && self.buffer != BYTE_ORDER_MARK
     }
 
-    /// Whether the line that is still being read has already exceeded the length limit, before its line break has
-    /// arrived. Call this only after [`Self::next_line`] has returned `None`.
+    /// Whether the current, unfinished line already exceeds the length limit. Meaningful only after [`Self::next_line`]
+    /// has returned `None`.
     pub fn is_too_long(&self) -> bool {
         self.is_too_long
     }

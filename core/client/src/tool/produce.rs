@@ -232,9 +232,9 @@ impl ConsoleProducer {
         self.producer.records() > before
     }
 
-    /// Returns the next input line as a record, or `None` if no complete line is available. Reports and skips lines
-    /// that are too long. If a line cannot be parsed, prints an error and closes the producer, which still delivers the
-    /// earlier records.
+    /// Parses the next complete input line into a record, or returns `None` if there is none. A line that is too long
+    /// is reported and skipped. A malformed line is reported and closes the producer, which still delivers the earlier
+    /// records.
     fn next_record(&mut self, ctx: &mut Ctx<'_>, out: &mut Out) -> Option<Record> {
         while self.phase != Phase::Closing {
             let Line::Text(line) = self.lines.next_line()? else {

@@ -58,9 +58,8 @@ pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
     given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim()).collect()
 }
 
-/// Applies the client properties from `--command-config`, `--command-property` and their deprecated equivalents to
-/// `config`. Fails on an invalid value or an unsupported key. However, a properties file may hold keys for other client
-/// types, such as consumer keys given to a producer; these only print a warning to `out`.
+/// Applies the client properties from the command line and from properties files to `config`. Fails on an invalid value
+/// or an unsupported key. A key in a file that belongs to another client type only prints a warning to `out`.
 pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
     // Checked first, because this error also explains any `ssl.` and `sasl.` keys.
     if let Some(protocol) = get(flags, "security.protocol").filter(|value| !value.eq_ignore_ascii_case("PLAINTEXT")) {
@@ -122,8 +121,8 @@ fn only(key: &str, value: &str, supported: &str) -> Result<(), Stop> {
     failed(format!("{key}={value} is not supported: the lab's tools have only {key}={supported}"))
 }
 
-/// Fails unless `class` is Kafka's string or byte array serializer or deserializer. The console tools handle raw bytes,
-/// so they accept only classes that leave the data unchanged. `key` is the property's name, for the error message.
+/// Checks that `class` names one of Kafka's string or byte array (de)serializers, because the console tools pass bytes
+/// through unchanged. `key` is the property's name, for the error message.
 fn plain_bytes(key: &str, class: &str) -> Result<(), Stop> {
     match class.strip_prefix("org.apache.kafka.common.serialization.") {
         Some("StringSerializer" | "StringDeserializer" | "ByteArraySerializer" | "ByteArrayDeserializer") => Ok(()),

@@ -32,8 +32,8 @@ fn utc_offset(zone: &str) -> Option<UtcOffset> {
     UtcOffset::from_hms(sign * number_in(hours, 0..=23)?, sign * minutes, 0).ok()
 }
 
-/// Parses one numeric field of a date or time. Returns `None` unless it consists only of digits and fits in `T`. As in
-/// Java's `SimpleDateFormat`, the field needs no fixed width, so the `5` in `12:30:00.5` means 5 milliseconds, not 500.
+/// Parses one numeric field of a date or time, or returns `None` unless it is all digits and fits in `T`. Fields have
+/// no fixed width, as in Java's `SimpleDateFormat`: `12:30:00.5` has 5 milliseconds, not 500.
 fn number<T: FromStr>(digits: &str) -> Option<T> {
     digits.parse().ok().filter(|_| digits.bytes().all(|byte| byte.is_ascii_digit()))
 }

@@ -138,9 +138,8 @@ pub(super) fn selected_partitions(
     Ok(all)
 }
 
-/// Returns the group's new offset in `partition` for a reset to `target`, without committing it. `committed` holds the
-/// group's current offsets. Fails if the partition has no leader, or if the target is `--shift-by` and the partition
-/// has no committed offset.
+/// Computes the offset to which the group would be reset in `partition`, without committing it. `committed` holds the
+/// group's current offsets. Fails if the partition has no leader, or if `--shift-by` finds no committed offset.
 fn new_offset(
     target: ResetTarget,
     partition: &TopicPartition,
