@@ -115,11 +115,11 @@ fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(
     error(ErrorCode::InvalidReplicationFactor, format!("The replication factor is changed from {from} to {to}"))
 }
 
-/// Updates the builder `change` so that it cancels the partition's reassignment (Kafka: `cancelPartitionReassignment`).
-/// Returns a description for the event log.
+/// Updates `change` to cancel the partition's reassignment, and returns a description for the event log (Kafka:
+/// `cancelPartitionReassignment`).
 ///
-/// If none of the original replicas is in sync, the first of them becomes the only ISR member. That can lose records,
-/// so it fails unless unclean leader election is enabled.
+/// If no original replica is in sync, the first original replica becomes the only ISR member. This can lose records, so
+/// the cancellation then fails unless unclean leader election is enabled.
 fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> Result<String, ApiError> {
     if !change.partition.is_reassigning() {
         return Err((ErrorCode::NoReassignmentInProgress, None));
@@ -145,11 +145,11 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Sets up the partition change being built in `change` to reassign the partition to the brokers in `target` (Kafka:
-/// `changePartitionReassignment`). Returns a description for the event log.
+/// Updates `change` to reassign the partition to the brokers in `target`, and returns a description for the event log
+/// (Kafka: `changePartitionReassignment`).
 ///
-/// If an earlier reassignment is in progress, its lists of adding and removing replicas are each replaced only if the
-/// new list is not empty.
+/// If the new reassignment adds no replicas, the adding list of a reassignment in progress is kept. The same holds for
+/// the removing list.
 fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

@@ -31,7 +31,8 @@ pub(super) struct State<'a> {
     pub now: Time,
     /// The offset in the metadata log at which the handler's first record will be appended.
     pub next_offset: i64,
-    /// The trace event that delivered the request.
+    /// The trace event for the request's arrival. It is cited as the cause of later events that result from the
+    /// request.
     pub cause: Option<EventId>,
     /// The request's principal and API. `None` for an internal operation, which is always authorized.
     pub asker: Option<(&'a str, ApiKey)>,

@@ -32,9 +32,8 @@ const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
 ];
 const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// The entity to which a client quota applies, not yet validated, as (entity type, name) pairs such as `("user",
-/// Some("alice"))`. A `None` name means the default for that type. Each type appears once, in the same order as in
-/// Kafka's responses.
+/// The unvalidated target of a client quota, as (entity type, name) pairs such as `("user", Some("alice"))`. A `None`
+/// name selects that type's default quota. Each type appears once, in the order of Kafka's responses.
 type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {

@@ -104,10 +104,11 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether `change` fails the whole request by using a config operation other than SET, DELETE, APPEND or SUBTRACT.
+/// Whether a resource's config change has an unknown operation, which fails the whole request. The known operations are
+/// SET, DELETE, APPEND and SUBTRACT.
 ///
-/// Kafka checks the keys in Java `HashMap` order and stops at the first error. If that error is an APPEND or SUBTRACT
-/// on a non-list key, only this resource fails, and the result is `false`.
+/// Returns `false` if an APPEND or SUBTRACT on a non-list key comes first in Java `HashMap` order. Kafka stops at that
+/// error, which fails only this resource.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -145,11 +146,11 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
 /// The changes to one resource's configuration, as a map from config key to new value. `None` deletes the key.
 type Changes = BTreeMap<String, Option<String>>;
 
-/// Returns the config keys that `change` modifies, with their new values. If `whole` is set (AlterConfigs), the keys
-/// that the request omits are deleted.
+/// Returns the config keys that `change` modifies, with their new values. If `whole` is set (AlterConfigs), keys that
+/// the request omits are deleted.
 ///
-/// A key that is set to its current value is left out, unless the resource is a broker. Rewriting a key is how an
-/// administrator makes a Kafka broker reload the file that the key names (KAFKA-14136).
+/// Keys whose value stays the same are left out, except for brokers. In Kafka, setting a broker key again reloads the
+/// file that it names (KAFKA-14136).
 fn changed(
     resource: &ConfigResource,
     change: &ResourceChange,
@@ -279,9 +280,8 @@ fn check_broker_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Returns the effective value of each config key of one resource, such as a topic. `scope` is the kind of resource,
-/// and `all` holds the values set on it. For any other key, `inherited` returns the broker's default. Fails if a value
-/// in `all` is invalid.
+/// Returns the effective value of each config key of a resource, such as a topic. Values set on the resource come from
+/// `all`, and the callback `inherited` supplies the rest. Fails if a value in `all` is invalid.
 fn values_of(
     scope: Scope,
     all: &BTreeMap<String, String>,

@@ -70,9 +70,9 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
 
 /// Validates a request to add partitions to one topic, and adds the new partitions' records to `batch`.
 ///
-/// `room` counts down how many more partitions the whole request may create. A topic that exceeds it fails with
-/// UNKNOWN_SERVER_ERROR, and so do all later topics, as in Kafka. Unlike in Kafka, none of that topic's new partitions
-/// are created.
+/// `room` is the number of partitions that the request may still create, and is reduced by this call. As in Kafka, a
+/// topic that needs more fails with UNKNOWN_SERVER_ERROR, as do all later topics. Unlike in Kafka, such a topic gets no
+/// new partitions at all.
 fn create_partitions(
     asked: &CreatePartitionsTopic,
     state: &mut State<'_>,

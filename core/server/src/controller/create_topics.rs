@@ -110,8 +110,8 @@ fn failed(name: &str, error: ErrorCode, error_message: Option<String>) -> Creata
     }
 }
 
-/// Fails with POLICY_VIOLATION if `topics` have more than `MAX_RECORDS` partitions in total. `default` is the partition
-/// count of a topic that specifies none. The total wraps around at 32 bits, as it does in Kafka
+/// Fails with POLICY_VIOLATION if the new topics have more than `MAX_RECORDS` partitions in total. A topic that gives
+/// no partition count is counted with `default` partitions. As in Kafka, the sum wraps on `i32` overflow
 /// (`ReplicationControlManager.validateTotalNumberOfPartitions`).
 fn check_total<'a>(topics: impl Iterator<Item = &'a CreatableTopic>, default: i32) -> Result<(), ApiError> {
     let partitions = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {

@@ -82,8 +82,7 @@ impl ElectionResult {
     }
 }
 
-/// The explanation of why an election chose a particular leader, for the event log. Its `because` method combines it
-/// with the trigger of the election, such as a fenced broker, into a `ChangeReason`.
+/// An explanation, for the event log, of why an election chose its leader.
 pub(super) struct ElectionReason {
     text: String,
     claim: Option<ElectionBasis>,
@@ -285,8 +284,8 @@ impl<'a> PartitionChange<'a> {
         (NO_LEADER, ElectionResult::NoCandidate)
     }
 
-    /// Updates the partition's last known leader in `record`: sets it to the current leader when the ISR becomes empty,
-    /// and clears it once there is a leader again. Does nothing unless eligible leader replicas (ELR) are enabled.
+    /// Updates the partition's last known leader in `record`, if eligible leader replicas (ELR) are enabled. The
+    /// current leader is stored when the ISR becomes empty. The value is cleared once the partition has a leader again.
     fn remember_last_leader(&self, record: &mut PartitionChangeRecord) {
         let before = self.partition;
         if !self.elr_enabled {
@@ -352,8 +351,8 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// Moves leadership away from `broker`, whose disk is full, and removes it from ISRs, by adding records to `batch`
-/// (KIP-858). `why` is the (trigger, description) to show in the event log.
+/// Adds records to `batch` that move leadership and ISR membership away from a broker with a full disk (KIP-858). `why`
+/// is the reason to show in the event log.
 ///
 /// A partition with no other active ISR member is left unchanged, so that the broker keeps serving its reads. This
 /// differs from Kafka's `ReplicationControlManager.handleDirectoriesOffline`.
@@ -394,9 +393,9 @@ pub(super) fn handle_unclean_shutdown(
     );
 }
 
-/// Adds records to `batch` that remove `broker`, which is being unregistered, from every ISR (Kafka:
-/// `ReplicationControlManager.handleBrokerUnregistered`). Also reruns the leader election for partitions that have it
-/// among their eligible leader replicas (ELR). `why` is the (trigger, description) to show in the event log.
+/// Adds records to `batch` that remove an unregistered broker from every ISR (Kafka:
+/// `ReplicationControlManager.handleBrokerUnregistered`). Also reruns the election wherever the broker is an eligible
+/// leader replica (ELR). `why` is the reason to show in the event log.
 pub(super) fn handle_broker_unregistered(
     broker: NodeId,
     state: &State<'_>,
@@ -415,9 +414,8 @@ pub(super) fn handle_broker_unregistered(
     );
 }
 
-/// Retries the election for every leaderless partition and adds the changes to `batch`. `broker` is being unfenced, so
-/// it counts as alive although the metadata still shows it as fenced. `why` is the (trigger, description) to show in
-/// the event log.
+/// Retries the election for every leaderless partition when `broker` is unfenced, and adds the changes to `batch`. That
+/// broker may be elected, although the metadata still shows it as fenced. `why` is the reason to show in the event log.
 pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r == broker || state.image.is_active(r);
     for_partitions(
@@ -469,8 +467,8 @@ pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
 /// `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`).
 const MAX_ELECTIONS: usize = 1000;
 
-/// Visits each partition in `candidates` for which the filter `concerned` returns true, in order of topic name and
-/// partition index. The callback `act` receives the topic, the partition index and the partition's state.
+/// Calls `act` for each partition in `candidates` that passes the filter `concerned`, in order of topic name and
+/// partition index. The arguments are the topic, the partition index and the partition's state.
 fn for_partitions(
     state: &State<'_>,
     candidates: impl Iterator<Item = index::Key>,

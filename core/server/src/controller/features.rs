@@ -18,9 +18,9 @@ use crate::metadata::{
     record::MetadataRecord,
 };
 
-/// Checks that a node supports every feature level that the cluster has finalized, and fails with UNSUPPORTED_VERSION
-/// if not (Kafka: `ClusterControlManager.processRegistrationFeature`). `supported` returns the node's range of levels
-/// for a feature name. If it returns `None`, the node supports only level 0 (disabled).
+/// Checks that a node supports every finalized feature level, and fails with UNSUPPORTED_VERSION otherwise (Kafka:
+/// `ClusterControlManager.processRegistrationFeature`). The callback `supported` returns the node's levels for a
+/// feature, or `None` if it supports only level 0 (disabled).
 pub(super) fn check_supported(
     image: &MetadataImage,
     supported: impl Fn(&str) -> Option<RangeInclusive<i16>>,
