@@ -41,8 +41,8 @@ pub struct Card {
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether the partition that the user has selected is assigned to this broker. If it is, and the card shows no
-    /// replica, the card says that the broker has not opened that partition yet.
+    /// Whether the selected partition is assigned to this broker. A card without replicas then says that the broker has
+    /// not opened that partition yet.
     awaits_picked: bool,
     foot: AttrValue,
     /// The ids of the groups for which this broker is the group coordinator.
@@ -51,9 +51,8 @@ pub struct Card {
     transactions: Vec<String>,
 }
 
-/// Returns the data for drawing the card of the broker `node`. `headlines` holds a summary of each partition in the
-/// cluster, and `shown` selects the ones to draw. `foot` is the card's footer text; if it is empty, a summary of the
-/// broker's activity is used.
+/// Returns the data for drawing the card of broker `node`. `shown` selects which of the cluster's partitions
+/// (`headlines`) appear on it. `foot` is the footer text; pass an empty string to show the broker's activity instead.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
     let records =
@@ -92,11 +91,11 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// Chooses up to `density.replicas` partitions to show on the broker cards. `headlines` holds a summary of each
-    /// partition in the cluster.
+    /// Chooses up to `density.replicas` of the cluster's partitions (`headlines`) to show on the broker cards.
+    /// `unfolded` is whether the user has expanded the cards.
     ///
-    /// The selected partition, `picked`, is chosen first, then the rest of its topic, then other topics. Empty
-    /// partitions of internal topics are the least preferred. `unfolded` is whether the user has expanded the cards.
+    /// The order of preference is: the selected partition `picked`, the rest of its topic, other topics, and empty
+    /// internal partitions.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
             let Headline { partition, log_end_offset, .. } = &headlines[*at];
@@ -300,8 +299,7 @@ fn state_badges(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// Whether to draw the replica compactly, on a single line. Ignored if `big` is set, which marks a replica of the
-    /// selected partition.
+    /// Whether to draw the replica on a single line. Ignored for a replica of the selected partition (`big`).
     pub flat: bool,
     /// Whether this is the card's first replica, which is the only one that the Tab key stops at.
     pub first: bool,

@@ -71,9 +71,8 @@ pub fn Caption(props: &CaptionProps) -> Html {
     }
 }
 
-/// Shortens the group member ids in `text`, the description of an event of type `kind`. It removes the UUID that
-/// `ClassicGroup.generateMemberId` appends to the name. If the event is about the member id itself, the UUID's first
-/// four digits are kept.
+/// Returns the event description `text` without the UUIDs that `ClassicGroup.generateMemberId` appends to member ids.
+/// If the event's `kind` concerns the member id itself, the first four digits of each UUID are kept.
 fn without_uuids(text: &str, kind: &EventKind) -> String {
     const UUID: &[u8] = b"-00000000-0000-0000-0000-000000000000";
     let fits = |(form, letter): (&u8, &u8)| if *form == b'-' { *letter == b'-' } else { letter.is_ascii_hexdigit() };

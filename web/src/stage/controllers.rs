@@ -147,8 +147,8 @@ pub struct HexMarkProps {
     pub width: f64,
 }
 
-/// Draws a controller as a hexagon: with a thick outline and a crown when active, hatched when down, and with a dot per
-/// voter while it runs for election.
+/// Draws a controller as a hexagon. The active controller has a thick outline and a crown, and one that is not running
+/// is hatched. A candidate shows one dot per voter, filled if that vote was granted.
 #[component]
 pub fn HexMark(props: &HexMarkProps) -> Html {
     let hex = &props.hex;

@@ -11,8 +11,8 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Crown, lab::Snapshot, settings::less_motion};
 
-/// The largest time step, in simulated milliseconds between two renders, in which a leader change is still animated. A
-/// larger step is treated as a jump on the timeline.
+/// The most simulated milliseconds that may pass between two renders for a leader change to be animated. A longer gap
+/// counts as a jump on the timeline.
 const LONGEST_MS: u64 = 3000;
 
 #[derive(Properties, PartialEq)]
@@ -71,9 +71,9 @@ pub fn Crowns(props: &CrownsProps) -> Html {
     }
 }
 
-/// Returns the animation that moves the leader's crown icon from the old leader's replica to the new one's. Returns
-/// `None` if `event` is not a leader change, or if either replica is not drawn. `world` is the DOM element of the
-/// cluster diagram. `before` holds the events that precede `event`, and is searched for the old leader.
+/// Returns the animation of the crown icon for the leader change `event`, within the diagram element `world`. The old
+/// leader is looked up in the earlier events, `before`. Returns `None` for other events, or if the old or new leader's
+/// replica is not drawn.
 fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     let EventKind::BecameLeader { partition, .. } = &event.kind else { return None };
     let previous = before.iter().rev().find_map(|earlier| match &earlier.kind {

@@ -278,8 +278,8 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// Renders the total consumer lag of each partition in `names` as a bar under its matrix column. A group's lag is
-/// measured from its committed offset, and that of a consumer without a group from its position.
+/// Renders a bar for each partition in `names` that shows its total consumer lag. Lag is measured from the committed
+/// offset for groups, and from the position for consumers without a group.
 fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html {
     let alone = model::without_group(view);
     let of = |name: &TopicPartition| -> i64 {
@@ -332,8 +332,8 @@ fn Key() -> Html {
     }
 }
 
-/// Renders a card that shows the log of each replica of partition `h`, aligned by offset. `editing` determines whether
-/// the replicas can be dragged to another broker.
+/// Renders a card with the logs of one partition's replicas, aligned by offset. `h` is the partition's summary.
+/// `editing` determines whether the replicas can be dragged to another broker.
 fn strips(view: &ClusterView, h: &Headline, editing: Editing) -> Html {
     let strips = h.partition.replicas.iter().filter_map(|id| model::strip(view, h, *id, Size::BIG.cells() as usize));
     html! {

@@ -191,8 +191,8 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     }
 }
 
-/// Renders a card for each broker, grouped by rack. `headlines` holds a summary of each partition in the cluster.
-/// `feet` maps each unhealthy broker to the text for its card's footer.
+/// Renders a card for each broker, grouped by rack. `headlines` summarizes the cluster's partitions, and `feet` holds
+/// the footer text for each unhealthy broker.
 fn broker_cards(
     view: &ClusterView,
     headlines: &[Headline],

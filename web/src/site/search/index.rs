@@ -65,8 +65,8 @@ impl Index {
         hits
     }
 
-    /// Returns the variants of the query `typed` to search for, each as a list of words without stop words. The first
-    /// is the query with its typos corrected. Each further variant replaces one phrase of it with a synonym.
+    /// Expands the query `typed` into the word lists to search for, all without stop words. The first list is the query
+    /// with typos corrected. Each further list replaces one of its phrases with a synonym.
     fn variants(&self, typed: &[Token]) -> Vec<Vec<Token>> {
         let topical = without_stop_words(typed);
         let correct = |token: &Token| topical.contains(token).then(|| self.correction(token)).flatten();

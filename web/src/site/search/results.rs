@@ -28,8 +28,8 @@ pub(super) struct ResultsProps {
     pub on_follow: Callback<MouseEvent>,
 }
 
-/// The search results panel. It is created as soon as the search field gets the focus. The index and the ARIA live
-/// region that announces the result count are then ready before the first keystroke.
+/// Renders the search results panel. It is mounted as soon as the search field gets the focus, so that the index and
+/// the screen reader's status line are ready before the first keystroke.
 #[component]
 pub(super) fn Results(props: &ResultsProps) -> Html {
     let query = props.query.trim();

@@ -3,8 +3,7 @@
 /// Words that carry no topic. They are dropped from a query that has other words.
 const STOP_WORDS: &str = "a about against an and apache are between can difference do does explain for how i in is it \
                           kafka my of on or the to versus vs what when which why with work works";
-/// Two-word names, such as "Kafka Connect", that start with a stop word. Stop words are normally removed from a search
-/// query, but not from these names.
+/// Two-word names, such as "Kafka Connect", whose first word stays in a search query even though it is a stop word.
 const NAMES: [(&str, &str); 3] = [("kafka", "connect"), ("kafka", "streams"), ("in", "sync")];
 const SUFFIXES: [&str; 6] = ["ing", "ed", "ion", "ence", "ent", "e"];
 const MIN_STEM: usize = 4;
@@ -22,8 +21,8 @@ impl Token {
         Self { stem: stem(&word), word }
     }
 
-    /// Returns how well this query word matches the indexed word `other`, in percent: 100 for the same stem, 70 if this
-    /// word is a prefix of `other` and does not start with a digit, otherwise 0.
+    /// Scores this query word against the indexed word `other`. Returns 100 if they have the same stem, 70 if this word
+    /// is a prefix of `other`, and otherwise 0. Words that start with a digit do not match as prefixes.
     pub(super) fn similarity(&self, other: &Self) -> u32 {
         if self.stem == other.stem {
             100
