@@ -229,9 +229,9 @@ impl NextState for BrokerHeartbeatRequest {
     }
 }
 
-/// Fences a broker: adds records to `batch` that remove it from every ISR, move leadership away from it, and mark it as
-/// fenced (Kafka: `ReplicationControlManager.handleBrokerFenced`). `how` completes the event log's sentence "broker N
-/// ...", for example with "shut down cleanly".
+/// Fences a broker by adding records to `batch`, which also remove it from every ISR and move its leaderships (Kafka:
+/// `ReplicationControlManager.handleBrokerFenced`). `how` tells the event log what the broker did, such as "shut down
+/// cleanly".
 pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch, how: &str) {
     let why = format!("broker {} {how}", broker.id);
     if !bug!(FencedInIsr) {

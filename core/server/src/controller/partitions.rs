@@ -52,9 +52,9 @@ pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(),
     Ok(())
 }
 
-/// Returns the initial state of partition `id`, whose replicas a client assigned manually to `brokers`. `factor` is the
-/// replication factor of the topic's other partitions, if it has any. Fails if the list is invalid, has no live broker,
-/// or has a length other than `factor`.
+/// Returns the initial state of a partition that a client manually assigned to `brokers`. Fails if the list is invalid
+/// or has no live broker. Also fails if its length differs from `factor`, the replication factor of the topic's other
+/// partitions.
 pub(super) fn assigned_partition(
     id: i32,
     brokers: &[i32],

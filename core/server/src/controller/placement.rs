@@ -11,8 +11,8 @@ use lab_protocol::wire::error::ErrorCode;
 
 use super::api::{ApiError, State, error};
 
-/// The partition count of one topic above which Kafka's controller runs out of memory during replica placement. To
-/// match Kafka, a request that exceeds it fails as a whole with UNKNOWN_SERVER_ERROR.
+/// The most partitions that Kafka's controller can place for one topic without running out of memory. To match Kafka, a
+/// request for more fails as a whole with UNKNOWN_SERVER_ERROR.
 pub(super) const MAX_PLACEABLE_PARTITIONS: usize = 100_000_000;
 
 /// Chooses the brokers for `partitions` new partitions, spread over racks, and returns one replica list for each,
@@ -41,7 +41,7 @@ pub(super) fn place(
 }
 
 struct Racks {
-    /// The racks. Brokers without a rack form one group of their own.
+    /// The brokers available for replica placement, grouped by rack. Brokers without a rack form one extra group.
     racks: Vec<Rack>,
     total: usize,
     unfenced: usize,
@@ -55,9 +55,9 @@ struct Rack {
     fenced: Ring,
 }
 
-/// A round-robin iterator over some of a rack's brokers (either the fenced or the unfenced ones), used to place
-/// replicas. It yields each broker at most once per partition. A change of `epoch` signals the next partition, which
-/// starts one broker further on.
+/// A round-robin iterator over a rack's fenced or unfenced brokers, for replica placement. It yields each broker at
+/// most once per partition, and starts one broker further on for each new partition. `epoch` identifies the partition
+/// being placed.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,
@@ -105,8 +105,8 @@ impl Racks {
         Self { racks, total, unfenced, epoch: 0, offset }
     }
 
-    /// Returns the replicas of the next partition. Requires an unfenced broker, and at least as many brokers as
-    /// replicas.
+    /// Chooses the brokers for the next new partition and returns them, preferred leader first. There must be at least
+    /// one unfenced broker, and at least `replication_factor` brokers in total.
     fn next(&mut self, replication_factor: usize, rng: &mut fastrand::Rng) -> Vec<NodeId> {
         // Every broker has been the leader once. Shuffle, or the same assignments would repeat.
         if self.epoch == self.unfenced && self.unfenced > 1 {

@@ -98,9 +98,9 @@ impl Controller {
         Some(())
     }
 
-    /// Sends the response to an AddRaftVoter or RemoveRaftVoter request. `error` is the error code in that response. If
-    /// it is NOT_LEADER_OR_FOLLOWER and a broker forwarded the request, the broker gets NOT_CONTROLLER instead, so that
-    /// it retries with the quorum leader.
+    /// Sends the response to an AddRaftVoter or RemoveRaftVoter request, whose error code is given in `error`. For a
+    /// forwarded request, NOT_LEADER_OR_FOLLOWER becomes NOT_CONTROLLER, so that the broker retries with the quorum
+    /// leader.
     fn respond_voter_change<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,

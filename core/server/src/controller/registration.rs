@@ -21,9 +21,8 @@ use super::{
 };
 use crate::metadata::{configs, registration::BrokerRegistration};
 
-/// The broker epoch assumed for a broker that has no earlier registration. A shutdown counts as clean only if the
-/// broker reports the epoch of its earlier registration. No broker reports this value, so a first registration is
-/// treated as following an unclean shutdown.
+/// The previous broker epoch assumed for a broker that registers for the first time. No broker reports this value, so a
+/// first registration never counts as following a clean shutdown.
 const UNKNOWN_EPOCH: i64 = -2;
 
 impl Command for BrokerRegistrationRequest {

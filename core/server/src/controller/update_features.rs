@@ -22,15 +22,14 @@ use crate::metadata::{
     registration::SupportedFeature,
 };
 
-/// The `upgrade_type` of an UpdateFeatures request that raises a feature level. This and the next two constants are
-/// Kafka's `FeatureUpdate.UpgradeType`.
+/// The `upgrade_type` in an UpdateFeatures request that raises a feature level (Kafka: `FeatureUpdate.UpgradeType`).
 const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The lowest `metadata.version` level that Kafka supports (3.3-IV3). Kafka Lab rejects every downgrade of that
-/// feature, so this only selects the error message. As in Kafka, a level below this one is reported as an unsupported
-/// version, and any other as an unsupported downgrade.
+/// The lowest `metadata.version` level that Kafka supports (3.3-IV3). It only selects the error message for a
+/// downgrade, which Kafka Lab always rejects. A target below this level is reported as an unsupported version rather
+/// than an unsupported downgrade.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
 /// The range of levels assumed for a feature that a node does not list: only level 0, which means disabled.

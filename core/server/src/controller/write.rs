@@ -83,11 +83,11 @@ impl Batch {
         })
     }
 
-    /// Applies the records to `image` and `index`, and emits a trace event for each change. `base_offset` is the first
-    /// record's offset in the metadata log. `session_ms` is the broker session timeout, which a fencing event reports.
+    /// Applies the records to `image` and `index`, starting at log offset `base_offset`, and emits trace events for the
+    /// changes. `session_ms` is the broker session timeout to report in fencing events.
     ///
-    /// Broker events are emitted before the partition events that they cause. The log has the opposite order, as in
-    /// Kafka: the fencing record comes last.
+    /// A broker's event is emitted before the partition events that it causes, although the fencing record comes last
+    /// in the log, as in Kafka.
     pub(super) fn apply(
         &self,
         image: &mut MetadataImage,
@@ -114,8 +114,8 @@ impl Batch {
         self.trace_others(&changes, image, out);
     }
 
-    /// Emits trace events for the changes to topics, partitions, configs, features and quotas, and for unregistered
-    /// brokers. Other broker changes are left to `trace_broker`. The cause of each event is the current cause in `out`.
+    /// Emits trace events for changed topics, partitions, configs, features and quotas, and for unregistered brokers.
+    /// `trace_broker` covers all other broker changes.
     fn trace_others(&self, changes: &[Change], image: &MetadataImage, out: &mut Outbox) {
         let mut new_partitions: BTreeMap<Uuid, i32> = BTreeMap::new();
         for change in changes {

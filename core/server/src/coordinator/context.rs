@@ -90,12 +90,11 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Handles the result of writing the records in `append` to the log. `end` holds the new log end offset (`None` if
-    /// there were no records) or the error.
+    /// Handles the result of a coordinator's log append. `end` is the new log end offset, `Ok(None)` if there were no
+    /// records, or the error.
     ///
-    /// On success, applies the records to the coordinator's state. The write's follow-up action, such as sending a
-    /// response, then waits until this write and all earlier ones are committed. On failure, that action runs
-    /// immediately with the error.
+    /// On success, applies the records to the coordinator's state, and holds the follow-up action (such as the
+    /// response) until they are committed. On failure, runs that action immediately with the error.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {

@@ -37,9 +37,8 @@ pub enum Effect<S: CoordinatorShard> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteKind {
     Nothing,
-    /// A write whose records belong to a producer's transaction, and take effect when it commits. `guard` is the
-    /// verification guard, if any: a token that shows the log that the transaction coordinator has confirmed that this
-    /// partition is part of the transaction.
+    /// A write that is part of a producer's transaction, and takes effect when the transaction commits. `guard`, if
+    /// set, is a token proving that the transaction coordinator has verified this partition.
     Transaction {
         producer_id: i64,
         producer_epoch: i16,
@@ -68,16 +67,16 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.ctx.now.mono
     }
 
-    /// Appends `records` to the coordinator's log, and runs the follow-up action `then` once they are committed or the
-    /// write fails (`CoordinatorRuntime.scheduleWriteOperation`). If there are no records, `then` still waits for all
-    /// earlier writes, so that no response exposes state that could be lost.
+    /// Appends `records` to the coordinator's log (`CoordinatorRuntime.scheduleWriteOperation`). The follow-up action
+    /// `then` runs once they are committed or the write fails.
+    ///
+    /// Even without records, the action waits for all earlier writes, so that no response exposes uncommitted state.
     pub fn append(&mut self, records: Vec<S::Record>, then: S::Then) {
         self.append_within(WriteKind::Nothing, records, then);
     }
 
-    /// Appends `records` to the coordinator's log as `append` does, but can also write transactionally. `within`
-    /// selects an ordinary write, a write inside a producer's transaction (`scheduleTransactionalWriteOperation`), or
-    /// the marker that ends a transaction (`scheduleTransactionCompletion`).
+    /// Like `append`, but `within` selects the kind of write. It can be ordinary, part of a producer's transaction
+    /// (`scheduleTransactionalWriteOperation`), or a transaction's end marker (`scheduleTransactionCompletion`).
     pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
         let (partition, cause) = (self.partition, self.ctx.out.cause());
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));
