@@ -26,8 +26,8 @@ const CHIP: (f64, f64) = (26.0, 14.0);
 /// the middle.
 const BEFORE_CUT: f64 = 0.3;
 
-/// The maximum number of in-flight messages drawn. Above it, only the newest message for each sender, receiver, API and
-/// direction is kept, up to this limit.
+/// The maximum number of in-flight messages drawn. If there are more, older messages are hidden first, starting with
+/// those that repeat a newer one's sender, receiver, API and direction.
 const MAX_CHIPS: usize = 24;
 
 #[derive(Properties, PartialEq)]
@@ -117,8 +117,8 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     (all, surplus)
 }
 
-/// Returns the indices of the message markers that can show their label without overlapping each other. `places` holds
-/// the centre of each marker. The marker at index `first`, if given, is always included.
+/// Picks a set of message markers that do not overlap each other, and returns their indices in `places`, the list of
+/// marker centres. The marker at index `first`, if given, is always picked.
 fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     let mut seen: Vec<usize> = first.into_iter().collect();
     for (at, (x, y)) in places.iter().enumerate() {
@@ -157,11 +157,9 @@ fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Chooses the side on which to draw the label `words` of the message marker at (`x`, `y`). Returns `Some(true)` for
-/// right, `Some(false)` for left, and `None` if neither side has space.
-///
-/// The label must stay within the diagram's `width`, and must not overlap any of the markers whose centres are listed
-/// in `chips`.
+/// Chooses where to put the label `words` of the message marker at (`x`, `y`). Returns `Some(true)` for the right side,
+/// `Some(false)` for the left, or `None` if neither has space. The label must fit in the diagram's `width` and avoid
+/// the markers centred at `chips`.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {

@@ -233,9 +233,9 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position at which a connection line meets the bottom edge of a broker's card. That edge has evenly
-    /// spaced attachment points: the outer ones for other brokers, and the middle ones for clients. `broker` is the
-    /// index of the card and `slot` the index of the point, both from the left.
+    /// Returns the x position of a point where a connection line attaches to the bottom edge of a broker's card.
+    /// `broker` is the card's index and `slot` is the point's index, both counted from the left. The outer points are
+    /// for other brokers, and the middle ones for clients.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;

@@ -16,7 +16,7 @@ pub struct LanesProps {
     pub geometry: Rc<Geometry>,
     /// The initiator, target and state of each connection.
     pub lanes: Vec<(NodeId, NodeId, State)>,
-    /// For each broker: (broker id, label of its line to the controllers, whether the label reports a fault).
+    /// The status of each broker's session with the controller, as (broker id, label, whether the label is a warning).
     pub sessions: Vec<(NodeId, AttrValue, bool)>,
 }
 
@@ -29,11 +29,11 @@ pub enum State {
     Slow(u64),
 }
 
-/// Returns the network connections to draw, as (initiator, target, state). These are the connections from followers and
-/// clients to partition leaders, those from group members to their coordinator, and all cut or slow links.
+/// Returns the network connections to draw, as (initiator, target, state). They link followers and clients to partition
+/// leaders, and group members to their coordinator. Cut and slow links are always included.
 ///
-/// Each follower or client is joined to the leader in its own metadata, which may be stale. If it has no metadata yet,
-/// it is joined to the actual leader.
+/// A follower or client is linked to the leader in its own metadata, which may be stale. Without metadata, it is linked
+/// to the actual leader.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
@@ -88,9 +88,9 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns a status label for each broker's session with the controller, as (broker id, text, is a fault). For a
-/// healthy broker, the text is its metadata offset. For a broker that is fenced, or whose session is expiring or has
-/// expired, the text says so and the flag is true.
+/// Returns (broker id, label, whether it is a warning) for each broker's session with the controller. The label warns
+/// if the broker is fenced, or if its session is expiring or has expired. Otherwise it shows the broker's metadata
+/// offset.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -160,11 +160,8 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Adds a label for `ms` milliseconds of added link latency at (`x`, `y`). `said` holds the labels placed so far, as
-/// (x, y, latency), and receives the new one.
-///
-/// If the new label would overlap one with the same latency, it is omitted. If it would overlap one with a different
-/// latency, it is moved down.
+/// Appends the latency label (`x`, `y`, `ms`) to `said`, the list of labels placed so far. The label is moved down to
+/// avoid overlapping another, or omitted if that other label shows the same latency.
 fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

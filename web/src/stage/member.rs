@@ -83,9 +83,8 @@ pub fn member_description(member: &Member) -> String {
     [reads, words, leads].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// Renders the table cells that show a consumer group's progress in one partition: partition name, committed offset,
-/// position, lag gauge and lag. `reader` is the name of the member that owns the partition. Pass `"none"` for an
-/// unassigned partition, which adds a warning cell.
+/// Renders a consumer group's progress in one partition as table cells: partition name, committed offset, position,
+/// gauge and lag. `reader` is the owning member's name, or `"none"` to add a warning that the partition is unassigned.
 pub fn cells(share: &PartitionProgress, reader: &str) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {

@@ -132,9 +132,9 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
     active.or_else(|| furthest(true)).or_else(|| furthest(false))
 }
 
-/// Returns a label such as "held by 101, 102", with the ids of the controllers that are fully caught up with the
-/// controller `log`. These have the same quorum epoch and at least the same log end offset. Returns an empty string if
-/// there are none.
+/// Returns a label such as "held by 101, 102" that lists the controllers holding the whole metadata log described by
+/// `log`. A controller qualifies if it is in the same quorum epoch and has reached the same log end offset. The label
+/// is empty if none does.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
     let whole = |n: &&lab_core::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)

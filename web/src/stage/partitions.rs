@@ -179,9 +179,9 @@ fn Stacked(props: &StackedProps) -> Html {
     }
 }
 
-/// Renders the offset axis that a partition's replica logs share. `h` summarizes the partition, and `strips` holds the
-/// logs. Also draws a vertical line at the high watermark, and above the axis, the position and lag of each consumer in
-/// `readers`. `height` is the height of the whole drawing in pixels.
+/// Renders the offset axis shared by the replica logs in `strips`, with a vertical line at the high watermark from the
+/// partition summary `h`. The position and lag of each consumer in `readers` appear above the axis. `height` is the
+/// drawing's total height in pixels.
 fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, PositionView)], height: f64) -> Html {
     // Use the replica with the highest log end offset, because one far behind is drawn off the shared axis.
     let Some((_, any)) = strips.iter().max_by_key(|(_, strip)| strip.log_end) else { return Html::default() };
@@ -258,11 +258,11 @@ fn bracket(strips: &[(usize, Strip)], rows_top: f64) -> Html {
     }
 }
 
-/// Renders the messages in flight between a partition's replicas. Each replica is drawn as a row, and a message moves
-/// from the sender's row to the receiver's.
+/// Renders the messages in flight between a partition's replicas, each moving from its sender's row to its receiver's
+/// row.
 ///
-/// `row_of` returns a broker's row index, and `rows_top` is the y position of the first row. Background traffic, such
-/// as empty fetches, is drawn only if `background` is set.
+/// `row_of` maps a broker to its row index, and `rows_top` is the y position of the first row. Set `background` to
+/// include background traffic such as empty fetches.
 fn arriving(view: &ClusterView, row_of: &dyn Fn(NodeId) -> Option<usize>, background: bool, rows_top: f64) -> Html {
     let frames = flights::visible(view, background).filter_map(|frame| {
         let (a, b) = (row_of(frame.facts.from)?, row_of(frame.facts.to)?);

@@ -24,8 +24,8 @@ pub struct ProcessButtonsProps {
 }
 
 thread_local! {
-    /// The node whose process button (such as Kill or Start) was pressed last. Pressing a button replaces that node's
-    /// buttons, and this lets the first new one take the keyboard focus.
+    /// The node whose button (such as Kill or Start) was pressed last. A press replaces that node's buttons, so this is
+    /// used to move the keyboard focus to the new ones.
     static PRESSED: Cell<Option<NodeId>> = const { Cell::new(None) };
 }
 
