@@ -61,11 +61,10 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// wall-clock time.
     fn replay(&mut self, offset: i64, record: Self::Record, now_ms: i64);
 
-    /// Applies a record that this coordinator has just appended at `offset` to its in-memory state. The record is not
-    /// committed yet.
+    /// Updates the in-memory state with a record that was just appended at `offset` and is not yet committed.
     ///
-    /// The default calls `replay`. A shard that updates its state before it appends the matching record must override
-    /// this, so that the change is not applied twice (`CoordinatorResult.replayRecords`).
+    /// The default calls `replay`. Override it if the shard changes its state before appending the record, or the
+    /// change is applied twice (`CoordinatorResult.replayRecords`).
     fn written(&mut self, env: &mut Env<Self>, offset: i64, record: Self::Record) {
         self.replay(offset, record, env.ctx.now.wall_ms);
     }
@@ -79,8 +78,8 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// Handles the transaction marker at `offset`, which commits or aborts the transaction of `producer_id`.
     fn transaction_ended(&mut self, _offset: i64, _producer_id: i64, _committed: bool) {}
 
-    /// Notifies the shard that all records below `high_watermark` are committed. A shard needs this only if it responds
-    /// without waiting for pending writes, and so must know which of its state is committed. The default does nothing.
+    /// Notifies the shard that all records below `high_watermark` are committed. Override it if the shard serves reads
+    /// from committed state without waiting for pending writes. The default does nothing.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
     /// Called once the whole log (`records` records) has been replayed, before the first request. The shard sets its

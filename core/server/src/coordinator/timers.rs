@@ -51,8 +51,8 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.by_name.get(&(partition, name.clone())).map(|&(at, _)| at)
     }
 
-    /// Removes the earliest timer if it is due at `now`. Returns ((partition, timer name), trace event that set the
-    /// timer).
+    /// Removes the earliest timer if it is due at `now`. Returns its partition and name, and the trace event that set
+    /// it.
     pub fn pop(&mut self, now: Time) -> Option<((i32, Name), Option<EventId>)> {
         self.deadline().filter(|at| *at <= now)?;
         let (_, id) = self.due.pop_first()?;

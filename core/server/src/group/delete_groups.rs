@@ -5,9 +5,9 @@ use lab_protocol::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, 
 use super::{Continuation, Env, Part, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 
 impl Shard {
-    /// Deletes each group in `groups` that has no members, together with its offsets. All of the groups must belong to
-    /// this `__consumer_offsets` partition. Once the write completes, the per-group results are added to the pending
-    /// DeleteGroups response whose id is `gather`.
+    /// Deletes those of `groups` that are empty, together with their offsets. All must belong to this
+    /// `__consumer_offsets` partition. When the write completes, the results go to the pending DeleteGroups response
+    /// with the id `gather`.
     pub(super) fn delete_groups(&mut self, env: &mut Env, groups: Vec<String>, gather: u64) {
         let mut records = Vec::new();
         let results = groups.into_iter().map(|group_id| {

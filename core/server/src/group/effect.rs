@@ -22,8 +22,8 @@ use super::MarkerPart;
 #[derive(Clone, Debug)]
 pub enum Effect {
     Answer(Reply, GroupResponse),
-    /// The results for some of the groups in a DeleteGroups or OffsetFetch request. The `u64` is the id of the pending
-    /// response that collects the results for all of the request's groups.
+    /// The results for some of the groups in a DeleteGroups or OffsetFetch request, with the id of the pending response
+    /// that collects them.
     Gathered(u64, Part),
     /// The result of writing a transaction marker to a `__consumer_offsets` partition.
     Marked(MarkerPart, Result<(), ErrorCode>),
@@ -62,8 +62,7 @@ pub enum Continuation {
     /// Add the partial results `part` to the pending DeleteGroups or OffsetFetch response. `gather` is the id of that
     /// response.
     Part { gather: u64, part: Part },
-    /// Report the result of writing a transaction marker to the broker, which needs it for the WriteTxnMarkers
-    /// response.
+    /// Tell the broker whether a transaction marker was written, so that it can respond to WriteTxnMarkers.
     Marked(MarkerPart),
 }
 

@@ -68,8 +68,8 @@ impl Shard {
 type RetentionStart = fn(&ClassicGroup, &OffsetAndMetadata) -> i64;
 
 impl ClassicGroup {
-    /// Returns a function that gives the start of the retention period for each of the group's committed offsets.
-    /// Returns `None` if the offsets cannot expire in the group's current state.
+    /// Returns a function that computes when a committed offset's retention period starts. Returns `None` if offsets
+    /// cannot expire in the group's current state.
     fn expiration(&self) -> Option<RetentionStart> {
         match (&self.protocol_type, self.state) {
             // A simple group: measure from each offset's commit.

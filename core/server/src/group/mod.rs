@@ -53,7 +53,7 @@ pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
 /// The member id that a client sends before it has been given one.
 pub const UNKNOWN_MEMBER_ID: &str = "";
 
-/// The client that sent a JoinGroup request, with the details stored in its member entry.
+/// The sender of a JoinGroup request: the handle for its response, and its host address.
 #[derive(Clone, Debug)]
 pub struct Caller {
     pub reply: Reply,

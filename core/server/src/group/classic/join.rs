@@ -16,7 +16,8 @@ use crate::group::{
 const KNOWN_MEMBER_ID_SINCE: i16 = 4;
 /// First version in which the response can instruct the leader to skip the assignment (KIP-814).
 const SKIP_ASSIGNMENT_SINCE: i16 = 9;
-/// The timeout for a new member's pending JoinGroup. The member's session timeout would be too short for this.
+/// The time that a new member may wait for its first JoinGroup response before it is removed. It replaces the session
+/// timeout, which could expire before the rebalance completes.
 const NEW_MEMBER_JOIN_TIMEOUT_MS: u64 = 5 * 60 * 1000;
 
 impl ClassicGroup {
@@ -145,9 +146,8 @@ impl ClassicGroup {
         self.fail_join_on_error(env, &request.member_id, begun);
     }
 
-    /// Sends UNKNOWN_SERVER_ERROR in response to the member's pending JoinGroup if `begun` is an error. `begun` is the
-    /// result of trying to start the next generation, which fails on a malformed subscription. The member still counts
-    /// as having joined the rebalance.
+    /// Fails the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if the next generation could not start. `begun`
+    /// is the result of that attempt. The member still counts as having joined the rebalance.
     fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
@@ -238,9 +238,8 @@ impl ClassicGroup {
         rejoin
     }
 
-    /// Responds to the JoinGroup of a static member that rejoined under a new member id, once the write of that id to
-    /// the log has finished. If `result` is an error, restores the member's old id and settings from `rejoin`, and
-    /// responds with that error.
+    /// Responds to a rejoining static member once the write of its new member id has finished. If the write failed,
+    /// restores the old id and settings from `rejoin`, and responds with the error.
     pub(in crate::group) fn static_rejoined(
         &mut self,
         env: &mut Env,

@@ -20,8 +20,8 @@ pub struct Member {
     pub assignment: Bytes,
     /// The member's JoinGroup request, held until the join phase ends.
     pub awaiting_join: Option<Reply>,
-    /// Whether the member counts as having joined the current rebalance although its JoinGroup has already received an
-    /// error response. This happens when a malformed subscription keeps the next generation from starting.
+    /// Whether the member's JoinGroup failed because a malformed subscription kept the next generation from starting.
+    /// The member still counts as having joined the rebalance.
     pub joined_in_vain: bool,
     /// The member's SyncGroup request, held until the assignment is stored.
     pub awaiting_sync: Option<Reply>,

@@ -79,13 +79,13 @@ pub struct ClassicGroup {
     pub(super) members: BTreeMap<String, Member>,
     /// The member id of each static member, by instance id.
     pub(super) static_members: BTreeMap<String, String>,
-    /// Members that received an id and have yet to rejoin with it (KIP-394).
+    /// The member ids that were issued to new clients, which must now send JoinGroup again with that id (KIP-394).
     pub(super) pending_join: BTreeSet<String>,
     /// Members that have joined but not yet sent SyncGroup.
     pub(super) pending_sync: BTreeSet<String>,
-    /// Set while a new group waits for more members.
+    /// The delay during which an empty group's first rebalance waits for more members. `None` outside that wait.
     pub(super) initial_delay: Option<InitialDelay>,
-    /// Whether a member joined during the current initial delay.
+    /// Whether a member joined during the initial rebalance delay. If so, the delay is extended when it expires.
     pub(super) new_member_added: bool,
     /// The topics that the members subscribe to, or `None` if unknown.
     pub(super) subscribed_topics: Option<BTreeSet<String>>,
@@ -173,9 +173,8 @@ impl ClassicGroup {
         self.members.insert(member.id.clone(), member);
     }
 
-    /// Removes a member from the group, and picks another leader if it was the leader. Returns the removed member, or
-    /// `None` if the id is unknown. A pending member, which was given an id but has not yet joined with it, is also
-    /// removed but yields `None`.
+    /// Removes a member from the group, and picks a new leader if needed. Returns the removed member, or `None` if the
+    /// id is unknown or was issued but never used to join.
     pub(super) fn remove(&mut self, member_id: &str) -> Option<Member> {
         let removed = self.members.remove(member_id);
         if let Some(instance_id) = removed.as_ref().and_then(|m| m.instance_id.as_ref()) {
@@ -239,9 +238,8 @@ impl ClassicGroup {
 
     /// Returns the protocols (assignors) that every member supports.
     ///
-    /// As in Kafka, a protocol qualifies if its count across all members' lists equals the number of members. A member
-    /// that lists a protocol twice can therefore disqualify it. If that leaves none, Kafka never responds, whereas this
-    /// function falls back to the protocols that every member lists at least once.
+    /// As in Kafka, a protocol is skipped if a member lists it twice and so distorts its count. If that leaves no
+    /// protocol, duplicates are ignored instead. Kafka never responds in that case.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
