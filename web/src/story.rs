@@ -14,8 +14,8 @@ const MAX_EVENTS: usize = 20_000;
 /// in batches instead of for every new event.
 const SLACK: usize = 2_000;
 
-/// The time in milliseconds after a kill or power loss within which a process exit is attributed to it. A later exit is
-/// reported as an outage cause of its own.
+/// A process exit within this many milliseconds after a kill or power loss is attributed to that fault. A later exit is
+/// reported as a separate cause of the outage.
 const KILL_ENDS_MS: u64 = 1000;
 
 /// The user-visible events of the current timeline branch, oldest first. It includes events after the playback
@@ -51,8 +51,8 @@ impl EventHistory {
         }
     }
 
-    /// Evicts the oldest `surplus` events. User actions, configuration changes, partition changes and broker fencing
-    /// among them are kept, because they may explain later events. Only the newest `MAX_EVENTS / 2` of those are kept.
+    /// Evicts the oldest `surplus` events, except those that may explain later ones: user actions, configuration
+    /// changes, partition changes and broker fencing. At most `MAX_EVENTS / 2` such events are kept, newest first.
     fn prune(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
         let from = old.len().saturating_sub(MAX_EVENTS / 2);
@@ -60,8 +60,8 @@ impl EventHistory {
         self.is_thinned = true;
     }
 
-    /// Whether all ordinary events up to `now` have been evicted to save memory. User actions, configuration changes,
-    /// partition changes and broker fencing survive eviction, and are ignored by this check.
+    /// Whether the history up to `now` has been evicted to save memory, leaving only events that survive eviction, such
+    /// as user actions.
     pub fn is_pruned_until(&self, now: Time) -> bool {
         self.is_thinned && self.until(now).iter().all(survives_pruning)
     }

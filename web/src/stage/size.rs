@@ -13,8 +13,8 @@ pub struct Size {
     /// `pitch` pixels.
     pub narrow: i64,
     pub pitch: f64,
-    /// The number of records to draw for a replica that lags far behind. Such a replica shows its own last records
-    /// instead of the offset range that the other replicas show.
+    /// The number of records drawn for a replica that is too far behind to share the other replicas' offset range. Such
+    /// a replica shows its own newest records.
     pub tail: i64,
     /// The y position of the top edge of the border around the records, in pixels.
     pub top: f64,
@@ -23,8 +23,8 @@ pub struct Size {
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// The log end offset from which its label loses the "LEO" prefix, for lack of space. If this is 100, offset 42 is
-    /// labelled "LEO 42" and offset 142 only "142".
+    /// Log end offsets below this value are labelled with a prefix, as in "LEO 42". Larger ones show only the number,
+    /// to save space.
     pub word_below: i64,
 }
 

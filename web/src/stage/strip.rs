@@ -100,11 +100,9 @@ fn bands(strip: &Strip, size: Size) -> Html {
     bands.collect()
 }
 
-/// Returns the x position of the left edge of a leader epoch's label, or `None` if the label does not fit. The label is
-/// `width` pixels wide, and the epoch's records are drawn from x = `start` to x = `end`.
-///
-/// The label is placed over those records, as close to `start` as possible, and outside the occupied x ranges in
-/// `taken`.
+/// Returns the x position for a leader epoch's label that is `width` pixels wide, or `None` if it does not fit. The
+/// label must overlap the epoch's records, drawn from `start` to `end`, and avoid the x ranges in `taken`. The position
+/// nearest to `start` wins.
 fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) -> Option<f64> {
     let is_free = |left: &f64| taken.iter().all(|(from, to)| *left <= from - width || left >= to);
     let candidates = taken.iter().flat_map(|(from, to)| [from - width, *to]).chain([start + 1.0]);
@@ -253,11 +251,11 @@ fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Ht
     if size.wide == 0 { Html::default() } else { strip.tail.iter().filter(has_room).map(word).collect() }
 }
 
-/// Returns the short label drawn on a record in a log. If the drawing has an offset axis (`has_axis`), the label is the
-/// record's key, shortened to at most three characters.
+/// Returns the short label drawn on a record. If offsets are already shown on an axis (`has_axis`), the label is the
+/// key, shortened to three characters.
 ///
-/// Otherwise it is the key's first letter followed by the offset: key `ana` at offset 7 is `a7`. Offsets from 1000 on
-/// keep only their last two digits: the same key at offset 1204 is `a’04`.
+/// Otherwise it is the key's first letter plus the offset: key `ana` at offset 7 gives `a7`. Offsets from 1000 on are
+/// cut to two digits, so offset 1204 gives `a’04`.
 fn name(record: &Record, has_axis: bool) -> String {
     // Keys of Kafka's internal topics are binary.
     let key = record.key.as_deref().filter(|key| !key.starts_with(char::is_control));
@@ -334,9 +332,8 @@ fn flag_x(strip: &Strip, size: Size) -> f64 {
     size.x(strip, strip.high_watermark.clamp(from, strip.log_end.max(from)))
 }
 
-/// Draws the flag-shaped high watermark marker under a replica's log. If `size.labels` is set, the marker is labelled
-/// with the high watermark. The label also shows the last stable offset if an open transaction holds that back and
-/// there is space.
+/// Draws the high watermark as a flag under a replica's log, labelled with its offset if `size.labels` is set. While a
+/// transaction is open, the label also shows the last stable offset if there is space.
 fn flag(strip: &Strip, size: Size) -> Html {
     let x = flag_x(strip, size);
     let bottom = size.top + size.height;
@@ -359,8 +356,8 @@ fn flag(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// Labels the log start offset if the oldest records were deleted. That offset is usually far left of the visible
-/// records.
+/// Draws a "log start N" label under a replica's log if its oldest records were deleted and there is space. A label is
+/// used because that offset is usually out of view.
 fn log_start(strip: &Strip, size: Size) -> Html {
     let has_room = size.labels && flag_x(strip, size) > 130.0 && strip.stable_word().is_none();
     html! {
@@ -428,8 +425,8 @@ fn pin_names(strip: &Strip, size: Size) -> Vec<(f64, String)> {
     merge_close_names(pins.map(|pin| (pin_x(strip, size, pin.position), &*pin.names)))
 }
 
-/// Takes (x position, name) for each consumer's position marker, and returns (x position, text) for each label to draw.
-/// Names that are too close together are concatenated into one label at their midpoint.
+/// Merges the labels of consumer markers that are too close together. Both `pins` and the result hold (x position,
+/// name). A merged label joins the names and is centred between their markers.
 fn merge_close_names<'a>(pins: impl Iterator<Item = (f64, &'a str)>) -> Vec<(f64, String)> {
     let mut pins: Vec<_> = pins.collect();
     pins.sort_by(|a, b| a.0.total_cmp(&b.0));

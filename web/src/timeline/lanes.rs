@@ -218,9 +218,8 @@ fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Renders one timeline row as a sequence of labelled bars, at vertical position `y`. Each entry of `changes` is the
-/// (start time, label, style) of a bar, which ends where the next one starts. If a partition is passed in `of`, its
-/// name is prefixed to each label where it fits.
+/// Renders `changes`, a list of (start time, label, style), as a row of bars at vertical position `y`. Each bar ends
+/// where the next one starts. If `of` names a partition, that name is prefixed to the labels that have space for it.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {
@@ -286,9 +285,9 @@ enum Kind {
     None,
 }
 
-/// Returns the bars of the timeline's Leader row for `partition`, as (start time, label, style). There is one bar per
-/// leader, and one per period in which the partition was unavailable. `now` is the current (leader id, leader epoch),
-/// which is shown if `events` contains no leader change.
+/// Returns the leader history of `partition` as timeline bars: (start time, label, style). Each leader and each
+/// unavailable period gets one bar. If `events` has no leader change, the bar shows `now`, the current (leader id,
+/// leader epoch).
 fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<(Time, String, Kind)> {
     let leaders = leaders(events.iter(), partition, now);
     let spans = leaders.iter().enumerate().map(|(i, (at, leader))| {
@@ -305,9 +304,8 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     spans.collect()
 }
 
-/// Returns the time from which the timeline draws `partition`. `leading` is the partition's leader history, and the
-/// result is the start time of its first entry. If it is empty, the result is the topic's creation time in `events`, or
-/// zero if there is none.
+/// Returns the time at which `partition` first appears on the timeline. This is the start of its leader history,
+/// `leading`. If that history is empty, it is the topic's creation time in `events`, or else zero.
 fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
@@ -315,9 +313,9 @@ fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, St
     leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
-/// Returns the bars of the timeline's ISR row for `partition`, as (start time, label, style), starting at time `since`.
-/// A bar has a warning style if the ISR was smaller than `min.insync.replicas` at that time. `now` holds the current
-/// ISR and minimum, which are used where `events` does not record them.
+/// Returns the ISR history of `partition` from time `since`, as timeline bars: (start time, label, style). Periods
+/// below `min.insync.replicas` get a warning style. `now` supplies the current ISR and minimum in case `events` lacks
+/// them.
 fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),

@@ -26,7 +26,7 @@ pub struct Scale {
     edges: Vec<f64>,
     /// The start and end time of each idle period that is compressed on the axis.
     pub folds: Vec<(Time, Time)>,
-    /// Position and text of each time label under the axis.
+    /// The (x position in pixels, text) of each time label under the timeline's axis.
     pub ticks: Vec<(f64, String)>,
 }
 
@@ -42,11 +42,9 @@ impl Scale {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Returns the time at the right end of the timeline's axis. `now` is the playback position, and `head` is the
-    /// latest time reached.
-    ///
-    /// The result is `head` rounded up to the next half second, so that the axis does not shift on every frame. If
-    /// `now` is more than `LONGEST_US` before that, the result is an earlier time that keeps `now` visible.
+    /// Returns the time at the right end of the timeline's axis. Normally this is `head`, the latest time reached,
+    /// rounded up to half a second so that the axis does not shift on every frame. If the playback position `now` would
+    /// then be out of view, an earlier time is returned.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {
