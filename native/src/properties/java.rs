@@ -134,8 +134,8 @@ fn entry(line: &[u8], number: usize, span: Range<usize>) -> Entry {
     Entry { key, value, malformed: (!key_ok || !value_ok).then_some(number), raw_utf8, span }
 }
 
-/// Decodes the backslash escapes in a key or value (Java: `Properties.loadConvert`). Returns the text, and `false` if
-/// it has a malformed `\u` escape.
+/// Decodes the backslash escapes in a key or value (Java: `Properties.loadConvert`). Returns the decoded text, and
+/// whether every `\u` escape was well formed.
 fn unescape(bytes: &[u8]) -> (String, bool) {
     let latin1 = |_| bytes.iter().copied().map(char::from).collect();
     let text: String = str::from_utf8(bytes).map_or_else(latin1, str::to_owned);

@@ -174,8 +174,9 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Checks that the inter-broker listener uses PLAINTEXT and is not a controller listener. On a broker, it must also
-    /// be one of the `advertised` listeners. Pass `None` for a node without the broker role, to skip that check.
+    /// Checks that `inter.broker.listener.name`, if set, names a PLAINTEXT listener that is not a controller listener.
+    /// On a broker, also checks that the inter-broker listener is advertised. `advertised` holds the broker's
+    /// advertised listeners, and is `None` on a controller-only node.
     fn check_inter_broker(&self, protocols: &Protocols, advertised: Option<&[Listener]>) -> Result<(), BadValue> {
         let configured = self.get(INTER_BROKER_NAME).map(str::to_uppercase);
         let fail = |why: String| Err(self.bad(INTER_BROKER_NAME, why));

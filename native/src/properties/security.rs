@@ -10,8 +10,8 @@ use super::{BadValue, bad};
 pub(super) const PLAINTEXT: &str = "PLAINTEXT";
 pub(super) const PLAINTEXT_ONLY: &str = "PLAINTEXT only: encryption and authentication are not built yet";
 
-/// Config keys that name a class which can deny requests or connections, each with the name of the feature that the
-/// class enforces.
+/// The config keys that plug in a class to restrict clients, as (key, feature name for error messages). Kafka Lab
+/// cannot enforce these restrictions, so it rejects a configuration that enables one.
 const ENFORCING_CLASSES: [(&str, &str); 5] = [
     ("authorizer.class.name", "ACLs"),
     ("create.topic.policy.class.name", "topic creation policies"),

@@ -73,8 +73,8 @@ impl Supervisor {
         let _ = reply.send(result);
     }
 
-    /// Forwards `action` and its `reply` channel to the running lesson's producers and consumers. If no lesson is
-    /// running or the action does not concern them, returns `Err(reply)` so that the caller can handle it.
+    /// Sends `action` to the running lesson's producers and consumers, which respond on `reply`. Returns the unused
+    /// `reply` channel as the error if no lesson is running, or if the action is not meant for a client.
     fn forward_to_lesson_clients(
         &self,
         action: &Action,
@@ -146,8 +146,8 @@ impl Supervisor {
         self.waiting.push(PendingAction { node, for_end, until: Instant::now() + ACTION_TIMEOUT, reply });
     }
 
-    /// Sends `result` to the callers whose kill, stop or start request for node `id` is pending. If `ended` is true, it
-    /// goes to those waiting for the node to exit, and otherwise to those waiting for it to start.
+    /// Completes the pending user requests for node `id` by sending them `result`. Completes kill and stop requests if
+    /// `ended` is true, and start requests if it is false.
     pub(super) fn complete_waiting(&mut self, id: NodeId, ended: bool, result: Result<(), String>) {
         for waiting in self.waiting.extract_if(.., |waiting| waiting.node == id && waiting.for_end == ended) {
             let _ = waiting.reply.send(result.clone());

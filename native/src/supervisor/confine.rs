@@ -91,8 +91,8 @@ pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     Ok(())
 }
 
-/// Validates the target of the symbolic link `data` in `node_dir`. Fails if another node's directory uses the same
-/// target, or if the target is neither empty nor formatted for `cluster_id`.
+/// Checks that a node can safely use the directory that its symbolic link `node_dir/data` points to. That directory
+/// must be empty or formatted for `cluster_id`, and no other node may use it.
 fn check_linked_data(node_dir: &Path, cluster_id: &str) -> Outcome {
     let link = node_dir.join(DATA);
     let target = link.canonicalize().doing(|| format!("cannot follow the symbolic link {}", link.display()))?;

@@ -37,8 +37,8 @@ pub struct Reply {
     pub status: Option<Status>,
 }
 
-/// A request, with the identity of the cluster directory that it is meant for. A copied directory can contain a link to
-/// the original's socket, so the supervisor ignores requests for any directory but its own.
+/// A control request, together with the identity of the cluster directory that it is meant for. The supervisor ignores
+/// requests for other directories, because a copy of its directory may contain a link to its socket.
 #[derive(Debug, Serialize, Deserialize)]
 struct Addressed {
     #[serde(flatten)]

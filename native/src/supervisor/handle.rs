@@ -38,8 +38,8 @@ pub(crate) enum Message {
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
     /// Replaces the lesson's clients with those of this scenario, or stops them if `None`.
     Lesson(Option<Box<Scenario>>),
-    /// A report from a lesson's producers and consumers, with the generation number of the lesson that they belong to.
-    /// A report with an older number is ignored.
+    /// A report from a lesson's producers and consumers. The number identifies the lesson that started them, so that
+    /// late reports from an earlier lesson can be ignored.
     Told(u64, clients::ClientsReport),
 }
 

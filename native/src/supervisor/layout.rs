@@ -71,8 +71,8 @@ impl ClusterSpec {
         properties::reachable(&Endpoint { host: if is_wildcard { String::new() } else { host.into() }, port })
     }
 
-    /// Returns the address that a broker with this `port` binds. The host is the `--bind` option, if set. Otherwise it
-    /// is the advertised host if that is an IP address or `localhost`, and all interfaces if it is any other name.
+    /// Returns the address that a broker binds for `port`. Uses the `--bind` option if it is set. Otherwise binds the
+    /// advertised host if that is an IP address or `localhost`, and all interfaces if not.
     fn bound(&self, port: u16) -> Endpoint {
         let advertised = self.advertised(port).host;
         let is_address = advertised == "localhost" || advertised.parse::<IpAddr>().is_ok();
@@ -100,7 +100,7 @@ impl ClusterSpec {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterFile {
     pub cluster_id: String,
-    /// `HOST:PORT,...` for Kafka clients.
+    /// The `bootstrap.servers` value for Kafka clients: every broker's `HOST:PORT`, separated by commas.
     pub bootstrap: String,
     /// Address of the page, while the cluster runs.
     pub http: Option<String>,
@@ -115,7 +115,8 @@ pub struct NodeEntry {
     pub id: NodeId,
     #[serde(rename = "roles", with = "process_roles")]
     pub kind: NodeKind,
-    /// `HOST:PORT` of the first listener.
+    /// The node's address as `HOST:PORT`: the advertised address for a broker, or the controller listener for a
+    /// controller-only node.
     pub address: String,
     /// The node's directory, which is always `node-ID` in the cluster directory. `cluster.json` stores it as a relative
     /// path.
@@ -287,16 +288,19 @@ impl Layout {
         file.nodes.iter().map(check).collect()
     }
 
-    /// Checks that a node that is about to start cannot write outside its own directory through `log.dirs` or a link.
-    /// If its data directory is a symbolic link, also writes an owner file into the target, so that a copy of the
-    /// cluster cannot use the same data.
+    /// Checks that a node cannot write outside its own directory, either through `log.dirs` or through a link. Call it
+    /// before starting the node.
+    ///
+    /// The node's data directory may be a symbolic link. Its target is then marked as owned by this node, so that a
+    /// copy of the cluster cannot use the same data.
     pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
         confine::check_links(&entry.dir, &self.file.cluster_id)?;
         confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;
         confine::claim_linked_data(&entry.dir)
     }
 
-    /// Takes the lock that is held while an old cluster's files are removed. Fails if the cluster is still running.
+    /// Locks the cluster directory `dir` so that its files can be deleted safely. The lock is held until the returned
+    /// file is dropped. Fails if the cluster is still running.
     pub fn lock_for_removal(dir: &Path) -> Outcome<File> {
         lock(dir)
     }
@@ -434,8 +438,8 @@ fn controller_port(wish: &ClusterSpec, index: u16) -> u16 {
     wish.port.saturating_add(100).saturating_add(index)
 }
 
-/// Returns the node's 0-based index among the combined nodes (those that are both broker and controller), which is its
-/// ID minus 1. The index determines its controller port.
+/// Returns the 0-based index of a node that is both broker and controller: its ID minus 1. The index selects the node's
+/// controller port.
 fn combined_index(entry: &NodeEntry) -> u16 {
     (entry.id.0 - 1) as u16
 }

@@ -74,16 +74,13 @@ pub struct Supervisor {
     metrics_host: Option<String>,
     /// The channel for sending actions to the current lesson's producers and consumers, or `None` if no lesson is
     /// running.
-    ///
-    /// The next field, `classes`, is a counter that increases whenever the lesson changes. It is used to ignore late
-    /// reports from an earlier lesson's clients.
     class: Option<mpsc::UnboundedSender<clients::Order>>,
     classes: u64,
     clients: Vec<ClientView>,
 }
 
-/// A user's request to kill, stop or start a node, which is waiting for the node to exit or start. `for_end` is true if
-/// it waits for the exit. The user receives an error if the deadline `until` passes first.
+/// A user's request to kill, stop or start a node, kept until the node has exited or started. `for_end` is true for a
+/// kill or stop, and false for a start. The request times out at `until`.
 struct PendingAction {
     node: NodeId,
     for_end: bool,
@@ -199,7 +196,8 @@ impl Supervisor {
         self.recording = recording;
     }
 
-    /// Sets the base port for metrics. Each node that is started from now on derives its own metrics port from it.
+    /// Sets the metrics port of node 1, or disables per-node metrics with `None`. Every other node uses `port + ID -
+    /// 1`. Applies only to nodes that are started after this call.
     pub fn set_metrics_port(&mut self, port: Option<u16>) {
         self.metrics_port = port;
     }
@@ -357,8 +355,8 @@ impl Supervisor {
         self.complete_queries();
     }
 
-    /// Records that pending status and metrics requests need no longer wait for node `id`, because it has sent a full
-    /// report or has exited. Responds to the requests that are now complete.
+    /// Stops waiting for a report from node `id` in all pending status and metrics requests. Responds to any request
+    /// that has no other node to wait for. Called when the node sends a full report or exits.
     fn mark_reported(&mut self, id: NodeId) {
         self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
         self.complete_queries();
