@@ -87,8 +87,8 @@ fn Opening(props: &ClusterProps) -> Html {
     html! { <Cluster address={props.address.clone()} /> }
 }
 
-/// Returns the partition to focus when the page opens. Outside lessons it prefers one led by broker 1, the broker that
-/// users are asked to kill; otherwise it is the first partition.
+/// Returns the partition to show in detail when the page opens, which by default is the first one. Outside lessons, a
+/// partition led by broker 1 is preferred, because the page suggests killing that broker.
 fn opening_partition(snapshot: &Snapshot) -> Option<TopicPartition> {
     let headlines = model::headlines(&snapshot.view);
     // Lessons refer to the first partition.
@@ -171,9 +171,9 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
-/// A hook that holds the page's UI state, such as the layout and the partition that is shown in detail. It switches to
-/// another partition when that one disappears, when a topic is created, or when a lesson step is about a particular
-/// partition.
+/// A hook that holds the page's UI state, such as the layout and which partition is shown in detail. It keeps that
+/// partition relevant by switching to a new topic or to the subject of a lesson step. It also replaces a partition that
+/// no longer exists.
 #[hook]
 fn use_ui(snapshot: &Snapshot) -> UiHandle {
     let first = opening_partition(snapshot);
@@ -204,7 +204,8 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
     ui
 }
 
-/// Focuses a newly created topic, because the user who created it will look for it.
+/// A hook that shows partition 0 of a newly created topic in detail, because the user who created the topic will look
+/// for it. Does nothing on an attached (external) cluster.
 #[hook]
 fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     let headlines = model::headlines(&snapshot.view);
@@ -237,9 +238,8 @@ fn use_notification() -> UseStateHandle<Option<Notification>> {
     said
 }
 
-/// A hook that opens the cluster named by the URL fragment `address`. Returns a handle for controlling the cluster, and
-/// its latest state for rendering. `said` is the state that holds the page's notification, which the hook sets to show
-/// errors and other messages.
+/// A hook that opens the cluster named by the URL fragment `address`. Returns a handle that controls the cluster, and
+/// the latest snapshot to render. Errors and other notifications for the user are written to the state handle `said`.
 #[hook]
 fn use_cluster(
     address: &AttrValue,

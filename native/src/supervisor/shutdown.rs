@@ -9,12 +9,13 @@ use tracing::warn;
 
 use super::{Message, Supervisor};
 
-/// The time allowed for the brokers' controlled shutdown. A node times out on its own after 6 s.
+/// The time that the supervisor waits for the brokers to shut down before it stops the controllers. It is slightly
+/// longer than a broker's own 6 s limit for controlled shutdown.
 const BROKER_STOP_TIMEOUT: Duration = Duration::from_millis(6700);
 /// The time from the start of a cluster's shutdown after which nodes that are still running get SIGKILL.
 const KILL_AFTER: Duration = Duration::from_millis(9000);
-/// The time from the start of a cluster's shutdown after which the supervisor stops waiting for killed processes to
-/// exit. They normally exit immediately, so this matters only on a busy host.
+/// The final deadline for all node processes to exit, measured from the start of the cluster's shutdown. Nodes normally
+/// exit immediately after SIGKILL, so this deadline matters only on a busy host.
 const REAP_TIMEOUT: Duration = Duration::from_millis(9800);
 
 impl Supervisor {
@@ -36,10 +37,11 @@ impl Supervisor {
         nodes.for_each(super::process::NodeProcess::ask_to_stop);
     }
 
-    /// Keeps handling the supervisor's messages until the selected nodes have exited or `deadline` passes. User actions
-    /// are rejected meanwhile.
+    /// Waits until the selected nodes have exited or `deadline` passes. Messages are still handled meanwhile, but user
+    /// actions are rejected.
     ///
-    /// The predicate `which` selects the nodes to wait for. Its argument is whether a node is a broker.
+    /// `which` is called with `true` for a broker and `false` for a controller-only node, and returns whether to wait
+    /// for that node.
     async fn wait_until(&mut self, deadline: Instant, which: impl Fn(bool) -> bool) {
         while self.nodes.values().any(|node| node.runs() && which(node.is_broker())) {
             match timeout_at(deadline, self.inbox.recv()).await {

@@ -35,7 +35,7 @@ pub struct NodeStatus {
     pub pid: Option<u32>,
     pub roles: String,
     pub address: String,
-    /// One of: alive, fenced, down, paused, stopping.
+    /// The node's state: `alive`, `fenced`, `down`, `paused` or `stopping`.
     pub state: String,
     /// The number of partitions that the node leads, according to the active controller.
     pub leaders: usize,

@@ -66,8 +66,8 @@ struct Shared {
     typed: Option<TerminalCommand>,
     socket: Option<WebSocket>,
     next_id: u64,
-    /// The name of the lesson whose topics and clients the server should set up, if any. The next two fields hold the
-    /// ID of that setup request and its result.
+    /// The name of the lesson whose topics and clients the server should set up, or `None` if the page is not showing a
+    /// lesson.
     lesson: Option<String>,
     lesson_asked: Option<u64>,
     lesson_begun: Option<Result<(), String>>,

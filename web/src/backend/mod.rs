@@ -83,8 +83,8 @@ pub struct Branch {
     pub current: bool,
     /// The index of the branch that this one split from, and the simulated time of the split. `None` for the first run.
     pub parent: Option<(usize, Time)>,
-    /// The number of events that this branch shares with the branch it split from. It is `u64::MAX` if this branch is a
-    /// rerun from the start with a changed setting.
+    /// The number of events that happened before this branch split from its parent. `u64::MAX` for a rerun with a
+    /// changed setting, which is a separate run from the start.
     pub seen: u64,
     pub head: Time,
 }
@@ -203,8 +203,9 @@ impl Backend {
         Some(format!("The simulation stopped at {}: {}.", crate::pace::seconds(halt.at), halt.why))
     }
 
-    /// Returns `None` if a quiz question can be generated from `template` now, and otherwise a message that says when
-    /// it can be. `facts` holds the lesson's variables, and `before` is the cluster history observed so far.
+    /// Checks whether the quiz question `template` can be asked now. Returns a message that describes the unmet
+    /// precondition, or `None` if there is none. `facts` holds the lesson's variables, and `before` is the cluster
+    /// history observed so far.
     ///
     /// Always returns `None` for a real cluster, whose questions are computed on a separate simulation.
     pub fn unmet_precondition(
@@ -306,9 +307,9 @@ impl Backend {
         }
     }
 
-    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` for a replication factor of
-    /// 2. On success, returns the current scenario, seed and actions without that change, encoded as in a share link.
-    /// The error says why a rerun is not possible.
+    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` (replication factor 2).
+    /// Returns the unchanged scenario, seed and actions, encoded as in a share link. The error says why a rerun is not
+    /// possible.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -325,9 +326,8 @@ impl Backend {
         }
     }
 
-    /// Identifies the original run, if the simulation is showing a rerun with changed settings or a fork of one.
-    /// Returns the original's branch index in the simulation's history and its number of user actions. Returns `None`
-    /// otherwise.
+    /// Returns (branch index, number of user actions) of the original run, against which a rerun with changed settings
+    /// is compared. Returns `None` unless such a rerun, or a fork of one, is being shown.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
@@ -335,11 +335,9 @@ impl Backend {
         }
     }
 
-    /// Moves a copy of the original run to the time `until`, for comparison with the rerun with changed settings that
-    /// is being shown. Returns `None` if no such rerun is being shown.
-    ///
-    /// Otherwise returns the original's cluster state, and its events since the previous call. Routine events such as
-    /// heartbeats are omitted.
+    /// Simulates the original run up to `until`, for comparison with a rerun that has changed settings. Returns the
+    /// original's cluster state, and its events since the previous call, excluding routine ones such as heartbeats.
+    /// Returns `None` if no rerun is being shown.
     pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         match self {
             Self::Sim(sim) => sim.play_original(until),

@@ -19,8 +19,7 @@ use lab_lessons::{
 use super::{Branch, Step};
 use crate::luck;
 
-/// How far ahead in simulated time, in milliseconds, the search for the next event goes when the user steps forward. If
-/// it finds nothing within this time, there is taken to be no next event.
+/// The maximum simulated time, in milliseconds, to search for the next event when the user steps forward.
 const LOOK_AHEAD_MS: u64 = 30_000;
 /// The maximum number of simulator steps per call. The remaining steps run in the next animation frame, so that a busy
 /// simulation cannot freeze the page.
@@ -28,11 +27,11 @@ const MAX_STEPS_PER_CALL: usize = 20_000;
 /// The maximum number of simulator steps that are run before a shared link is first displayed, which takes a few
 /// seconds. The rest of a longer run is replayed while the page is interactive.
 const OPENING_STEPS: usize = 200_000;
-/// The maximum number of simulator steps for a replay that must finish in one call, such as restoring a saved lesson or
-/// opening a link that compares two runs.
+/// The step limit for replays that must complete before the page can continue, such as restoring a saved lesson. A
+/// replay that needs more simulator steps fails.
 const MAX_REPLAY_STEPS: usize = 2_000_000;
-/// The number of recent events that are scanned when the cache of in-flight network messages is rebuilt. A message sent
-/// before those events has either arrived or is stalled for a long time.
+/// The number of recent events that are searched for in-flight network messages when their cache is rebuilt. Older
+/// messages have either arrived or been stalled for a long time.
 const LOOK_BACK_EVENTS: usize = 600;
 /// The maximum number of characters of an action in a branch name.
 const MAX_ACTION_CHARS: usize = 60;
@@ -41,8 +40,8 @@ pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
     flying: InFlightCache,
-    /// The saved playback position of a newly opened session, if the initial replay hit its step limit before getting
-    /// there. `None` if the replay finished.
+    /// The playback position that a newly opened session still has to reach. Set only if replaying the session stopped
+    /// early at its step limit.
     unreached: Option<Time>,
 }
 
@@ -50,8 +49,8 @@ pub struct Sim {
 /// only once. The page queries it hundreds of times per animation frame.
 #[derive(Default)]
 struct InFlightCache {
-    /// The extent of the last scan for in-flight messages: (timeline branch index, number of events scanned, simulated
-    /// time). The next scan resumes from there.
+    /// The point at which the next scan for in-flight messages resumes, as (timeline branch index, number of events
+    /// already scanned, simulated time).
     seen: (usize, usize, Time),
     /// The frames in flight, each with its send time.
     frames: Vec<(Time, FrameFacts)>,
@@ -64,8 +63,8 @@ struct Original {
     /// is rebuilt.
     run: (usize, usize),
     timeline: Timeline,
-    /// The number of the original run's events that have already been processed. The next call to `play_original`
-    /// returns only later ones.
+    /// The number of events in the original run at the last call to `play_original`. The next call returns only the
+    /// events after these.
     told: usize,
 }
 
@@ -127,9 +126,9 @@ impl Sim {
         self.unreached
     }
 
-    /// Extends the timeline of a restored session to the time `head`, which the simulation had reached before the user
-    /// rewound it. Simulates forward for at most `OPENING_STEPS` steps, then rewinds to the playback position. Does
-    /// nothing if the initial replay is unfinished.
+    /// Restores the part of a saved session's timeline that lies ahead of the playback position, because the user had
+    /// rewound. Simulates up to the time `head` (at most `OPENING_STEPS` steps), then rewinds again. Does nothing while
+    /// the session's initial replay is unfinished.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
