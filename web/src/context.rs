@@ -32,8 +32,8 @@ pub fn use_marked() -> Marked {
     use_context::<Marked>().unwrap_or_default()
 }
 
-/// The records that the page highlights: the selected one, and those that were not processed exactly once. They have
-/// their own Yew context, so that a change re-renders only the components that show records.
+/// The records that the page highlights: the selected record, and any that a consumer group skipped or processed twice.
+/// This is a separate Yew context, so that a change re-renders only the components that show records.
 #[derive(Clone, Default, PartialEq)]
 pub struct Marked {
     /// The record selected in the inspector.

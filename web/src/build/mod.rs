@@ -18,9 +18,8 @@ use crate::{
     ui::{Dialog, Dock, UiAction},
 };
 
-/// The sections of the cluster builder's form. Each line of a scenario has a kind, such as `topic`; the empty kind
-/// holds the cluster-wide settings. A section is a tuple of the kinds that it shows, its title, and the kinds that the
-/// user can add to it.
+/// The sections of the cluster builder's form, as (kinds of scenario line shown, title, kinds that the user can add). A
+/// kind says what a line declares, such as `topic`. The empty kind is the line of cluster-wide settings.
 const SECTIONS: [(&[&str], &str, &[&str]); 7] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),
@@ -108,8 +107,8 @@ fn opening_text(lab: &Lab) -> String {
     edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())
 }
 
-/// Returns the callback for the "Start this cluster" button, which restarts the page with the new cluster. The callback
-/// receives the scenario text and the URL fragment that opens the scenario, and uses only the fragment.
+/// Returns the callback for the "Start this cluster" button. The callback receives (scenario text, URL fragment), and
+/// starts a new simulation by opening that fragment.
 fn starter(lab: &Lab) -> Callback<(String, String), Result<(), String>> {
     let lab = lab.clone();
     Callback::from(move |(_, address): (String, String)| {

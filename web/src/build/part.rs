@@ -10,7 +10,7 @@ use crate::{
 
 /// An edit that the form makes to one line of the scenario text, such as the line that declares a topic.
 pub enum LineEdit {
-    /// Sets the named key of the line to a value. `None` restores the key's default.
+    /// Sets one setting of the scenario line, given as (key, value). A value of `None` restores the default.
     Choice(&'static str, Option<String>),
     Name(String),
     /// Removes the line from the scenario text.

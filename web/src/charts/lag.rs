@@ -75,8 +75,8 @@ fn group_lag(events: &[Event], group: &Group) -> Points {
     points
 }
 
-/// Returns the total lag of `consumers` over time: high watermark minus position at each consumer's last fetch, like
-/// the client metric `records-lag`.
+/// Returns the total lag of `consumers` over time, as (seconds, records) points. Lag is measured at each fetch as the
+/// high watermark minus the consumer's position, like the client metric `records-lag`.
 fn fetch_lag(events: &[Event], consumers: &[NodeId]) -> Points {
     let (mut high_watermarks, mut lags, mut points) = (BTreeMap::new(), BTreeMap::new(), Points::new());
     for event in events {

@@ -17,8 +17,8 @@ use crate::{
 use plot::ChartFormat;
 use series::{Chart, ChartWindow};
 
-/// Limits chart redraws during playback: a chart is redrawn only when time has advanced by `1 / STEPS` of the time
-/// range that it shows.
+/// The number of intervals into which a chart's time range is divided. During playback, a chart is redrawn only once
+/// per interval, instead of in every animation frame.
 const STEPS: u64 = 200;
 
 #[derive(Properties, PartialEq)]

@@ -67,14 +67,14 @@ pub struct Chart {
     pub least_top: f64,
 }
 
-/// The time range that a chart shows, `from` to `now`, and a snapshot of the cluster's state (`view`) taken at or after
-/// the end of that range.
+/// The time range of a chart, which starts at `from` and ends at `now`. `view` is the cluster's state at `now` or
+/// later.
 pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// The known events after the end of the chart's time range. They are used if no earlier event gives the ISR size:
-    /// the first ISR change among them records the size before it.
+    /// The events later than the chart's time range, if any are known. If the ISR never changed up to the end of the
+    /// range, the chart takes the ISR size from just before the first change among these events.
     pub after: &'a [Event],
 }
 
@@ -245,7 +245,8 @@ impl Chart {
         self.before.iter().find(|before| before.name == line.name).map(Line::now)
     }
 
-    /// Returns a text description of the chart.
+    /// Returns a text alternative to the chart, for screen readers. It gives the title, the time range, and each line's
+    /// first, latest and highest value.
     pub fn description(&self) -> String {
         let line = |line: &Line| {
             let Some((first, last)) = line.points.first().zip(line.points.last()) else {

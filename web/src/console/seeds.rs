@@ -13,8 +13,8 @@ use crate::{
 pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
-/// The space in pixels to the right of the dot plot's largest value. When a stack of dots is full, the next stack is
-/// drawn to its right. This margin fits those stacks even if every seed has the largest value.
+/// The right margin of the dot plot, in pixels. A full stack of dots overflows to the right, so the margin leaves space
+/// for every seed to have the largest value.
 const RIGHT_MARGIN: f64 = 9.0 * DOT;
 /// The maximum height of a stack of dots. Further dots of the same value start a new stack beside it.
 const MAX_STACK_HEIGHT: usize = 6;
@@ -137,9 +137,8 @@ fn summary(ended: &[SeedResult], measure: &Measure, setting: &str) -> String {
     )
 }
 
-/// Renders a dot plot of the metric `measure`, with one row for the runs without the changed setting and one for the
-/// runs with it. `ended` holds the results of the completed seeds. Each run is a dot that links to it, and dots of
-/// similar value are stacked.
+/// Renders a dot plot of the metric `measure` for the completed seeds in `ended`. One row shows the baseline runs, and
+/// the other the runs with the changed setting. Each dot is a link that opens its run.
 fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
     let most = all.max().unwrap_or(0).max(1);

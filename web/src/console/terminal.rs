@@ -241,11 +241,11 @@ fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<
     })
 }
 
-/// Returns the console's key handler: Tab completes, the up and down arrows browse the command history, and Ctrl+C and
-/// Ctrl+D go to the running Kafka tool.
+/// Returns the console's key handler. Tab completes a word, the up and down arrows browse the command history, and
+/// Ctrl+C and Ctrl+D are sent to the running Kafka tool.
 ///
-/// `ago` is the current position in the history, counted back from the latest command. `running` is the callback that
-/// sends input to the tool, or `None` if no tool is running.
+/// `ago` tracks how many commands back the user has browsed. `running` sends input to the running tool, and is `None`
+/// if there is none.
 fn keys(
     lab: &Lab,
     screen: &UseReducerHandle<Screen>,
