@@ -16,7 +16,8 @@ const PHONE_PX: f64 = 900.0;
 
 type FrameClosure = Rc<RefCell<Option<Closure<dyn FnMut(f64)>>>>;
 
-/// Calls `on_frame` with the milliseconds since the last frame. No frames are requested unless `running` is set.
+/// A hook that calls `on_frame` once per browser animation frame while `running` is true. The callback receives the
+/// milliseconds since the previous frame, capped at `LONGEST_FRAME_MS`.
 #[hook]
 pub fn use_animation_frame(running: bool, on_frame: Callback<f64>) {
     use_effect_with((running, on_frame), |(running, on_frame)| {

@@ -168,9 +168,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
-/// A hook that gives `button` the keyboard focus if no element has it, as happens when the focused button disappears.
-/// `place` is the lesson's current step index and phase. The focus is checked each time that it changes, but not on the
-/// first render.
+/// A hook that focuses `button` if the keyboard focus was lost, for example because the focused element disappeared. It
+/// checks after each change of `place`, the lesson's (step index, phase).
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

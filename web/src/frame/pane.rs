@@ -19,8 +19,8 @@ use crate::{
 pub(super) struct PaneProps {
     pub course: Rc<CourseView>,
     pub playing: bool,
-    /// The index (0 or 1) of the "what-if" run that is on screen, or `None` if the learner's own run is shown. A
-    /// lesson's summary offers two such runs for the learner to compare.
+    /// The index (0 or 1) of the comparison run on screen, or `None` if the learner's own run is shown. A lesson's
+    /// summary compares two prepared runs, and the learner can watch either.
     pub watching: Option<usize>,
     pub pointed: Option<Part>,
 }

@@ -21,8 +21,8 @@ const MAX_MARKS: usize = 12;
 #[derive(Properties, PartialEq)]
 pub(super) struct PlaybackProps {
     pub snapshot: Rc<Snapshot>,
-    /// Whether the inspection overlay, which has its own timeline, covers the playback bar. The bar is then empty but
-    /// keeps its space, so that the diagram above it does not move.
+    /// Whether the inspection overlay is open and covers the playback bar. A covered bar is rendered empty, but keeps
+    /// its space so that the diagram above it does not move.
     pub is_covered: bool,
 }
 

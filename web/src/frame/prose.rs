@@ -68,9 +68,8 @@ fn tie(text: &str, part: &Part, pointed: Option<&Part>, explained: &mut Vec<&'st
     }
 }
 
-/// Returns the icon name and optional CSS colour class for a term in the lesson text that links to an element of the
-/// diagram. `kind` is the type of that element, such as `producer` or `isr`. The term is styled to look like the
-/// element.
+/// Returns (icon name, optional CSS colour class) for a kind of diagram element, such as `producer` or `isr`. The
+/// lesson text uses them to style a term like the element that it refers to.
 fn icon_and_tone(kind: &str) -> (&'static str, Option<&'static str>) {
     match kind {
         "producer" | "buffer" => ("producer", None),

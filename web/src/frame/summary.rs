@@ -70,8 +70,8 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
 }
 
-/// Returns the message shown when the learner solves an incident (a troubleshooting lesson) in `moves` actions. It says
-/// whether that is few enough to earn credit for the lesson's whole course module.
+/// Returns the result message for a troubleshooting lesson that the learner solved in `moves` actions. The message says
+/// whether that was few enough to skip the other lessons of the module.
 fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
     let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.max_actions());
     match moves {

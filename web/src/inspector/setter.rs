@@ -7,8 +7,8 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
-/// A config change that explains a later event, for display in the Why tab. `key` is the config key. `told` holds the
-/// `ConfigChanged` event, followed by the user action that caused it, if known.
+/// A config change that explains a later event in the Why tab. `key` is the config key that changed. The `told` field
+/// lists the events to display: the `ConfigChanged` event, then the user action that caused it, if known.
 pub(super) struct SettingChange {
     key: &'static str,
     told: Vec<Event>,
@@ -27,9 +27,8 @@ impl SettingChange {
     }
 }
 
-/// Returns the config changes that explain the events in `chain`, a list of events and their causes. There is one entry
-/// for each config key that affects any of those events: its latest change up to that event. Keys that were never
-/// changed are omitted.
+/// Returns the config changes that help explain the events in `chain`. For each config key that affects one of the
+/// events, it finds the latest change up to that event. Each key appears at most once, and unchanged keys are omitted.
 pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
     let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {

@@ -77,8 +77,8 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// The record lifecycle step that this event represents, such as `appended`, or `None` if the event is not listed
-    /// as part of a record's lifecycle. When this is set, clicking the event leaves the record selected.
+    /// The name of the event's stage in a record's lifecycle, such as `appended`, or `None` outside a lifecycle list.
+    /// If set, clicking the event keeps the record selected in the inspector.
     #[prop_or_default]
     pub what: Option<&'static str>,
     /// Whether the event is later than the current playback position.
@@ -161,8 +161,10 @@ fn of_partition(partition: &TopicPartition, newest: Newest<'_>) -> Option<(Strin
 }
 
 /// Returns the causal chain of the event `start`, newest first: the event itself, its cause, that event's cause, and so
-/// on. A metadata log commit has no single cause, so if `partition` is given, the chain continues from such a commit to
-/// the controller's latest change to that partition.
+/// on.
+///
+/// A metadata log commit has no single cause. If `partition` is given, the controller's latest change to that partition
+/// is taken as the commit's cause.
 pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>) -> Vec<Event> {
     let mut chain = vec![start];
     while let Some(event) = chain.last()
