@@ -13,11 +13,14 @@ use super::Findings;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct LeadershipCheck {
-    /// The last metadata offset checked, by controller.
+    /// Maps each controller to its metadata offset at its last check. A controller is checked again only when that
+    /// offset changes.
     seen: BTreeMap<NodeId, i64>,
-    /// The newest state of each partition seen on any controller, as (metadata offset, leader epoch, partition epoch).
+    /// Maps each partition to the newest (metadata offset, leader epoch, partition epoch) seen on any controller. Used
+    /// to check that neither epoch decreases.
     decided: BTreeMap<PartitionKey, (i64, i32, i32)>,
-    /// The broker that was seen leading each (partition, leader epoch).
+    /// Maps each (partition, leader epoch) to the first broker seen leading it. A second leader in the same epoch is a
+    /// violation.
     leaders: BTreeMap<(PartitionKey, i32), NodeId>,
 }
 

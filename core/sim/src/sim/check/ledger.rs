@@ -44,17 +44,18 @@ pub(super) struct Joined {
 pub(super) struct Ledger {
     /// The offset of the next metadata log record to replay.
     offset: i64,
-    /// The states of each partition, by partition epoch.
+    /// The history of each partition: its replicas, ISR and leader in every partition epoch, keyed by that epoch.
     partitions: BTreeMap<PartitionKey, BTreeMap<i32, PartitionState>>,
     names: BTreeMap<Uuid, String>,
-    /// The state of each broker, as (fenced, in controlled shutdown).
+    /// Maps each registered broker's id to (whether it is fenced, whether it is in controlled shutdown). Used to decide
+    /// which brokers may be elected.
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The broker that the metadata batch being replayed unfences, if any. It counts as eligible in that batch's
-    /// elections even if it is in controlled shutdown, because Kafka elects such a broker when a delayed heartbeat
-    /// unfences it (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+    /// The broker that the current metadata batch unfences, if any. That batch may elect it even if it is in controlled
+    /// shutdown. Kafka does so after a delayed heartbeat (`brokerToAdd` of
+    /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
-    /// The history of `min.insync.replicas` by topic, as (metadata offset of the change, new value). The empty topic
-    /// name holds the cluster default.
+    /// Maps each topic name to its changes of `min.insync.replicas`, as (metadata offset, new value or `None` if
+    /// unset). The empty name holds the cluster default.
     min_isr: BTreeMap<String, Vec<(i64, Option<usize>)>>,
 }
 

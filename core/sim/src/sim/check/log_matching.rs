@@ -15,7 +15,8 @@ pub(super) struct LogMatching {
     /// Maps each (base offset, leader epoch) to the (last offset, checksum) of the first batch seen there on any
     /// replica.
     known: SharedMap<(i64, i32), (i64, u32)>,
-    /// The offset up to which each replica's log has been checked.
+    /// Maps each broker or controller to the offset up to which its replica has been checked for log matching. The next
+    /// check resumes there.
     looked: BTreeMap<NodeId, i64>,
 }
 

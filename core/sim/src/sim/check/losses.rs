@@ -20,31 +20,34 @@ use super::Findings;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Losses {
-    /// The newest registration of each partition seen on any controller, as (metadata offset at which it was seen,
-    /// registration).
+    /// Maps each partition to (metadata offset, partition registration), the newest seen on any controller. The next
+    /// registration is compared with it to detect an unclean election.
     decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
-    /// For each partition, the leader epoch of an unclean election whose losses are still unknown, because the checkers
-    /// have not yet seen the new leader's log.
+    /// Maps a partition to the leader epoch of an unclean election whose losses are not known yet. The entry is removed
+    /// once the checkers have seen the new leader's log.
     pending: BTreeMap<PartitionKey, i32>,
-    /// The unclean elections of each partition, as (new leader epoch, offset from which records of earlier epochs may
-    /// be lost).
+    /// Maps each partition to its unclean elections, as (new leader epoch, first offset that may be lost). Only records
+    /// from earlier leader epochs may be lost.
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// For each partition name, one offset per unclean election: the first that the election may have lost. This
-    /// repeats the offsets in `cuts`, because clients and coordinators know a partition only by name.
+    /// Maps each partition name to the first offset that each of its unclean elections may have lost. It is keyed by
+    /// name because clients and coordinators identify partitions that way.
     lost: BTreeMap<TopicPartition, Vec<i64>>,
-    /// The partition counts of `__consumer_offsets` and `__transaction_state`.
+    /// The number of `__consumer_offsets` partitions, used to find the partition that stores a group.
     offsets_partitions: i32,
     transaction_partitions: i32,
-    /// The transactional id of each producer id.
+    /// Maps each producer id to its transactional id, which determines the `__transaction_state` partition that stores
+    /// its transactions.
     transactional_ids: BTreeMap<i64, String>,
     /// Whether an unclean election was requested (`kafka-leader-election --election-type unclean`).
     pub(super) asked_for: bool,
 }
 
 impl Losses {
-    /// Detects new unclean elections in the committed metadata of `controller`, and records them so that the other
-    /// checkers permit their losses. Adds a violation to `found` if such an election passed over a replica with every
-    /// committed record, unless unclean elections were enabled or requested.
+    /// Detects new unclean elections in the metadata of `controller`, and records them so that the other checkers
+    /// permit their losses.
+    ///
+    /// Adds a violation to `found` if an election passed over a replica that has every committed record. That check is
+    /// skipped if unclean elections were enabled or requested.
     pub(super) fn controller(&mut self, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         let count = |name| image.topic(name).map_or(0, |topic| topic.partitions.len() as i32);

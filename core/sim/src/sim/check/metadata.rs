@@ -18,15 +18,18 @@ const KEPT_IMAGES: usize = 1000;
 #[derive(Clone, Debug, Default)]
 pub(super) struct MetadataCheck {
     matching: LogMatching,
-    /// The committed batches by base offset, as (next offset, epoch, checksum).
+    /// Maps the base offset of each committed metadata batch to (next offset, quorum epoch, checksum). Every node's
+    /// metadata log is compared with it.
     committed: SharedMap<i64, (i64, i32, u32)>,
     end: i64,
     /// For each node, the offset up to which its metadata log has been compared with the committed batches.
     compared: BTreeMap<NodeId, i64>,
-    /// The last quorum epoch for which Raft's leader completeness was checked. The check runs once per epoch.
+    /// The newest quorum epoch whose leader was checked for having every committed batch. This limits the check to once
+    /// per epoch.
     led: i32,
     images: SharedMap<i64, MetadataImage>,
-    /// For each node, the metadata offset of its last checked metadata image.
+    /// Maps each node to the offset of its metadata image at its last check. Used to skip unchanged images, and to
+    /// detect an offset that decreases.
     seen: BTreeMap<NodeId, i64>,
 }
 

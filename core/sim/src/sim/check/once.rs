@@ -23,7 +23,8 @@ use super::{Findings, committed::CheckContext, producer_state::ProducerStateHist
 /// content.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoredOnce {
-    /// Maps each batch's (timestamp, producer id, content checksum) to its (base offset, producer epoch).
+    /// Maps each committed batch's (timestamp, producer id, checksum of its records) to its (base offset, producer
+    /// epoch). A repeated key means that a batch was stored twice.
     stored: SharedMap<(i64, i64, u32), (i64, i16)>,
 }
 

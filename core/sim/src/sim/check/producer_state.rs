@@ -15,15 +15,18 @@ use lab_server::replica::partition::Partition;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProducerStateHistory {
-    /// Each replica's log end offset at its last check; `i64::MAX` once its process has exited.
+    /// Maps each broker to its replica's log end offset at the last check. A decrease means that the replica reloaded
+    /// its producer state. Set to `i64::MAX` when the process exits, so that a restart counts as a decrease.
     ends: BTreeMap<NodeId, i64>,
-    /// For each replica, the offset below which it may have no producer state. This is its log start offset when it
-    /// last reset its log or reloaded that state.
+    /// Maps each broker to its replica's log start offset at the last log reset or reload of producer state. The
+    /// replica may not know producers that wrote only below that offset.
     begins: BTreeMap<NodeId, i64>,
-    /// Each replica's log end offset when it last reloaded its producer state. Below that offset it may know only each
-    /// producer's last batch, because a producer snapshot stores no more (`UnifiedLog.rebuildProducerState`).
+    /// Maps each broker to its replica's log end offset at the last reload of producer state. Below that offset the
+    /// replica may know only each producer's last batch, because a producer snapshot stores no more
+    /// (`UnifiedLog.rebuildProducerState`).
     reloads: BTreeMap<NodeId, i64>,
-    /// Offsets of batches appended by a leader that had lost the producer's earlier state.
+    /// The base offsets of batches that a leader appended after losing their producer's state. Ordering is not
+    /// guaranteed for these batches.
     failed_at: BTreeSet<i64>,
 }
 
@@ -45,15 +48,14 @@ impl ProducerStateHistory {
         self.ends.entry(id).and_modify(|end| *end = i64::MAX);
     }
 
-    /// Returns the leader's log end offset when it last reloaded its producer state, or 0 if it never did or is
-    /// unknown. Below that offset it may know only each producer's last batch.
+    /// Returns the log end offset at which broker `leader` last reloaded its producer state. Below that offset the
+    /// broker may know only each producer's last batch. Returns 0 if it never reloaded, or if `leader` is `None`.
     pub(super) fn reloaded_at(&self, leader: Option<NodeId>) -> i64 {
         leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
     }
 
-    /// Returns the offset below which the replica `leader` may know nothing about producers, because it reset its log
-    /// or reloaded its producer state. Returns `None` if its producer state covers the log from offset 0, or if
-    /// `leader` is `None`.
+    /// Returns the offset below which broker `leader` may have no producer state, after a log reset or a reload.
+    /// Returns `None` if its producer state covers the whole log, or if `leader` is `None`.
     pub(super) fn begin(&self, leader: Option<NodeId>) -> Option<i64> {
         self.begins.get(&leader?).copied().filter(|begin| *begin > 0)
     }

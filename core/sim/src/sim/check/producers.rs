@@ -8,18 +8,18 @@ use lab_common::id::{NodeId, TopicPartition};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Producers {
-    /// The time (Unix milliseconds) at which a batch last failed without the producer knowing whether it was stored, by
-    /// producer id and partition.
+    /// Maps each (producer id, partition) to the time (Unix milliseconds) of its last failed batch, which may or may
+    /// not have been stored. The idempotence guarantees cover only records created later.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
-    /// For each producer and partition, the number of records that had been passed to the producer when its last batch
-    /// failed. The idempotence guarantees cover only later records.
+    /// Maps each (producer, partition) to the producer's total count of accepted records when its last batch for that
+    /// partition failed. The idempotence guarantees cover only later records.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
 }
 
 impl Producers {
-    /// Records that a producer's batch, reported in `delivery`, failed and may or may not have been stored. The
-    /// idempotence guarantees then cover only the records that the producer accepts later for that partition. `records`
-    /// is the number that it has accepted so far. A batch without a sequence number is ignored.
+    /// Records that the batch in `delivery` failed and may or may not have been stored. `records` is the number of
+    /// records that the producer has accepted so far. In that partition, the idempotence guarantees then cover only
+    /// later records. Ignores a batch without a sequence number.
     pub(super) fn batch_failed(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
             self.unsure.insert((delivery.producer_id, delivery.partition.clone()), now_ms);

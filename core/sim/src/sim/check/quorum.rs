@@ -16,8 +16,8 @@ use super::Findings;
 pub(super) struct Quorum {
     leaders: BTreeMap<i32, NodeId>,
     votes: BTreeMap<(NodeId, i32), i32>,
-    /// The (quorum epoch, candidate voted for, if any) last seen on each voter's disk. Both must survive a restart or
-    /// power loss.
+    /// Maps each voter to the (quorum epoch, candidate it voted for) last seen on its disk. Used to check that both
+    /// survive a restart or power loss.
     held: BTreeMap<NodeId, (i32, Option<NodeId>)>,
 }
 

@@ -16,11 +16,13 @@ pub(super) struct Reads {
     /// For each partition, the hash of the record that consumers read at each offset. Only about the newest 100,000
     /// offsets are kept.
     records: BTreeMap<TopicPartition, SharedMap<i64, u64>>,
-    /// Each consumer's last read in each partition, as (group generation, offset).
+    /// Maps each (consumer, partition) to the (group generation, offset) of the last record read. Used to detect
+    /// skipped records.
     came_to: BTreeMap<(NodeId, TopicPartition), (i32, i64)>,
     /// The time (Unix milliseconds) at which each partition was recreated after its topic was deleted.
     made: BTreeMap<TopicPartition, i64>,
-    /// For each partition, the offset before which records may have been deleted.
+    /// Maps each partition to the highest log start offset of any replica. Consumers may skip the records below it,
+    /// because those may have been deleted.
     deleted: BTreeMap<TopicPartition, i64>,
 }
 

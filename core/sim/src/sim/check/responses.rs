@@ -28,7 +28,7 @@ use crate::program::Process;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {
-    /// Pending requests, by server and connection.
+    /// Maps each (server, connection) to the requests whose responses are still to be checked, oldest first.
     asked: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 

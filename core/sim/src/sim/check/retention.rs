@@ -28,11 +28,12 @@ const CLEANING_MS: u64 = 15_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retention {
-    /// The highest log start offset that any replica of each partition has had. Other replicas may delete records up to
-    /// it even if their own retention limits are not exceeded.
+    /// Maps each partition to the highest log start offset seen on any replica. Every replica may delete records below
+    /// that offset, even if they have not expired.
     starts: BTreeMap<PartitionKey, i64>,
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
-    /// The highest offset that a DeleteRecords request named for each partition.
+    /// Maps each partition to the highest offset in any DeleteRecords request. Records below it may be deleted even if
+    /// they have not expired.
     trimmed: BTreeMap<TopicPartition, i64>,
     /// The time (Unix milliseconds) at which each broker last handled an input.
     clocks: BTreeMap<NodeId, i64>,

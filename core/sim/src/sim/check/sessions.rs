@@ -17,12 +17,14 @@ type Name = (String, String);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sessions {
-    /// The arrival time of each member's last accepted heartbeat, keyed by (coordinator, (group id, member id)). Kept
-    /// per coordinator, because a deposed coordinator stops receiving heartbeats.
+    /// Maps each (coordinator, (group id, member id)) to the arrival time of the member's last accepted heartbeat. The
+    /// coordinator is part of the key because a deposed one stops receiving heartbeats.
     heard: BTreeMap<(NodeId, Name), Time>,
-    /// The members that sent LeaveGroup, as (group id, member id or static instance id).
+    /// The members that sent LeaveGroup, as (group id, member id or static instance id). Their removal from the group
+    /// is not a violation.
     left: BTreeSet<Name>,
-    /// The last observed state of each group, by coordinator.
+    /// Maps each (coordinator, group id) to the group's last observed state and members. Used to detect members that
+    /// were removed.
     seen: BTreeMap<(NodeId, String), GroupSnapshot>,
 }
 
@@ -32,7 +34,7 @@ struct GroupSnapshot {
     state: State,
     since: Time,
     generation: i32,
-    /// The time at which the generation started.
+    /// The time at which the checker first saw the group in its current generation.
     begun: Time,
     members: Vec<Member>,
 }

@@ -106,12 +106,12 @@ pub(super) fn audit(id: NodeId, partition: &Partition, disk: &MemDisk, found: &m
     }
 }
 
-/// Checks a follower that reset its log because it fell behind its leader's log start offset
-/// (`AbstractFetcherThread.fetchOffsetAndTruncate`). The new log must be empty, have no producer state, and start no
-/// later than the highest log start offset of any replica.
+/// Checks a follower that reset its log after falling behind the leader's log start offset
+/// (`AbstractFetcherThread.fetchOffsetAndTruncate`). The new log must be empty and have no producer state. It must not
+/// start beyond the highest log start offset of any replica.
 ///
-/// `before` is the replica's state before the truncation. If the log does not now start beyond its old end offset, the
-/// truncation was not a reset and nothing is checked.
+/// `before` is the replica's state before the truncation. An ordinary truncation, which leaves the log start at or
+/// below the old end offset, is not checked.
 fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention: &Retention, found: &mut Findings) {
     let (name, log, start) = (&partition.name, &partition.log, partition.log.log_start_offset());
     if start <= before.end {

@@ -21,9 +21,9 @@ pub(super) type Verdict = ((i64, i16), bool);
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
-    /// Records a transaction's outcome (commit or abort), and adds a violation to `found` if a different one was
-    /// reported earlier, unless an unclean election may have lost its state. `of` holds the transaction's producer id
-    /// and epoch. `who` names the partition or producer that reports the outcome.
+    /// Records that the transaction with the (producer id, epoch) `of` committed or aborted. Adds a violation to
+    /// `found` if the opposite outcome was reported earlier, unless an unclean election may have lost its state. `who`
+    /// names the reporting partition or producer in the message.
     pub(super) fn compare(
         &mut self,
         who: &dyn Display,
@@ -42,20 +42,23 @@ impl Verdicts {
 /// The transaction state derived from a partition's committed log. Batches are identified by base offset.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
-    /// The open transactions by producer id, as (epoch of the last batch, base offsets of the batches).
+    /// Maps each producer id with an open transaction to (producer epoch of its last batch, base offsets of the
+    /// transaction's batches).
     open: BTreeMap<i64, (i16, Vec<i64>)>,
     /// The base offsets of the batches that belong to open or aborted transactions.
     uncommitted: BTreeSet<i64>,
-    /// The batches of ended transactions, as (batch base offset, offset of the commit or abort marker), ordered by
-    /// marker offset.
+    /// Each batch of an ended transaction, as (base offset, offset of its commit or abort marker), ordered by marker
+    /// offset. Used to find the batches whose marker an unclean election lost.
     decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
-    /// The outcomes of transactions that a new leader already treats as ended, although their markers are not yet known
-    /// to be replicated. Maps the base offset of each of their batches to `true` for a commit and `false` for an abort.
+    /// Maps a batch's base offset to whether its transaction committed, for transactions whose marker is not yet known
+    /// to be replicated. Includes only those that a new leader already treats as ended.
     inherited: BTreeMap<i64, bool>,
-    /// The transaction outcomes seen since the last `take_ended`.
+    /// The outcomes of transactions that ended in this partition, queued until `take_ended` is called. They are then
+    /// compared with the outcomes reported elsewhere.
     ended: Vec<Verdict>,
-    /// The batches whose marker an unclean election may have lost. The invariants do not apply to them.
+    /// The base offsets of batches whose transaction marker an unclean election may have lost. The transaction
+    /// invariants are not checked for them.
     undecided: BTreeSet<i64>,
 }
 
@@ -84,9 +87,8 @@ impl Transactions {
         }
     }
 
-    /// Records which transactions a new leader may treat as ended before their markers are replicated, so that this is
-    /// not reported as a violation. `rest` holds the batches beyond the committed log from which the leader reloaded
-    /// its producer state.
+    /// Records the transactions that a new leader treats as ended before their markers are replicated, so that the
+    /// checks allow this. `rest` holds the unreplicated batches from which the leader reloaded its producer state.
     ///
     /// Kafka 4.3.1 does the same after a restart, because a producer snapshot does not store
     /// `ProducerStateManager.unreplicatedTxns`. The outcome of such a transaction does not change.
