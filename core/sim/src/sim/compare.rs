@@ -37,13 +37,14 @@ pub struct Comparison {
 /// One half of a comparison of two timeline branches: the events that occurred only in this branch since they diverged.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Side {
-    /// The simulated milliseconds by which this branch was run forward for the comparison.
+    /// The simulated milliseconds for which this branch was run forward to reach the same time as the other. Zero for
+    /// the longer branch.
     pub played_on_ms: u64,
     /// The notable events that occurred only in this branch, oldest first. Batch retries are left out.
     pub events: Vec<Event>,
-    /// The display text of each entry of `events`, in the same order. It uses the node names of this branch.
+    /// The display text of each event in `events`, in the same order, written with this branch's node names.
     pub words: Vec<String>,
-    /// The number of further notable events that are not listed.
+    /// The number of notable events that were left out of `events` because the list was full.
     pub more: usize,
 }
 

@@ -27,12 +27,11 @@ use self::{requests::request, responses::response};
 pub struct ConnFacts {
     /// In-flight requests, oldest first.
     pub pending: VecDeque<Pending>,
-    /// Whether the last Fetch response had nothing new. If so, the next Fetch request is displayed as background
-    /// traffic.
+    /// Whether the last Fetch response on this connection had nothing new. If so, the next Fetch request is displayed
+    /// as background traffic.
     idle: bool,
-    /// For each (topic id, partition) fetched on this connection: the last high watermark sent, and the end offset of
-    /// the last displayed records. An advance of the high watermark counts as background traffic unless it commits
-    /// displayed records.
+    /// Maps each fetched (topic id, partition) to the last high watermark sent and the end offset of the last displayed
+    /// records. Used to display a high watermark advance only if it commits displayed records.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 

@@ -28,9 +28,9 @@ use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 /// The time at which fault injection starts, once the cluster is up. Injection ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
 const FAULTS_TO: Time = Time::from_ms(90_000);
-/// The simulated time for which one problem, such as a leaderless partition, may persist unchanged after all faults are
-/// undone. After that, the run fails. It is long enough for producers to expire their records for deleted partitions
-/// (`delivery.timeout.ms`); sessions, elections and backoffs end much earlier.
+/// The simulated time for which one problem, such as a leaderless partition, may persist after all faults are undone
+/// before the run fails. It must allow producers to expire records for deleted partitions (`delivery.timeout.ms`),
+/// which is the slowest step of recovery.
 const CONVERGENCE_MS: u64 = 130_000;
 /// The longest simulated time that the fuzzer waits for the cluster to recover after undoing its faults, even if the
 /// cluster is still making progress.
@@ -55,7 +55,7 @@ pub struct Outcome {
     pub faults: usize,
     pub sim_ms: u64,
     pub frames: u64,
-    /// Batches acknowledged with acks=all.
+    /// The number of batches acknowledged with acks=all during the run.
     pub acknowledged: usize,
     /// The number of committed records lost in unclean elections. Kafka permits these losses, so they are not
     /// violations.
@@ -74,8 +74,8 @@ pub struct Outcome {
 /// The scenario name that makes the fuzzer generate a random cluster and workload for each seed.
 pub const ANY: &str = "any";
 
-/// The scenario name that fuzzes the web page's cluster builder, by making random choices in its form. If the builder
-/// rejects the configuration, the run reports one fault and no simulated time.
+/// The scenario name that makes the fuzzer test the web page's cluster builder with random form inputs. A cluster that
+/// the builder rejects is reported as a run with one fault and no simulated time.
 pub const BUILT: &str = "built";
 
 /// The scenario name that makes the fuzzer choose by seed between a randomly generated scenario, the `sandbox` scenario
@@ -177,7 +177,8 @@ struct Fuzz {
     rng: fastrand::Rng,
     world: World,
     faults: usize,
-    /// Nodes whose disk was filled. Their failed partitions stay offline until a restart.
+    /// The nodes whose disk a fault has filled. The fuzzer restarts them when it undoes the faults, because their
+    /// failed partitions stay offline until then.
     filled: Vec<NodeId>,
     /// Whether the scenario was randomly generated (scenario name `any`), which enables every kind of fault.
     any: bool,

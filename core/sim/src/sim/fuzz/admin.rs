@@ -22,7 +22,7 @@ const SETTINGS: [(&str, &str, &str); 8] = [
 
 impl Fuzz {
     /// Applies a random admin operation to the `orders` topic as a fault, such as a deletion, a reassignment or a
-    /// config change. Returns the actions that undo it, which is empty if it failed or is not undone.
+    /// config change. Returns the actions that undo it. The list is empty if the operation failed or needs no undoing.
     pub(super) fn admin_operation(&mut self) -> Vec<Action> {
         let topic = TOPIC.to_owned();
         let partition = TopicPartition::new(TOPIC, self.rng.i32(0..4));

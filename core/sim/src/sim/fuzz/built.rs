@@ -6,9 +6,8 @@ use lab_common::random::index;
 use super::Outcome;
 use crate::sim::{Draft, World, starts, trial};
 
-/// The simulated time for which the fuzzer runs a cluster made with the web page's cluster builder, while checking
-/// invariants. This run includes the cluster's scheduled faults, and starts only if a trial run has shown that the
-/// cluster works.
+/// The simulated time for which the fuzzer runs a cluster from the web page's cluster builder, with its scheduled
+/// faults, while checking invariants. This follows a trial run that shows that the cluster works.
 const WATCHED_MS: u64 = 20_000;
 
 /// Generates a random cluster definition as a user of the web page's cluster builder might: picks a template, then

@@ -24,11 +24,11 @@ pub(super) struct Exemptions<'a> {
     world: &'a World,
     checks: &'a Checks,
     pub(super) applied: BTreeSet<Exemption>,
-    /// The partitions in which the liveness check tolerates a transaction that never ends, because an unclean election
-    /// may have caused it. Consumers that it blocks need not catch up.
+    /// The partitions with a hanging transaction that an unclean election may have caused. The liveness check does not
+    /// require the consumers that it blocks to catch up.
     blocked: BTreeSet<TopicPartition>,
-    /// The transactional ids that may stay in PrepareCommit or PrepareAbort forever. The liveness check does not
-    /// require their producers to make progress.
+    /// The transactional ids that an unclean election may have left in PrepareCommit or PrepareAbort forever. The
+    /// liveness check does not require their producers to make progress.
     stuck: BTreeSet<String>,
 }
 
@@ -97,10 +97,10 @@ impl<'a> Exemptions<'a> {
         transactional_id.is_some_and(|id| self.stuck.contains(id))
     }
 
-    /// Whether the liveness check must tolerate `consumer` never catching up in a partition. The `at` argument gives
-    /// the partition and the consumer's position in it. Returns `true` if the consumer is blocked by a hanging or stuck
-    /// transaction that is itself tolerated, or if it may have resumed from an offset committed for a deleted topic of
-    /// the same name.
+    /// Whether the liveness check must tolerate `consumer` staying at the partition position `at` forever.
+    ///
+    /// True if an exempted hanging or stuck transaction blocks the consumer. Also true if it may have resumed from an
+    /// offset of a deleted topic with the same name.
     pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
         // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
         let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
@@ -116,12 +116,11 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// Whether the liveness check must tolerate no member of `group` being assigned the partition `name`. Returns
-    /// `true` if a static member has restarted with no rebalance since (KIP-814), and either the partition is new or
-    /// that member rebalances cooperatively.
+    /// Whether the liveness check must tolerate the partition `name` having no consumer in `group`.
     ///
-    /// In Kafka, a partition that was added, or that the member was revoking, can then stay unassigned until the next
-    /// rebalance (see the scripted test `sim/group-static-cooperative.txt`).
+    /// A static member can restart without a rebalance (KIP-814). In Kafka, a new partition can then stay unassigned
+    /// until the next rebalance. So can one that the member was revoking cooperatively (see the scripted test
+    /// `sim/group-static-cooperative.txt`).
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =
             |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);
@@ -138,8 +137,8 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::StaticMemberReturned, applies)
     }
 
-    /// Whether some partition stays leaderless until an operator requests an unclean election. This happens when a
-    /// change of `min.insync.replicas` has cleared its ELR and last known leader (`ClearElrRecord`).
+    /// Whether some partition can get a leader only if an operator requests an unclean election. This happens when its
+    /// ISR is empty and a change of `min.insync.replicas` has cleared its ELR and last known leader (`ClearElrRecord`).
     pub(super) fn needs_election(&mut self, view: &ClusterView) -> bool {
         let applies = view.headline().iter().map(|it| &it.partition).any(|partition| {
             let clears = |command: &AdminCommand| {
