@@ -26,8 +26,8 @@ impl Fold {
     }
 }
 
-/// Returns a new random seed, derived deterministically from `seed`. The parameter `what` is a number that the caller
-/// picks for each use, so that different uses get independent seeds.
+/// Derives a new seed from `seed`, deterministically. Callers pass a different second argument for each purpose, so
+/// that each gets an independent seed.
 pub fn child_seed(seed: u64, what: u64) -> u64 {
     mix(seed ^ mix(what))
 }
@@ -45,9 +45,8 @@ pub fn java_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }
 
-/// Returns the bucket, from 0 to 15, in which a default-sized Java `HashMap` stores the key `text`. Such a map has 16
-/// buckets as long as it holds at most 12 entries. Kafka breaks some ties by map iteration order, which is bucket
-/// order.
+/// Returns the bucket, from 0 to 15, of the key `text` in a Java `HashMap` with at most 12 entries. Such a map iterates
+/// in bucket order, and Kafka breaks some ties by that order.
 pub fn hash_map_slot(text: &str) -> i32 {
     let hash = java_hash(text);
     (hash ^ ((hash as u32) >> 16) as i32) & 15

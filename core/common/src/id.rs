@@ -176,8 +176,8 @@ impl Uuid {
     }
 }
 
-/// The URL-safe base64 codec for UUIDs. A UUID's 22 characters hold 132 bits, four more than it needs. Like Java's
-/// decoder, this one ignores those four, because a hand-written cluster ID may not have them set to zero.
+/// The URL-safe base64 codec for UUIDs. Like Java's decoder, it ignores the four unused bits of the last character,
+/// which may be nonzero in a hand-written cluster ID.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 impl fmt::Display for Uuid {

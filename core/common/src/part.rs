@@ -13,9 +13,9 @@ impl FileId {
     pub const NONE: Self = Self(u32::MAX);
 }
 
-/// A byte range of a file, to be sent over a connection. `generation` counts how often the file had been truncated when
-/// the range was created. If it was truncated again since, the bytes may have changed, so the I/O driver must close the
-/// connection instead of sending them.
+/// A byte range of a file, to be sent over a connection. `generation` is the file's truncation count when the range was
+/// created. If the count has changed since, the bytes may be stale, and the I/O driver must close the connection
+/// instead of sending them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileSlice {
     pub file: FileId,

@@ -146,8 +146,8 @@ fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> 
     Some(found.replica_nodes.clone())
 }
 
-/// Returns the path of the log directory that holds `partition` on a broker. `dirs` lists that broker's directories. If
-/// the broker has no replica of the partition, returns its directory if it has exactly one, and otherwise `None`.
+/// Returns the path of the log directory, among one broker's `dirs`, that holds `partition`. If none holds it, falls
+/// back to the broker's only directory, or returns `None` if there is not exactly one.
 fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
     let holds = dirs.iter().find(|dir| {
         let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);
@@ -156,9 +156,8 @@ fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> 
     holds.or(dirs.first().filter(|_| dirs.len() == 1)).map(|dir| dir.log_dir.as_str())
 }
 
-/// Returns one JSON object for each partition in `moves`, with its current replicas and log directories. The tool
-/// prints these so that the user can roll the reassignment back. Fails if an entry of `moves` names an unknown
-/// partition or broker, or asks for a different log directory, which this tool does not support.
+/// Returns the current replicas and log directories of each partition in `moves` as JSON, so that the user can roll
+/// back. Fails on an unknown partition or broker, and on a move between log directories, which is not supported.
 fn current_assignment(
     moves: &[Move],
     metadata: &MetadataResponse,
@@ -235,8 +234,8 @@ fn cancel(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Resul
     Ok(())
 }
 
-/// Returns two pieces for a message about `partitions`: the plural suffix for a noun (`s` if there are several,
-/// otherwise empty), and the partition names joined by commas, such as `orders-0,orders-1`.
+/// Returns a plural suffix and the comma-separated names of `partitions`, for use in a message. For example, two
+/// partitions give `("s", "orders-0,orders-1")`.
 fn names(partitions: impl Iterator<Item = TopicPartition>) -> (&'static str, String) {
     let names: Vec<String> = partitions.map(|partition| partition.to_string()).collect();
     (if names.len() > 1 { "s" } else { "" }, printable(&names.join(",")).into())

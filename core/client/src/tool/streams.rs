@@ -20,7 +20,7 @@ pub enum Stream {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Out {
     chunks: VecDeque<(Stream, Vec<u8>)>,
-    /// Whether the exit status is 1.
+    /// Whether the tool has reported an error, which makes its exit status 1.
     pub failed: bool,
 }
 
@@ -64,9 +64,8 @@ impl Out {
         self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
     }
 
-    /// Writes `text` to `stream`, escaping all control characters except tabs and line feeds. Callers must pass
-    /// untrusted names through [`printable`] first, so that a tab or line feed in a name cannot forge a table column or
-    /// row.
+    /// Writes `text` to `stream`, escaping control characters other than tabs and line feeds. Callers must first escape
+    /// untrusted names with [`printable`], so that a name cannot add a table column or row.
     fn text(&mut self, stream: Stream, text: &str) {
         for piece in text.split_inclusive(['\n', '\t']) {
             let (content, layout) = piece.split_at(piece.trim_end_matches(['\n', '\t']).len());

@@ -84,9 +84,8 @@ fn broker_id(flags: &Flags) -> Result<Option<i32>, Stop> {
     }
 }
 
-/// Adds context to a failed `result`, as Kafka's tool does. The message becomes the prefix `what`, such as "Failed to
-/// list transactions", then the original error and a hint to enable debug logging. Successes, usage errors and
-/// `Stop::Waits` are returned unchanged.
+/// Prefixes the error in `result` with a description of the operation, such as "Failed to list transactions". Also
+/// appends Kafka's hint to enable debug logging. Anything other than `Stop::Failed` is returned unchanged.
 fn with_context<T>(result: Result<T, Stop>, what: &str) -> Result<T, Stop> {
     result.map_err(|stop| match stop {
         Stop::Failed(ToolError { code, text }) => {

@@ -52,9 +52,8 @@ pub(super) fn api_versions_of(to: Destination, cluster: &mut Cluster<'_, '_>) ->
     Ok(answer)
 }
 
-/// Formats one line of `kafka-broker-api-versions` from the parameter `theirs`, an entry in a broker's ApiVersions
-/// response. The line shows the API's name and key, the broker's version range, and the newest version that this client
-/// shares with it.
+/// Formats one entry of a broker's ApiVersions response as a line of `kafka-broker-api-versions`. The line shows the
+/// API's name and key, the broker's version range, and the newest version that both sides support.
 fn row(theirs: &ApiVersion) -> String {
     let api = ApiKey::from_code(theirs.api_key);
     let range = |from: i16, to: i16| if from == to { from.to_string() } else { format!("{from} to {to}") };

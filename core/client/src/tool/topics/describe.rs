@@ -92,9 +92,9 @@ fn by_id(id: &str, flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     }
 }
 
-/// Returns the descriptions of the topics in `names`, using a Metadata request. This is the fallback for brokers that
-/// lack DescribeTopicPartitions (`KafkaAdminClient.handleDescribeTopicsByNames`). The eligible leader replica fields
-/// are `None`, because Metadata does not report them.
+/// Describes the topics in `names` with a Metadata request, for brokers that lack DescribeTopicPartitions
+/// (`KafkaAdminClient.handleDescribeTopicsByNames`). The result has no eligible leader replicas, because Metadata does
+/// not report them.
 fn from_metadata(names: &[String], cluster: &mut Cluster<'_, '_>) -> Result<Vec<Topic>, Stop> {
     let partition = |p: MetadataResponsePartition| Partition {
         partition_index: p.partition_index,

@@ -72,9 +72,8 @@ pub(super) fn find(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) 
     print(&rows, out)
 }
 
-/// Returns the partitions to search for hanging transactions. With `--topic` and `--partition`, that is the one named
-/// partition. Otherwise it is all partitions of `--topic`, or of all topics, limited to those with a replica on
-/// `broker` if one is given.
+/// Returns the partitions to search for hanging transactions, as selected by `--topic` and `--partition`. Without
+/// `--partition`, a given `broker` limits the search to the partitions with a replica on that broker.
 fn partitions_to_search(
     flags: &Flags,
     broker: Option<i32>,
@@ -101,9 +100,8 @@ fn partitions_to_search(
     Ok(all)
 }
 
-/// Returns, by producer ID, the partitions that will still get a commit or abort marker from a transaction coordinator.
-/// Covers the producers listed in `open`. If such a producer has an open transaction in any other partition, that
-/// transaction is hanging.
+/// Queries the coordinators about the producers in `open`, and maps each producer ID to the partitions that will still
+/// get a transaction marker. An open transaction in any other partition is hanging.
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,
