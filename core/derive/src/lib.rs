@@ -271,9 +271,8 @@ impl FieldAttributes {
         }
     }
 
-    /// Generates the expression that gives this field's `Format`, which holds the message version and whether the
-    /// flexible encoding applies. It is the enclosing struct's format, unless the field's own `flexible` attribute
-    /// limits that encoding to certain versions.
+    /// Generates the expression for this field's `Format`: the message version, and whether the flexible encoding
+    /// applies. The field inherits its struct's format, unless it has its own `flexible` attribute.
     fn format(&self) -> TokenStream {
         match self.flexible {
             None => quote!(format),

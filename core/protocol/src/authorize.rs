@@ -31,8 +31,8 @@ pub enum ResourceType {
     TransactionalId,
 }
 
-/// The simplest kind of Kafka ACL: allows `principal` every operation on all resources of one type. Clients cannot
-/// create ACLs yet; they exist so that each API's authorization checks can be compared with Kafka's.
+/// An ACL that allows `principal` every operation on all resources of one type. Clients cannot create ACLs yet. This
+/// type exists only to compare each API's authorization checks with Kafka's.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Acl {
     /// The principal to which the ACL grants access, such as `User:alice`.
@@ -105,9 +105,9 @@ pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Re
     allowed.fold(0, |bits, &operation| bits | 1 << operation as i8)
 }
 
-/// Whether `principal` may access `resource` (`Authorizer.authorize`). True if `acls` has an entry for that principal
-/// and resource type, or if it is `None`, which means there is no authorizer. `_operation` is ignored, because each ACL
-/// here allows all operations.
+/// Whether `acls` allows `principal` to access resources of the type of `resource` (`Authorizer.authorize`). `None`
+/// means that there is no authorizer, so everything is allowed. The operation is ignored, because each ACL allows all
+/// operations.
 pub fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))

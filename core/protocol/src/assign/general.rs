@@ -17,16 +17,16 @@ pub(super) struct General<'a> {
     /// can neither gain nor lose a partition.
     current: BTreeMap<&'a str, Vec<TopicPartition>>,
     owner: BTreeMap<TopicPartition, &'a str>,
-    /// The member ID of each partition's former owner: a member that still reports the partition, but from an older
-    /// generation. If balancing has to move a partition, it prefers to move it back to that member.
+    /// The member ID of each partition's former owner, which claims it from an older generation. Balancing prefers to
+    /// move a partition back to that member.
     previous: BTreeMap<TopicPartition, &'a str>,
     moves: Moves<'a>,
 }
 
 impl<'a> General<'a> {
-    /// Computes a sticky assignment of `topics` (name to partition count) to members whose subscriptions differ.
-    /// `owned` maps member IDs to their current partitions, and must list no partition twice. `members` must be in
-    /// Java's iteration order, so that ties are broken as in Kafka.
+    /// Computes a sticky assignment for members whose subscriptions differ. `topics` holds each topic's partition
+    /// count. `owned` holds each member's current partitions, with no partition listed twice. `members` must be in
+    /// Java's `HashMap` order, so that ties are broken as in Kafka.
     pub(super) fn assign(
         topics: &'a BTreeMap<String, i32>,
         members: &[&'a Member],
@@ -165,9 +165,8 @@ impl<'a> General<'a> {
         }
     }
 
-    /// Moves `partition` from its current owner to the member whose ID is `to`. If another partition of the same topic
-    /// was moved the opposite way earlier, moves that one back instead. This gives the same balance with fewer changes
-    /// of owner.
+    /// Moves `partition` to the given member. If a partition of the same topic was moved the opposite way earlier,
+    /// undoes that move instead, so that fewer partitions change owner.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
         let partition = self.moves.actual_partition_to_move(partition, from, to);
@@ -189,9 +188,9 @@ fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     pairs.sum()
 }
 
-/// Maps partitions to the member ID of their former owner (`prepopulateCurrentAssignments`). A former owner reports the
-/// partition as owned, but from a generation older than the newest among `members`. If a partition has several, the one
-/// with the highest generation is chosen.
+/// Maps each partition to the member ID of its former owner (`prepopulateCurrentAssignments`). A former owner is a
+/// member that claims the partition from an outdated generation. Among several, the one with the latest generation
+/// wins.
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
@@ -240,9 +239,8 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// Returns the bucket, from 0 to 15, that `partition` would occupy in a default-sized Java `HashSet`. Kafka chooses
-/// which partition to move back by taking the first element of such a set. Choosing the lowest bucket here gives the
-/// same result.
+/// Returns the bucket, from 0 to 15, of `partition` in a default-sized Java `HashSet`. Sorting by bucket reproduces the
+/// set's iteration order, by which Kafka picks a partition to move back.
 fn bucket(partition: &TopicPartition) -> u32 {
     let hash = 31_i32.wrapping_mul(31_i32.wrapping_add(partition.partition)).wrapping_add(java_hash(&partition.topic));
     let hash = hash as u32;

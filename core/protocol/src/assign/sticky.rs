@@ -60,10 +60,9 @@ struct Claims {
 }
 
 impl Claims {
-    /// Works out each partition's owner from the partitions that `members` report as owned. If two members report the
-    /// same partition, the newer generation wins, and a tie leaves it without an owner. Set `eager` for the
-    /// non-cooperative `StickyAssignor`. As in Java, that assignor treats the first member's generation as unknown, so
-    /// the second wins if it reports a generation.
+    /// Determines each partition's owner from the partitions that `members` claim. In a conflict the newer generation
+    /// wins, and a tie leaves no owner. `eager` reproduces Java's `StickyAssignor`, where the claim processed last wins
+    /// if it has a generation.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();

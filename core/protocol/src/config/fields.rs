@@ -18,9 +18,8 @@ impl Field {
         (self.get)(config)
     }
 
-    /// Parses `value` and stores it in the field of `config` that belongs to this key. `value` must already be
-    /// validated. A `u64` field stores a negative number, such as Kafka's -1 for "never", as `i64::MAX`. A narrower
-    /// integer field keeps its old value if the number does not fit.
+    /// Parses an already validated `value` and stores it in this key's field of `config`. In a `u64` field, a negative
+    /// number means "never" and becomes `i64::MAX`. A number that does not fit a narrower field is ignored.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
@@ -82,8 +81,8 @@ pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// Parses a validated config value as the integer type `T`. Returns `i64::MAX` for a negative number if `T` is `u64`,
-/// because Kafka uses -1 for "never". Returns the fallback `otherwise` if the number does not fit a narrower type.
+/// Parses a validated config value as the integer type `T`, or returns the given fallback if it does not fit. For
+/// `u64`, a negative number means "never" and becomes `i64::MAX`.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
     // A negative time means "never".
@@ -202,9 +201,8 @@ pub static FIELDS: &[Field] = fields! {
 };
 
 impl NodeConfig {
-    /// Returns the static value of the config key `name`, or `None` if it has none. The static value is the one in the
-    /// node's properties file. A simulated node has no file, so a field that differs from Kafka's default also counts
-    /// as set.
+    /// Returns the value of the config key `name` in the node's properties file, or `None` if it is not set. A field
+    /// that differs from Kafka's default also counts as set, because a simulated node has no file.
     pub fn static_value(&self, name: &str) -> Option<String> {
         if let Some(value) = self.properties.get(name) {
             return Some(value.clone());
@@ -239,9 +237,8 @@ impl NodeConfig {
     }
 }
 
-/// Returns Kafka's default value for the broker key `name`, as text. If the key has none, as with `log.retention.ms`,
-/// returns the default of the matching topic key (`retention.ms`), or else an empty string. Panics if `name` is not a
-/// broker key.
+/// Returns Kafka's default for the broker key `name`, and panics if there is no such key. A key without a default, such
+/// as `log.retention.ms`, takes that of the matching topic key. The result is empty if neither has one.
 pub fn default_of_field(name: &str) -> String {
     let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {

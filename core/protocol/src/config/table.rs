@@ -76,8 +76,8 @@ pub enum Update {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Synonym {
     pub name: &'static str,
-    /// The multiplier that converts this synonym's value to the unit of the key that it supplies, such as 3,600,000
-    /// from hours to milliseconds.
+    /// The factor that converts this synonym's value to the main key's unit, such as 3,600,000 for hours to
+    /// milliseconds.
     pub times: i64,
 }
 
@@ -94,8 +94,8 @@ pub struct ConfigKey {
     pub update: Update,
     /// Whether Kafka hides the key from its documentation and listings.
     pub internal: bool,
-    /// The broker keys that can supply this key's value, highest precedence first. For a topic key these are its
-    /// broker-level defaults. For a broker key with synonyms, the list includes the key itself.
+    /// The broker keys from which this key can take its value, highest precedence first. For example, `retention.ms`
+    /// can take it from `log.retention.ms`. A broker key with synonyms also lists itself.
     pub synonyms: Vec<Synonym>,
     /// Kafka Lab's one-sentence description of the key.
     pub documentation: &'static str,
@@ -196,8 +196,8 @@ fn table() -> &'static [Vec<ConfigKey>; 5] {
     TABLE.get_or_init(|| read(include_str!("keys.txt"), include_str!("docs.txt")))
 }
 
-/// Builds the table of config keys from `keys`, the text of `keys.txt` with their definitions, and `docs`, the text of
-/// `docs.txt` with their descriptions. Returns one list per `Scope`, each sorted by name.
+/// Parses the contents of `keys.txt` (definitions) and `docs.txt` (descriptions) into the table of config keys. Returns
+/// one list per `Scope`, each sorted by name.
 ///
 /// # Panics
 /// Panics if either text is malformed.
