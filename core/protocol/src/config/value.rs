@@ -16,8 +16,8 @@ pub enum Limit {
         words: &'static str,
         any_case: bool,
     },
-    /// A constraint on a list value. `words` holds the allowed items, separated by commas, or is `None` if any
-    /// non-empty item is allowed. `empty` is true if the list may have no items.
+    /// A list whose items must be among the comma-separated `words`, or only non-empty if `words` is `None`. The flag
+    /// `empty` allows a list with no items.
     List {
         words: Option<&'static str>,
         empty: bool,
@@ -63,8 +63,8 @@ impl Limit {
     }
 }
 
-/// Whether `name` is a valid value for a config key of type CLASS. Java classes cannot be loaded here, so only Kafka's
-/// own classes that are the default of some broker key are accepted.
+/// Whether `name` is an accepted value for a config key of type CLASS. Java classes cannot be loaded here, so only the
+/// classes that Kafka uses as broker defaults are accepted.
 fn is_class(name: &str) -> bool {
     name.starts_with("org.apache.kafka.")
         && table::keys(Scope::Broker).iter().any(|key| key.kind == Kind::Class && key.default == Some(name))
@@ -285,8 +285,8 @@ fn ascii_digit(c: char) -> char {
     digit.and_then(|digit| char::from_digit(digit, 10)).unwrap_or(c)
 }
 
-/// The code points of the digit zero in the scripts of Unicode's Basic Multilingual Plane, such as ASCII and
-/// Arabic-Indic. In each script, the digits 1 to 9 directly follow the zero.
+/// The code point of the digit zero in each script of Unicode's Basic Multilingual Plane, for parsing non-ASCII digits
+/// as Java does. The digits 1 to 9 follow each zero.
 const ZEROS: [u32; 37] = [
     0x0030, 0x0660, 0x06f0, 0x07c0, 0x0966, 0x09e6, 0x0a66, 0x0ae6, 0x0b66, 0x0be6, 0x0c66, 0x0ce6, 0x0d66, 0x0de6,
     0x0e50, 0x0ed0, 0x0f20, 0x1040, 0x1090, 0x17e0, 0x1810, 0x1946, 0x19d0, 0x1a80, 0x1a90, 0x1b50, 0x1bb0, 0x1c40,

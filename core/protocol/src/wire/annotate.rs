@@ -45,9 +45,8 @@ const MAX_NOTES: usize = 20_000;
 /// The maximum displayed length of a string or byte field.
 const MAX_CHARS: usize = 120;
 
-/// Decodes a frame for display, and returns one `Note` for each field of its header and body. The parameter `what` says
-/// whether the frame is a request or a response. If decoding fails, a final note covers the remaining bytes and gives
-/// the reason.
+/// Decodes a request or response frame for display, and returns one `Note` per header and body field. If decoding
+/// fails, a final note covers the remaining bytes and gives the reason.
 pub fn annotate(frame: &Bytes, what: FrameKind) -> Vec<Note> {
     let mut walk = Walk::new(frame);
     let result = walk.frame(what);
@@ -124,8 +123,8 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// Calls the closure `walk` with the current field path extended by `step`, which is a field name or an array index
-    /// such as `[0]`. Restores the path on success. On an error, leaves it extended to show where decoding stopped.
+    /// Runs the closure `walk` with `step`, a field name or an index such as `[0]`, appended to the current field path.
+    /// The path is restored only on success, so that an error shows where decoding stopped.
     fn within(&mut self, step: &str, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<(), Stop> {
         let before = self.path.len();
         if !self.path.is_empty() && !step.starts_with('[') {
@@ -357,8 +356,8 @@ impl<'a> Walk<'a> {
         self.within("records", |walk| walk.blob(end.saturating_sub(walk.reader.position()), "left over"))
     }
 
-    /// Annotates the next record of a batch. `header` is the batch's header, and `end` is the byte position in the
-    /// frame at which the batch ends. If the record is malformed, annotates the rest of the batch as one opaque field.
+    /// Annotates the next record of a batch that ends at byte `end` of the frame. If the record is malformed, annotates
+    /// the rest of the batch as one opaque field.
     fn record(&mut self, header: &BatchHeader, end: usize) -> Result<(), Stop> {
         let mut body = self.reader.clone();
         let len = body.varint().ok().and_then(|len| usize::try_from(len).ok());
@@ -371,9 +370,9 @@ impl<'a> Walk<'a> {
         self.blob(end - self.reader.position(), "malformed record")
     }
 
-    /// Runs the closure `walk`, and keeps its annotations only if it succeeds and stops exactly at the byte position
-    /// `end`. Returns whether they were kept; if not, the reader is rewound. Fails only if the limit on annotations is
-    /// reached.
+    /// Tries to annotate the bytes up to position `end` with the closure `walk`. If it fails or stops elsewhere,
+    /// discards its annotations, rewinds the reader and returns `false`. The only error is reaching the limit on
+    /// annotations.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -429,9 +428,8 @@ impl<'a> Walk<'a> {
         self.within(name, |walk| walk.note(from, "bytes", value))
     }
 
-    /// Annotates a record's key. Set `control` for a record in a control batch, whose key holds a version and a control
-    /// record type. Returns the schema with which to decode the record's value, or `None` unless it is a control record
-    /// of a type with a known schema.
+    /// Annotates a record's key. If the record is in a control batch (`control`), its key names the record type, and
+    /// this returns the schema of that type's value. Returns `None` for other records and for types without a schema.
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {
@@ -447,9 +445,8 @@ impl<'a> Walk<'a> {
         Ok(schema.flatten())
     }
 
-    /// Annotates a record's value. `end` is the byte position in the frame at which the record ends, and `control` is
-    /// the value's schema if it is a control record. The values of such records and of `__cluster_metadata` records are
-    /// decoded field by field. Other values are shown as bytes.
+    /// Annotates the value of a record that ends at byte `end` of the frame. A control record is decoded with the
+    /// schema `control`, and a `__cluster_metadata` record with its own schema. Other values are shown as bytes.
     fn record_value(&mut self, control: Option<&'static Schema>, end: usize) -> Result<(), Stop> {
         let mut ahead = self.reader.clone();
         let len = usize::try_from(ahead.varint()?).ok();
@@ -491,8 +488,8 @@ impl<'a> Walk<'a> {
 }
 
 impl Kind {
-    /// Returns this type's name for display, such as `int32` or `string`. Set `flexible` in a flexible message version,
-    /// where variable-length types have names such as `compact string`.
+    /// Returns this type's display name, such as `int32` or `string`. If `flexible` is true, variable-length types get
+    /// their compact name, such as `compact string`.
     fn name(&self, flexible: bool) -> &'static str {
         match self {
             Self::Bool => "boolean",

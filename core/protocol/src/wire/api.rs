@@ -215,9 +215,9 @@ impl ApiKey {
         })
     }
 
-    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. The result is
-    /// that of `advertised`, with one exception: brokers accept GetTelemetrySubscriptions and PushTelemetry (KIP-714)
-    /// without advertising them. So does a Kafka broker that collects no client metrics.
+    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. Unlike
+    /// `advertised`, this includes the client telemetry APIs (KIP-714), which a Kafka broker that collects no client
+    /// metrics accepts without advertising.
     pub fn served(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         match (self, listener) {
             (Self::GetTelemetrySubscriptions | Self::PushTelemetry, Listener::Broker) => self.versions(),
