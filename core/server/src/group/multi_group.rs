@@ -35,12 +35,11 @@ pub enum Gathered {
 }
 
 impl GroupCoordinator {
-    /// Handles OffsetFetch for one or more groups. The callback `may` checks whether the client is authorized to
-    /// describe a group or topic.
+    /// Handles OffsetFetch for one or more groups. The callback `may` checks whether the client may describe a group or
+    /// topic.
     ///
-    /// `stable` is the request's `require_stable` flag. If it is set, the response has the most recently written
-    /// offsets and waits until they are replicated. A partition with an offset commit in an open transaction then gets
-    /// `UNSTABLE_OFFSET_COMMIT`.
+    /// If `stable` (the request's `require_stable`) is set, the response holds the latest offsets and waits until they
+    /// are replicated. Partitions with an offset in an open transaction then get `UNSTABLE_OFFSET_COMMIT`.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -125,9 +124,9 @@ impl GroupCoordinator {
         self.last_gather
     }
 
-    /// Adds the results for some groups (`part`) to the pending DeleteGroups or OffsetFetch response with the given
-    /// `id`. Once every requested group has a result, returns them all in request order. Until then, returns `None`.
-    /// `cause` is the trace event to record as the cause of the response.
+    /// Adds the results in `part` to the pending DeleteGroups or OffsetFetch response with this `id`. Returns the
+    /// complete results in request order, or `None` while some groups are missing. The trace event `cause` is recorded
+    /// as the cause of the response.
     pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
         let gather = self.gathers.get_mut(&id)?;
         gather.parts.push(part);

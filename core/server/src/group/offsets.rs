@@ -104,8 +104,8 @@ impl Offsets {
         self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
     }
 
-    /// Returns the group id, partition and topic id of every stored offset, including those in open transactions. When
-    /// a topic is deleted, the caller searches these for offsets to remove.
+    /// Returns the group id, partition and topic id of every stored offset, including those in open transactions. Used
+    /// to find the offsets of a deleted topic.
     pub(super) fn deletable(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
         let written = self.latest.iter().flat_map(|(group, offsets)| {
             offsets.iter().map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))

@@ -15,8 +15,8 @@ const OFFSET_COMMIT: i16 = 1;
 const LEGACY_OFFSET_COMMIT: i16 = 0;
 const GROUP_METADATA: i16 = 2;
 
-/// The version in which Kafka 4.3.1 writes an offset commit's value. A commit with an expiration time uses version 1,
-/// the only one that has that field.
+/// The schema version for the value of an offset commit record, as in Kafka 4.3.1. A commit with an expiration time
+/// uses version 1 instead, because no other version has that field.
 const OFFSET_VERSION: i16 = 4;
 const EXPIRING_OFFSET_VERSION: i16 = 1;
 const GROUP_VERSION: i16 = 3;

@@ -20,8 +20,8 @@ use super::{
 };
 use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 
-/// A handle that matches the result of writing one transaction marker to the WriteTxnMarkers request that is waiting
-/// for it. `conn` is the request's connection, and `part` is the index of this write among the request's writes.
+/// Identifies one marker write of a pending WriteTxnMarkers request. `conn` is the request's connection, and `part` is
+/// the write's index within the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerPart {
     pub conn: ConnId,
@@ -29,11 +29,11 @@ pub struct MarkerPart {
 }
 
 impl GroupCoordinator {
-    /// Handles TxnOffsetCommit by routing it to the coordinator state of the group's `__consumer_offsets` partition.
+    /// Handles TxnOffsetCommit on the group's `__consumer_offsets` partition.
     ///
-    /// The caller passes a `response` with one entry per requested partition, in request order. A partition whose entry
-    /// already has an error is skipped. `guard` is the verification guard, if any: a token that shows the log that the
-    /// transaction coordinator has confirmed that this `__consumer_offsets` partition is part of the transaction.
+    /// `response` must have one entry per requested partition, in request order. Partitions that already have an error
+    /// there are skipped. `guard`, if set, is a token proving that the transaction coordinator has verified the
+    /// `__consumer_offsets` partition.
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -144,6 +144,6 @@ impl ClassicGroup {
     }
 }
 
-/// The pending offsets of one open transaction, by group and partition. Each is stored with the log offset of its
-/// record.
+/// The offset commits of one open transaction. The key is (group id, partition), and the value is (record's offset in
+/// `__consumer_offsets`, commit).
 pub(super) type PendingOffsets = std::collections::BTreeMap<(String, TopicPartition), (i64, OffsetCommitValue)>;

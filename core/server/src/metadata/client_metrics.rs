@@ -67,8 +67,8 @@ fn is_match(pattern: &str) -> bool {
     !pattern.contains('=') && PARAMETERS.contains(&trim(name)) && is_regular_expression(trim(pattern))
 }
 
-/// Whether `text` is a syntactically valid regular expression. Kafka's `java.util.regex` has more constructs than
-/// [`Pattern`]. Those are accepted, because the lab never runs the pattern.
+/// Whether `text` is a syntactically valid regular expression. Java constructs that [`Pattern`] does not support count
+/// as valid, because Kafka Lab never runs the pattern.
 fn is_regular_expression(text: &str) -> bool {
     !matches!(Pattern::new(text), Err(PatternError::Syntax(_)))
 }

@@ -88,9 +88,9 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
     }
 }
 
-/// Returns the value that a topic or group inherits for the config `key` if it does not override it, together with the
-/// source of that value. The source is one of the broker's configs, or else Kafka's default. A time is converted to the
-/// unit of `key`. Unlike `inherited`, this does not normalize the text.
+/// Returns the value that a topic or group inherits for `key` from the broker's configs or Kafka's default, and the
+/// source of that value. Times are converted to the unit of `key`. Unlike `inherited`, this does not put the text in
+/// canonical form.
 pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
     let (broker, cluster) = (ConfigResource::broker(node.node_id), ConfigResource::cluster());
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
@@ -109,12 +109,11 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// Converts a broker config value to the unit of the topic or group config that inherits it, for example
-/// `log.retention.hours` to `retention.ms`. `text` is the value, and `synonym` holds the broker config's name and the
-/// multiplier.
+/// Converts the broker config value `text` to the unit of the topic or group config that inherits it. For example,
+/// `log.retention.hours` becomes `retention.ms`. `synonym` names the broker config and gives the multiplier.
 ///
-/// The result is -1 (unlimited) for a negative retention time, and for any negative value that would need multiplying
-/// (Kafka: `logRetentionTimeMillis`).
+/// A negative value becomes -1 (unlimited) if it is a retention time or needs converting (Kafka:
+/// `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -140,7 +139,8 @@ fn normalize(key: &ConfigKey, value: &str) -> String {
     key.parse(value).unwrap_or_else(|_| value.to_owned())
 }
 
-/// Describes a topic key with its value and sources (Kafka: `ConfigHelper.createTopicConfigEntry`).
+/// Returns the effective value of a topic's config `key` and the sources that set it, for DescribeConfigs (Kafka:
+/// `ConfigHelper.createTopicConfigEntry`).
 pub fn describe_topic(image: &MetadataImage, topic: &str, key: &ConfigKey, node: &NodeConfig) -> Value {
     let mut synonyms = key.synonyms.first().map_or_else(Vec::new, |s| Layers::of(image, node).candidates(s.name));
     let set = image.config(&ConfigResource::topic(topic), key.name);
@@ -220,8 +220,8 @@ impl<'a> Layers<'a> {
         self.value(name)?.parse().ok()
     }
 
-    /// Returns every value that is set for the broker config `name` or its synonyms, including defaults, highest
-    /// precedence first (Kafka: `ConfigHelper.configSynonyms`).
+    /// Returns the values that each source, including the defaults, gives to the broker config `name` or its synonyms.
+    /// The highest precedence comes first (Kafka: `ConfigHelper.configSynonyms`).
     fn candidates(&self, name: &str) -> Vec<Candidate> {
         let names = table::broker_synonyms(name);
         let mut all = Vec::new();
@@ -251,8 +251,8 @@ impl<'a> Layers<'a> {
     }
 }
 
-/// Returns the names of the broker configs that express the same setting as `name` in milliseconds, such as
-/// `log.retention.ms` for `log.retention.hours`. If one of them is set dynamically, it overrides `name`.
+/// Returns the millisecond configs that override the broker config `name` when they are set dynamically. For example,
+/// `log.retention.ms` overrides `log.retention.hours`.
 fn overriding(name: &str) -> impl Iterator<Item = &'static str> {
     const FINER: [&str; 4] = ["log.flush.interval.ms", "log.retention.ms", "log.roll.jitter.ms", "log.roll.ms"];
     FINER.into_iter().filter(move |finer| *finer != name && table::broker_synonyms(finer).contains(&name))

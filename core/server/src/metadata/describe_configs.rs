@@ -127,9 +127,8 @@ fn entries(
     }
 }
 
-/// Checks that `name`, the resource name in a DescribeConfigs request, is this node's id. A node can describe only its
-/// own configuration. The parameter `or` is inserted into the error message after the expected id, to name another
-/// accepted value, such as " or empty string,".
+/// Checks that the resource `name` in a DescribeConfigs request is this node's id, because a node describes only its
+/// own configs. `or` is extra text for the error message that names another valid value, such as " or empty string,".
 fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),
