@@ -18,8 +18,8 @@ use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
     ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Validates a change to the dynamic broker configs. `old` is the current configuration. `proposed` replaces all
-/// dynamic configs of this broker if `per_broker` is set, and all cluster-wide defaults otherwise.
+/// Validates a change from the current configuration `old` to the dynamic configs in `proposed`. These are this
+/// broker's own configs if `per_broker` is set, and the cluster-wide defaults otherwise.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -68,9 +68,9 @@ pub(super) fn require(holds: bool, why: impl Into<String>) -> Result<(), String>
     if holds { Ok(()) } else { Err(format!("requirement failed: {}", why.into())) }
 }
 
-/// Returns, in milliseconds, a broker setting that has a config for each of several time units, such as `log.roll.ms`
-/// and `log.roll.hours`. `names` lists (config name, milliseconds per unit) in order of precedence. Returns `None` if
-/// none of them has a value (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods).
+/// Returns a broker's time setting in milliseconds, from the first config in `names` that has a value, or `None`
+/// (Kafka: `AbstractKafkaConfig.logRollTimeMillis` and similar methods). Each entry is a config name and its unit in
+/// milliseconds, such as `("log.roll.hours", 3_600_000)`.
 fn time_ms(layers: &Layers<'_>, names: &[(&str, i64)]) -> Option<i64> {
     names.iter().find_map(|(name, unit_ms)| layers.number(name).map(|number| number.saturating_mul(*unit_ms)))
 }
@@ -247,9 +247,8 @@ fn check_connections(name: &str, number: Option<i64>) -> Result<(), String> {
     if number == Some(0) { Err(format!("Invalid {name} 0")) } else { Ok(()) }
 }
 
-/// Checks that a thread count changes to a positive number between half and double its `old` value (Kafka:
-/// `DynamicThreadPool.validateReconfiguration`). `name` is the config, such as `num.io.threads`, and `what` is the text
-/// that starts the error message.
+/// Checks that the new value of the thread count config `name` is positive, and between half and double the old value
+/// (Kafka: `DynamicThreadPool.validateReconfiguration`). `what` is the prefix of the error message.
 fn check_threads(name: &str, old: Option<i64>, new: Option<String>, what: &str) -> Result<(), String> {
     let (Some(old), Some(new)) = (old, new.and_then(|new| value::integer(value::trim(&new)))) else { return Ok(()) };
     let refuse = |why: String| Err(format!("{what} update validation failed for {name}={new}, {why}"));
@@ -307,9 +306,8 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the current value of the list-typed broker config `name`, before an APPEND or SUBTRACT changes it. The value
-/// comes from the dynamic configs in `set`, or else is Kafka's default. `what` is the operation's name, used in the
-/// error message.
+/// Returns the current value of the list-typed broker config `name`, from the dynamic configs in `set` or else Kafka's
+/// default. `what` names the pending operation ("append" or "subtract") for the error message.
 ///
 /// # Errors
 /// The key is unknown or is not a list. As in Kafka, a required key that is unset fails without a message.

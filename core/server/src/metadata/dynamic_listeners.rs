@@ -49,12 +49,11 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// Returns the connection limits and network thread counts that the `new` configuration sets for individual listeners,
-/// as (key, value) pairs. For example, `listener.name.external.max.connections` is returned under the key
-/// `max.connections`.
+/// Returns the per-listener connection limits and network thread counts in `new`, as (key without its listener prefix,
+/// value). For example, `listener.name.external.max.connections` yields the key `max.connections`.
 ///
-/// Only listeners that exist in `old` and are not controller listeners are included. The listener name in a key must be
-/// lowercase (Kafka: `ListenerName.configPrefix`).
+/// Only the non-controller listeners in `old` are considered. The listener name in a key must be lowercase (Kafka:
+/// `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
@@ -77,8 +76,8 @@ pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static st
 /// Checks that a running node can change its listener configs from `old` to `new`.
 ///
 /// As in Kafka, an existing listener must keep its security protocol. Unlike in Kafka, every listener must be
-/// PLAINTEXT. The node also never opens or closes ports while running, so `listeners` must stay unchanged or revert to
-/// its value in the properties file.
+/// PLAINTEXT. A running node cannot open or close ports, so `listeners` must equal its current value or the one in the
+/// properties file.
 ///
 /// # Errors
 /// The message for the first violation.

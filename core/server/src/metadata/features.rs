@@ -11,8 +11,8 @@ pub const METADATA_VERSION_LEVEL: i16 = 30;
 /// `TransactionVersion.TV_2`).
 pub const TRANSACTION_VERSION_LEVEL: i16 = 2;
 
-/// The name and the minimum and maximum level of each supported feature. The group, share and streams features are not
-/// implemented, so they are not listed.
+/// The features that Kafka Lab supports, as (name, minimum level, maximum level). Kafka's group, share and streams
+/// features are not implemented.
 pub const SUPPORTED: &[(&str, i16, i16)] = &[
     (configs::METADATA_VERSION, METADATA_VERSION_LEVEL, METADATA_VERSION_LEVEL),
     (configs::ELR_VERSION, 0, 1),

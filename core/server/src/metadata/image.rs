@@ -55,8 +55,8 @@ impl ResourceType {
         }
     }
 
-    /// Returns the ACL resource to check before describing or altering the configs of a resource with this type and
-    /// `name`. That is the topic or group itself, or the cluster for any other type (`ConfigHelper`, `ControllerApis`).
+    /// Returns the ACL resource on which a client needs permission to describe or alter the configs of `name`. A topic
+    /// or group is its own ACL resource, and all other types use the cluster (`ConfigHelper`, `ControllerApis`).
     pub const fn authorized_as(self, name: &str) -> Resource<'_> {
         match self {
             Self::Topic => Resource::Topic(name),
@@ -125,7 +125,8 @@ pub struct ReplayError {
 /// The change that a record made to the image.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
-    /// No change that needs handling, such as a no-op, a transaction marker or a controller registration.
+    /// The record changed nothing that the caller must react to. Examples are no-op records, metadata transaction
+    /// markers and controller registrations.
     Nothing,
     /// A broker was registered, fenced or unfenced, or began a controlled shutdown. `before` is `None` for a new
     /// broker.

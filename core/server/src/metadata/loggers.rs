@@ -36,12 +36,11 @@ impl Loggers {
         std::mem::take(&mut self.news)
     }
 
-    /// Changes this node's log levels for an IncrementalAlterConfigs request. Either all `changes` are applied or none.
-    /// `resource` is the resource name in the request, which must equal `node`, this node's id. With `validate_only`,
-    /// the changes are only checked.
+    /// Applies the log level `changes` of an IncrementalAlterConfigs request, either all or none. With `validate_only`,
+    /// only checks them.
     ///
     /// # Errors
-    /// The node id is wrong, or a change is invalid.
+    /// The request's `resource` name is not this node's id (`node`), or a change is invalid.
     pub fn change(
         &mut self,
         node: NodeId,

@@ -77,7 +77,8 @@ impl fmt::Display for QuotaEntity {
     }
 }
 
-/// Quota values by entity and key. Values are stored as `f64` bits, so that NaN equals itself.
+/// The client quotas of each entity, keyed by quota name, such as `producer_byte_rate`. Each value is the bits of an
+/// `f64`, so that NaN equals itself.
 pub type Quotas = BTreeMap<QuotaEntity, BTreeMap<String, u64>>;
 
 /// A condition in a DescribeClientQuotas filter on the name of one entity type, such as the user.

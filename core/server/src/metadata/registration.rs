@@ -217,7 +217,7 @@ impl ControllerRegistration {
     }
 }
 
-/// The controller's current state of one partition (Kafka: `PartitionRegistration`).
+/// One partition's replicas, leader and ISR, as recorded in the metadata log (Kafka: `PartitionRegistration`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionRegistration {
     /// The replicas in assignment order. The first is the preferred leader.
@@ -225,8 +225,8 @@ pub struct PartitionRegistration {
     /// The log directory of each replica, in the order of `replicas`.
     pub directories: Vec<Uuid>,
     pub isr: Vec<NodeId>,
-    /// The eligible leader replicas (KIP-966). They left the ISR when it fell below the minimum size, and so have all
-    /// committed records.
+    /// The eligible leader replicas (ELR, KIP-966): former ISR members that can safely become leader. They have every
+    /// committed record, because the high watermark cannot advance while the ISR is below `min.insync.replicas`.
     pub elr: Vec<NodeId>,
     /// The partition's last leader, recorded while the ISR is empty (KIP-966). Despite the field's name, it holds that
     /// leader rather than former ELR members.
@@ -236,7 +236,7 @@ pub struct PartitionRegistration {
     /// The leader's id, or [`NO_LEADER`].
     pub leader: i32,
     pub leader_recovery_state: i8,
-    /// Incremented on every leader change.
+    /// The leader epoch. It is incremented by every change record that sets the leader, even to the same broker.
     pub leader_epoch: i32,
     /// Incremented on every change to the partition.
     pub partition_epoch: i32,
