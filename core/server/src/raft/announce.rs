@@ -207,12 +207,11 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Processes a voter's response to BeginQuorumEpoch or EndQuorumEpoch: adopts any newer epoch or leader that it
-    /// reports, and backs off after an error. Returns true if the voter accepted the request and this node has not
-    /// changed role since sending it.
+    /// Handles the response of the voter `from` to BeginQuorumEpoch or EndQuorumEpoch. Adopts any newer epoch or
+    /// leader, and backs off after an error. Returns true if the voter accepted the request and this node's role is
+    /// unchanged.
     ///
-    /// `from` is the voter. `heard` is the response's (leader epoch, leader id, error code), or `None` if the response
-    /// has no partition entry.
+    /// `heard` holds the response's leader epoch, leader id and error code, or `None` if it has no partition entry.
     fn handle_announcement_response(
         &mut self,
         ctx: &mut Ctx<'_>,

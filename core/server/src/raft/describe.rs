@@ -94,9 +94,8 @@ impl Raft {
     }
 }
 
-/// Builds one replica's entry in a DescribeQuorum response. `progress` is the fetch state that the leader tracks for
-/// that replica. Callers pass a zero `directory_id` for a voter, because Apache Kafka 4.3.1 reports none for a static
-/// quorum (`kraft.version` 0).
+/// Builds one replica's entry in a DescribeQuorum response from its fetch `progress`. For a voter, pass a zero
+/// `directory_id`, as Kafka 4.3.1 reports for a static quorum (`kraft.version` 0).
 fn state(id: NodeId, directory_id: Uuid, progress: &Progress) -> ReplicaState {
     ReplicaState {
         replica_id: id.0,

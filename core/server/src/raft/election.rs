@@ -102,10 +102,9 @@ impl Raft {
         }
     }
 
-    /// Checks whether this node may vote for `candidate`, and returns the reason as the error if not. `pre_vote`
-    /// selects the rules for a pre-vote. `its_log` describes the candidate's log as (epoch of the last record, log end
-    /// offset), which must not be behind this node's log (Kafka: `EpochState.canGrantVote`,
-    /// `unattachedOrProspectiveCanGrantVote`).
+    /// Checks whether this node may grant a vote or pre-vote to `candidate`, and returns the reason if not (Kafka:
+    /// `EpochState.canGrantVote`, `unattachedOrProspectiveCanGrantVote`). `its_log` is the candidate's last epoch and
+    /// log end offset, which must not be behind this node's.
     fn can_grant_vote(&self, candidate: ReplicaKey, its_log: (i32, i64), pre_vote: bool) -> Result<(), String> {
         let own_log = (self.log.last_epoch(), self.log.end_offset());
         let up_to_date = || {

@@ -16,7 +16,8 @@ pub enum RaftEvent {
     /// The quorum's leader has changed. `leader` is `None` if no leader is known. When this node is elected, this event
     /// precedes [`Self::BecameLeader`].
     LeaderChanged { leader: Option<(NodeId, Endpoint)>, epoch: i32 },
-    /// A batch below the high watermark. Control batches carry no records and only advance the offset.
+    /// A record batch in the metadata log was committed. For a control batch, `records` is empty and only the offset
+    /// advances.
     Committed {
         base_offset: i64,
         last_offset: i64,

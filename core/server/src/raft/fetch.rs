@@ -33,7 +33,7 @@ pub(super) struct ParkedFetch {
     cause: Option<EventId>,
 }
 
-/// The relevant fields of a Fetch request.
+/// The fields of a Fetch request for the metadata log that the leader needs to build the response.
 #[derive(Clone, Copy, Debug)]
 struct FetchParams {
     replica: ReplicaKey,
@@ -41,8 +41,8 @@ struct FetchParams {
     last_fetched_epoch: i32,
     current_leader_epoch: i32,
     max_bytes: i32,
-    /// The high watermark that the fetching replica already knows. The leader responds without waiting if its own is
-    /// higher (KIP-1166). Older request versions lack the field, and never get such an early response.
+    /// The high watermark that the fetching replica already knows. If the leader's is higher, it responds immediately
+    /// (KIP-1166). Older request versions lack this field and get no early response.
     high_watermark: i64,
 }
 
@@ -98,11 +98,9 @@ impl Raft {
         }
     }
 
-    /// Whether the leader should send a prepared fetch response now instead of waiting for new data. `answer` is the
-    /// response, and `asked` is the request.
-    ///
-    /// True if the response has an error, records, a diverging epoch or a snapshot id, or a higher high watermark than
-    /// the requester knows.
+    /// Whether the leader should send the fetch response `answer` now, rather than wait for new data. True if it has an
+    /// error, records, a diverging epoch or a snapshot id. Also true if its high watermark is above the one in the
+    /// request, `asked`.
     fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()

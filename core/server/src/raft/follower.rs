@@ -184,10 +184,11 @@ impl Raft {
         Ok(())
     }
 
-    /// Truncates the local metadata log after the leader reported that the two logs diverge (KIP-595). `epoch` is the
-    /// diverging epoch in the fetch response, and `end_offset` is where that epoch ends in the leader's log. Fails
-    /// fatally if committed records would be removed, and retriably if there is nothing to remove or the disk operation
-    /// fails.
+    /// Truncates the local metadata log to where it diverges from the leader's (KIP-595). `epoch` is the diverging
+    /// epoch, and `end_offset` is its end in the leader's log.
+    ///
+    /// The error is fatal if committed records would be removed. It is retriable if there is nothing to remove or the
+    /// disk fails.
     fn truncate(&mut self, ctx: &mut Ctx<'_>, epoch: i32, end_offset: i64) -> Result<(), ApplyError> {
         let (own_epoch, own_end_offset) = self.log.end_offset_for(epoch);
         let to = if own_epoch == epoch { own_end_offset.min(end_offset) } else { own_end_offset };
@@ -276,6 +277,6 @@ impl Raft {
 pub(super) enum ApplyError {
     /// A retriable error, such as a full disk or an invalid response. The replica backs off and fetches again.
     Later,
-    /// A fatal error, with its message: the leader requires this replica to truncate committed records.
+    /// A fatal error: the leader requires this replica to truncate committed records. Holds the error message.
     Never(String),
 }

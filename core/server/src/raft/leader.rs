@@ -38,12 +38,12 @@ const OBSERVERS_MAX: usize = 1000;
 
 #[derive(Clone, Debug)]
 pub(super) struct Leader {
-    /// The offset of the epoch's first record, the leader change. The high watermark cannot advance until that record
-    /// is on a majority (Raft 5.4.2).
+    /// The offset of the LeaderChange record that starts this epoch. The high watermark cannot advance until a majority
+    /// of voters has that record (Raft 5.4.2).
     pub(super) epoch_start_offset: i64,
     /// The high watermark, or `None` until a majority has the first record of this epoch.
     pub(super) high_watermark: Option<i64>,
-    /// The other voters.
+    /// The replication progress of each other voter, by node id.
     pub(super) voters: BTreeMap<NodeId, Progress>,
     pub(super) observers: BTreeMap<ReplicaKey, Progress>,
     check_quorum_deadline: Time,
@@ -80,9 +80,8 @@ impl Leader {
         }
     }
 
-    /// Returns when the leader must next wake up, either to check that a majority is still fetching or to send
-    /// BeginQuorumEpoch. A BeginQuorumEpoch that is already overdue is ignored here, because it is waiting for a
-    /// connection or response with its own deadline.
+    /// Returns when the leader must next check its quorum or send BeginQuorumEpoch. An overdue BeginQuorumEpoch is
+    /// ignored, because the connection or response that it waits for has its own deadline.
     pub(super) fn deadline(&self, now: Time) -> Time {
         let begin = self.voters.values().map(|voter| voter.begin_at).filter(|at| *at > now).min();
         if self.voters.is_empty() { Time::MAX } else { self.check_quorum_deadline.min(begin.unwrap_or(Time::MAX)) }
@@ -171,10 +170,10 @@ impl Raft {
         Ok(last_offset)
     }
 
-    /// Records a fetch by `replica` in the leader's progress tracking. Once a majority of voters has fetched, this
-    /// restarts the check-quorum timer, which would otherwise make the leader resign.
+    /// Records a fetch by `replica`. Once a majority of voters has fetched, restarts the check-quorum timer, so that
+    /// the leader does not resign.
     ///
-    /// `fetch_offset` becomes the replica's known log end offset. It is `None` if the replica has diverged or needs a
+    /// `fetch_offset` is stored as the replica's log end offset. Pass `None` if the replica has diverged or needs a
     /// snapshot.
     pub(super) fn note_fetch(&mut self, ctx: &Ctx<'_>, replica: ReplicaKey, fetch_offset: Option<i64>) {
         let log_end_offset = self.log.end_offset();
@@ -211,8 +210,9 @@ impl Raft {
         }
     }
 
-    /// Advances the high watermark to the offset that a majority has on disk, once that covers a record of this epoch
-    /// (`LeaderState.maybeUpdateHighWatermark`). The leader counts only its own synced records.
+    /// Advances the high watermark to the highest offset that a majority of voters, counting the leader, has synced to
+    /// disk (`LeaderState.maybeUpdateHighWatermark`). Does nothing until that majority has a record of the current
+    /// epoch.
     pub(super) fn advance_high_watermark(&mut self, ctx: &mut Ctx<'_>) {
         let durable = self.log.durable_end();
         bug!(LeaderCountsUnsynced => durable = self.log.end_offset());

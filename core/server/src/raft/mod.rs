@@ -80,14 +80,14 @@ pub struct Raft {
     log: MetadataLog,
 
     role: Role,
-    /// The number of times that this replica has changed role, such as from follower to candidate. Each request stores
-    /// the current number, so that a response to a request from an earlier role is recognized as stale. A stale
-    /// response is used only to learn of a newer epoch or leader.
+    /// The number of role changes so far, such as from follower to candidate. Each request records it, so that
+    /// responses to an earlier role's requests can be recognized as stale. Such a response can only reveal a newer
+    /// epoch or leader.
     round: u64,
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
 
-    /// The other voters.
+    /// The address and retry backoff of each other voter, by node id.
     peers: BTreeMap<NodeId, Peer>,
     network: NetworkClient<InFlight>,
     parked: Vec<ParkedFetch>,
@@ -100,8 +100,8 @@ pub struct Raft {
     /// The append time, in Unix milliseconds, of the last committed record that was passed to the controller or broker
     /// that owns this replica.
     delivered_timestamp: i64,
-    /// Whether some committed records have not been emitted as `RaftEvent`s yet, because each step emits only a limited
-    /// number of bytes. While this is true, the replica requests an immediate wakeup to emit more.
+    /// Whether more committed records are waiting to be emitted as `RaftEvent`s. Each step emits a limited number of
+    /// bytes, so the replica requests an immediate wakeup while this is true.
     has_more_to_deliver: bool,
     /// Whether `RaftEvent::BecameLeader` has been emitted for this node's current leadership.
     announced: bool,
@@ -236,8 +236,8 @@ impl Raft {
         }
     }
 
-    /// Whether the graceful shutdown started by [`Self::shutdown`] has finished. It finishes when another node has
-    /// become leader, when this node has no need to wait for that, or when the wait times out.
+    /// Whether the graceful shutdown started by [`Self::shutdown`] has finished. A voter waits until another node is
+    /// the leader, or until a timeout. An observer or a sole voter finishes immediately.
     pub fn shutdown_complete(&self) -> bool {
         self.shutdown_complete
     }
