@@ -100,8 +100,7 @@ pub struct Ui {
     pub dock: Option<Dock>,
     pub dialog: Option<Dialog>,
     pub settings: Settings,
-    /// The panel shown at the bottom of a phone's screen: the lesson, the inspector or the console. `sheet_up` is true
-    /// while that panel is expanded.
+    /// The tab selected in the bottom panel of the phone layout: the lesson, the inspector or the console.
     pub sheet: Sheet,
     pub sheet_up: bool,
     /// Whether the inspector, timeline and console are open on top of a lesson's animated scene. Applies only to
@@ -120,8 +119,8 @@ pub enum UiAction {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
-    /// Makes this the partition that is drawn large in the cluster diagram. If a partition is currently selected, the
-    /// selection also moves to this one.
+    /// Draws this partition large in the cluster diagram. If the current selection is a partition, this one replaces
+    /// it.
     Large(TopicPartition),
     Tab(Tab),
     /// Expands the broker cards to show all their partitions (`true`), or collapses them to the default number.

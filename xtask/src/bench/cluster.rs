@@ -131,8 +131,8 @@ impl Cluster for Peer {
     }
 }
 
-/// Returns a base port for a local cluster of up to three nodes. That port and the next two are free for the brokers,
-/// and the three ports 100 higher are free for the controllers.
+/// Finds free ports for a local cluster of up to three nodes, and returns the first one, `p`. The brokers can use `p`
+/// to `p + 2`, and the controllers `p + 100` to `p + 102`.
 pub fn free_range() -> Result<u16> {
     let free = |port: u16| std::net::TcpListener::bind(("127.0.0.1", port)).is_ok();
     for _ in 0..200 {

@@ -19,8 +19,8 @@ use crate::{
 };
 
 const IDS: usize = 10_000;
-/// The number of transactional ids in the small run that the run with `IDS` ids is compared with. It is enough to put
-/// ids on all 50 partitions of `__transaction_state`.
+/// The number of transactional ids in the baseline run, which the run with `IDS` ids is compared with. This many ids
+/// cover all 50 partitions of `__transaction_state`.
 const FEW: usize = 500;
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Broker settings that allow `__transaction_state` to be created and written on a single-node cluster.

@@ -54,10 +54,8 @@ pub fn groups(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The results of the consumer group benchmark, all in seconds. A field is `None` if its measurement was skipped.
-///
-/// `silence` is the failover time, during which a crashed member's partitions are not consumed. `seconds` is the
-/// duration of a rebalance, and `cpu` is the broker CPU time per rebalance.
+/// The consumer group benchmark's results in seconds, each `None` if it was skipped. `silence` is how long a crashed
+/// member's partitions go unread. `seconds` and `cpu` are the duration and broker CPU time of one rebalance.
 #[derive(Default)]
 struct Metrics {
     silence: Option<f64>,
@@ -181,11 +179,11 @@ fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64
     Ok(Some(silences[GROUPS / 2]))
 }
 
-/// Measures the rebalance that occurs when a consumer joins a group of 100 members. Returns (mean duration, mean extra
-/// broker CPU time), both in seconds.
+/// Measures the rebalance caused by a consumer joining a group of 100. Returns (mean duration, mean extra broker CPU
+/// time) in seconds.
 ///
-/// `members` is the path of the program that runs the consumers. `pids` lists the brokers' process ids, and `who` is
-/// the cluster's name in the printed result.
+/// `members` is the program that runs the consumers, `pids` are the broker processes, and `who` names the cluster in
+/// the output.
 fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &[u32]) -> Result<(f64, f64)> {
     let partitions = MEMBERS + 2 * REBALANCES;
     create_topic(binary, bootstrap, "many", partitions, 3)?;

@@ -20,8 +20,8 @@ use crate::{
     peer::{self, Peer},
 };
 
-/// Partition count measured on Kafka Lab only: Apache Kafka exceeds the open file and memory map limits of this kind of
-/// machine.
+/// The partition count of the largest benchmark, which runs only on Kafka Lab. At this size, Apache Kafka exceeds the
+/// benchmark machine's limits on open files and memory maps.
 const LAB_ONLY_PARTITIONS: usize = 50_000;
 /// The most partitions that the benchmark puts in one topic. Larger totals are spread over several topics.
 const PER_TOPIC: usize = 1000;
@@ -154,7 +154,7 @@ fn wait_until_idle(pids: &[u32]) {
 struct MetadataSummary {
     brokers: usize,
     partitions: usize,
-    /// Partitions with a leader and all replicas in sync.
+    /// The number of non-internal partitions that have a leader and all replicas in sync.
     whole: usize,
 }
 
@@ -206,7 +206,8 @@ impl<'a> ResponseReader<'a> {
         Ok(head)
     }
 
-    /// Reads an int32. A negative value becomes `usize::MAX`.
+    /// Reads an int32, such as an array length or a broker id. Returns `usize::MAX` for a negative value, such as the
+    /// leader id -1.
     fn count(&mut self) -> Result<usize> {
         let number = i32::from_be_bytes(self.skip(4)?.try_into()?);
         Ok(usize::try_from(number).unwrap_or(usize::MAX))

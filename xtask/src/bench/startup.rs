@@ -21,8 +21,8 @@ const RUNS: usize = 5;
 const ROUND_TRIP: &str =
     "echo coffee | kcat -b $0 -t orders -P && kcat -b $0 -q -c 1 -X auto.offset.reset=earliest -G billing orders";
 
-/// Benchmarks the time from starting a one-broker cluster until a consumer group has read its first record, on Kafka
-/// Lab and Apache Kafka. Apache Kafka's time includes formatting its storage.
+/// Benchmarks the start-up of a one-broker cluster on Kafka Lab and Apache Kafka. The time runs from launch until a
+/// consumer group has read its first record. For Apache Kafka it includes formatting the storage.
 pub fn startup(binary: &Path) -> Result<()> {
     tools::which("kcat").context("this benchmark needs kcat")?;
     let ours = measure("kafka-lab dev", || {
@@ -42,9 +42,9 @@ pub fn startup(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Produces and consumes one record on a cluster that has just become ready. Returns the time until the cluster was
-/// ready, the time until the record was read, and the resident memory in MiB of the processes in `pids`. Both times are
-/// in seconds since `began`, the moment at which the cluster was launched.
+/// Produces and consumes one record on a cluster that was launched at `began` and has just become ready. Returns, in
+/// order: seconds from launch until ready, seconds from launch until the record was read, and the resident MiB of the
+/// processes `pids`.
 fn first_record(began: Instant, bootstrap: &str, pids: &[u32]) -> Result<[f64; 3]> {
     let ready = began.elapsed().as_secs_f64();
     let output = Command::new("sh").args(["-c", ROUND_TRIP, bootstrap]).output()?;

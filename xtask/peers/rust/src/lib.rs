@@ -20,11 +20,9 @@ impl<E: Display> From<E> for Failed {
 
 pub type Answer = Result<Value, Failed>;
 
-/// Runs a test client's command loop until standard input is closed. It first prints the name (`library`) and `version`
-/// of the Kafka client library under test.
-///
-/// Each input line is a JSON command. The handler `answer` is called with the command's name and its JSON, and the
-/// result is printed as one JSON line.
+/// Runs a test client's command loop: reads one JSON command per line from standard input, and prints one JSON result
+/// per line. The handler `answer` receives each command's name and JSON. The first line printed announces the client
+/// `library` and its `version`.
 pub async fn serve(library: &str, version: &str, answer: impl AsyncFn(&str, &Value) -> Answer) {
     println!("{}", json!({ "library": library, "version": version }));
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {
@@ -53,7 +51,7 @@ pub fn records(command: &Value) -> &[Value] {
     command["records"].as_array().map(Vec::as_slice).unwrap_or_default()
 }
 
-/// Returns the name and value of each header of a record.
+/// Returns the (name, value) pairs in the `headers` array of a JSON `record`. A null header value is `None`.
 pub fn headers(record: &Value) -> impl Iterator<Item = (&str, Option<&str>)> {
     let pairs = record["headers"].as_array().map(Vec::as_slice).unwrap_or_default();
     pairs.iter().map(|pair| (pair[0].as_str().unwrap_or_default(), pair[1].as_str()))

@@ -102,8 +102,8 @@ const A_MINUTE: &str = "
     lab.act('wait 60s');
     while (lab.view().at < end) await new Promise(r => setTimeout(r, 200));";
 
-/// JavaScript that returns the size of the page's WASM memory in MiB. It reaches the running WASM instance by calling
-/// the page's initializer again.
+/// JavaScript that returns the size of the page's WASM memory in MiB. It calls the WASM initializer a second time,
+/// which returns the instance that is already running.
 const WASM_MIB: &str = r#"
     const script = await import(document.querySelector('script[type=module]').text.match(/from "(.*)"/)[1]);
     return Math.round((await script.default()).memory.buffer.byteLength / 2 ** 20);"#;
@@ -136,9 +136,9 @@ const MANY_SEEDS: &str = "
     between.sort((x, y) => x - y);
     return {seconds, between: [.5, .95].map(q => +between[Math.floor(between.length * q)].toFixed(1))};";
 
-/// JavaScript that plays the simulation for five seconds and returns its frame timings. The result's `between` field is
-/// the time from one frame to the next. Its `work` field is the time from a frame's start until the page is idle again,
-/// which covers script, style, layout and paint. Each is a (median, p95) pair in milliseconds.
+/// JavaScript that plays the simulation for five seconds and returns frame timings, each as (median, p95) in
+/// milliseconds. `between` is the interval between frames. `work` is the time that one frame spends on script, style,
+/// layout and paint.
 const FRAME_TIMES: &str = "
     const button = name => [...document.querySelectorAll('button')].find(b => (b.ariaLabel ?? b.textContent).startsWith(name));
     for (let i = 0; i < 200 && !window.lab; i++) await new Promise(r => setTimeout(r, 50));
