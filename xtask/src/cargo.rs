@@ -6,17 +6,17 @@
 
 use xshell::{Cmd, Shell, cmd};
 
-/// The Cargo arguments that select the packages and features of a host build. The `zoo` feature compiles in the bugs
-/// for mutation testing, but enables none of them.
+/// The Cargo arguments that select the packages and features for a native (non-WASM) build. The `zoo` feature compiles
+/// in the injectable bugs for mutation testing; they stay off by default.
 pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude", "xtask", "--features=kafka-lab/zoo"];
 
-/// The (name, value) of an environment variable for Cargo commands. It tells `native/build.rs` that xtask provides the
-/// web page, and in which directory. Every command must set the same value, or Cargo recompiles the native package.
+/// The environment variable, as (name, value), that tells `native/build.rs` where xtask puts the web page. Every Cargo
+/// command must set the same value, or Cargo recompiles the native package.
 pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
 
-/// Returns the command that builds the workspace with the Cargo profile named `checked`. It also builds an example,
-/// because that makes Cargo enable the same dependency features as for tests. A later `cargo test` therefore does not
-/// recompile the core crates.
+/// Returns the command that builds the workspace with the `checked` Cargo profile. It includes an example so that Cargo
+/// enables the same dependency features as for tests, which saves a later `cargo test` from recompiling the core
+/// crates.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo build --profile checked {HOST...} --example schemas").envs([PAGE]).quiet()
 }

@@ -29,8 +29,8 @@ pub struct Batch {
     pub base_sequence: i32,
     pub count: Option<i32>,
     pub records: Vec<Record>,
-    /// The corruptions to apply to the encoded records before compression. The next field, `packed`, lists those to
-    /// apply after compression.
+    /// The corruptions to apply to the encoded records before compression. See `packed` for those applied after
+    /// compression.
     pub plain: Vec<Damage>,
     pub packed: Vec<Damage>,
 }
@@ -64,8 +64,8 @@ pub enum Damage {
     Prepend(Vec<u8>),
     /// Corrupts the data by repeating it, so that all its bytes occur twice.
     Twice,
-    /// Flips one bit of the data. The first number selects the byte, in thousandths of the data's length (500 is the
-    /// middle). The second is the bit's index in that byte.
+    /// Flips one bit, given as (byte position, bit index). The position is in thousandths of the data's length, so 500
+    /// is the middle byte.
     Flip(usize, u8),
 }
 
@@ -147,8 +147,8 @@ impl Batch {
         out
     }
 
-    /// Returns simplified variants of this batch, for shrinking a failing test case. Each variant has one change: a
-    /// record or a corruption is removed, or a field is reset to its default.
+    /// Returns simpler variants of this batch, as candidates for minimizing a failing test case. Each variant removes
+    /// one record, removes one corruption or resets one field.
     pub fn simpler(&self) -> Vec<Self> {
         let mut all = Vec::new();
         let mut offer = |change: &dyn Fn(&mut Self)| {
@@ -279,9 +279,8 @@ fn damage(bytes: &mut Vec<u8>, all: &[Damage]) {
     }
 }
 
-/// Converts the record batches in a response into an array with one description string per batch, so that two brokers'
-/// responses can be compared. The checksum's value and the size of a compressed batch are left out because they depend
-/// on the compressor.
+/// Describes the record batches in `bytes` as an array of strings, one per batch, for comparing two brokers' responses.
+/// Checksum values and compressed sizes are omitted because they depend on the compressor.
 pub fn describe(mut bytes: &[u8]) -> Value {
     let mut batches = Vec::new();
     while !bytes.is_empty() {

@@ -6,8 +6,8 @@ use std::io::{Read, Write};
 pub enum Codec {
     None,
     Gzip,
-    /// Snappy in the block framing that the Java client writes (xerial). `BareSnappy` is the raw format that librdkafka
-    /// sends.
+    /// Snappy with the xerial block framing that the Java client writes, as opposed to the raw Snappy (`BareSnappy`)
+    /// that librdkafka sends.
     Snappy,
     BareSnappy,
     Lz4,

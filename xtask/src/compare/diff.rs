@@ -112,11 +112,11 @@ impl Diff<'_> {
     }
 }
 
-/// Returns a key for each item of a response array, so that the items from Apache Kafka and Kafka Lab can be matched
-/// regardless of order. `element` is the items' type.
+/// Returns a key for each of the `items` of a response array, whose type is `element`. The keys match up Apache Kafka's
+/// and Kafka Lab's items regardless of order.
 ///
-/// The key is normally the item's first scalar field, such as a topic name or partition index. Error and boolean fields
-/// are not used. The keys are empty if the items are not structs.
+/// A key is normally the item's first identifying field, such as a topic name or partition index. Items that are not
+/// structs get empty keys.
 fn keys(element: &Kind, items: &[Value]) -> Vec<String> {
     let Kind::Struct(fields) = element else { return vec![String::new(); items.len()] };
     let naming = |field: &Field| {

@@ -12,9 +12,9 @@ use super::{
     value::Value,
 };
 
-/// The names, without the test round's prefix, of the topics that each round of differential testing creates. A topic's
-/// index in this array is also the number of its placeholder topic id. The name `u` is reserved for a topic that does
-/// not exist.
+/// The topics that each round of differential testing creates, without the round's name prefix. The topic at index `n`
+/// has the placeholder id `names::topic_id(n)`. The name `u` is left out so that requests can use it as an unknown
+/// topic.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 pub struct Generator<'a> {
@@ -292,8 +292,8 @@ impl Generator<'_> {
     }
 }
 
-/// Overwrites `config` with a random setting for the given type of resource. `config` is either a struct with a key and
-/// a value, or just a key. `resource_type` is Kafka's `ConfigResource.Type` id, such as 2 for a topic.
+/// Overwrites the request entry `config` with a random config key, and with a matching value if the entry has one.
+/// `resource_type` is the `ConfigResource.Type` id that the key should belong to, such as 2 for a topic.
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {

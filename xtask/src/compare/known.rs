@@ -10,8 +10,8 @@ use super::{
 const ROWS: &str = include_str!("../../../core/sim/src/known_differences.txt");
 
 pub struct Row {
-    /// The space-separated names of the APIs to which this known difference applies. Each may have a condition on the
-    /// request, as in `Produce:null-records`.
+    /// The APIs that this known difference applies to, separated by spaces. A suffix restricts it to certain requests:
+    /// `Produce:null-records` means Produce requests whose records are null.
     apis: &'static str,
     path: &'static str,
     kafka: &'static str,
@@ -42,9 +42,8 @@ impl Row {
 
 /// Whether the request is known to leave Apache Kafka and Kafka Lab in different states, even if their responses match.
 ///
-/// One case is a JoinGroup request that lists each of its protocols more than once, which leaves Kafka's group
-/// rebalancing. The other is a WriteTxnMarkers request with a negative producer id or epoch, which Kafka rejects but
-/// partly applies.
+/// A JoinGroup that lists every protocol more than once leaves Kafka's group rebalancing. A WriteTxnMarkers with a
+/// negative producer id or epoch is rejected by Kafka, but partly applied.
 pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     match api.name() {
         "JoinGroup" => meets_condition("nothing-once", api, request),
@@ -53,8 +52,8 @@ pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     }
 }
 
-/// Whether the request meets `condition`, a keyword from `known_differences.txt` (such as `null-records`) that limits a
-/// known difference to certain requests. The empty condition always holds, and an unknown one panics.
+/// Whether `request` meets `condition`, a keyword such as `null-records` that restricts a row of
+/// `known_differences.txt` to certain requests. An empty condition always holds. Panics on an unknown keyword.
 fn meets_condition(condition: &str, api: &Api, request: &Request) -> bool {
     let fields = &api.request.fields;
     match condition {
