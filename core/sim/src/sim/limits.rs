@@ -17,9 +17,8 @@ pub(super) const MAX_LINK_ACTIONS: usize = 10_000;
 const MAX_RECORDS_PER_SECOND: u64 = 100_000;
 const MAX_BYTES_PER_SECOND: u64 = 50_000_000;
 
-/// Checks that the combined load of `streams`, each given as (records per second, bytes per record), is within the
-/// simulator's limits. The error is the end of a sentence, starting with "produces", so the caller must prefix it with
-/// a subject.
+/// Checks that the combined load of `streams` is within the simulator's limits. Each stream is (records per second,
+/// bytes per record). The error starts with "produces", so the caller must put a subject before it.
 pub(super) fn check_load(streams: impl IntoIterator<Item = (u32, u32)>) -> Result<(), String> {
     let (mut records, mut bytes) = (0_u64, 0_u64);
     for (rate, size) in streams {

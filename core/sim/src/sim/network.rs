@@ -23,7 +23,7 @@ pub(super) const SYN_RETRY_MS: [u64; 4] = [1000, 2000, 4000, 3000];
 
 #[derive(Clone, Debug)]
 pub(super) struct Conn {
-    /// End 0 opened the connection; end 1 accepted it.
+    /// The two ends of the connection. Index 0 is the node that opened it, and index 1 the node that accepted it.
     pub(super) ends: [End; 2],
     pub(super) listener: Listener,
     /// The data in flight in each direction. Index 0 holds what the connecting node sent, and index 1 what the
@@ -47,7 +47,7 @@ pub(super) struct End {
 pub(super) struct Flow {
     pub(super) queue: VecDeque<InFlight>,
     pub(super) last_arrival: Time,
-    /// Whether the simulator's event queue already has an entry that delivers the next item in this direction.
+    /// Whether the arrival of the first item in `queue` is already scheduled in the simulator's event queue.
     pub(super) scheduled: bool,
     /// The time since which queued items have been held back because the network link is cut, or `None` if they are not
     /// held back.

@@ -56,8 +56,8 @@ pub(super) struct Node {
     pub(super) incarnation: u32,
     /// The time of the earliest timer that the simulator has scheduled for this node, or `None` if there is none.
     pub(super) wake_at: Option<Time>,
-    /// The number of times the node's timer has fired at the same simulated instant. Used to detect a busy loop, in
-    /// which a state machine never moves its deadline forward.
+    /// The number of times in a row that the node's timer has fired without simulated time advancing. Used to detect a
+    /// busy loop.
     pub(super) idle_wakes: u32,
     /// The extra latency in microseconds that a slow-disk fault adds to each disk sync.
     pub(super) sync_extra_us: u64,
@@ -66,9 +66,10 @@ pub(super) struct Node {
     /// Inputs that arrived while the node was paused.
     pub(super) parked: VecDeque<Input>,
     pub(super) conns: BTreeMap<ConnId, ConnKey>,
-    /// The counter for the ids of events that the simulator itself records for this node, such as a kill or a pause.
+    /// A counter that supplies the ids of events that the simulator records for this node, such as a kill or a pause.
     world_events: u64,
-    /// The last event that started, stopped or paused the process. Later events use it as their cause.
+    /// The id of the last event that started, stopped or paused the node's process. It is recorded as the cause of the
+    /// events that result from it.
     pub(super) ended_by: Option<EventId>,
     pub(super) last_view: LastView,
 }
@@ -112,9 +113,8 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Stores the received request `frame`, so that a fault can later deliver it a second time. Does nothing unless its
-    /// API is listed in `REPEATED`. With other APIs, the server could respond to the duplicate instead of the original
-    /// and leave the real client waiting forever.
+    /// Stores the received request `frame`, so that a fault can deliver it again later. Ignores APIs that are not in
+    /// `REPEATED`. For those, the server could respond only to the duplicate and leave the real client waiting forever.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

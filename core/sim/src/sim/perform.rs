@@ -403,9 +403,9 @@ impl World {
         Ok(())
     }
 
-    /// Checks that a producer's new load keeps the total of all producers within the simulator's limits, and records it
-    /// for later checks. It replaces that producer's earlier load on the same topic. `key` is (producer's node index,
-    /// topic), and `load` is (records per second, bytes per record).
+    /// Records a producer's new load on a topic, replacing its earlier one. Fails if the total load of all producers
+    /// would exceed the simulator's limits. `key` is (producer's node index, topic), and `load` is (records per second,
+    /// bytes per record).
     fn admit_load(&mut self, key: (NodeIndex, String), load: (u32, u32)) -> Result<(), String> {
         if load.0 == 0 || self.nodes[key.0].process.is_none() {
             self.loads.remove(&key);

@@ -64,8 +64,8 @@ pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, in
     }
 }
 
-/// Builds the configuration of broker or controller `id` from the scenario. Its directory id depends only on `seed` and
-/// `id`, so it survives restarts. Its incarnation id also depends on `incarnation`, the number of starts.
+/// Builds the configuration of broker or controller `id` from the scenario. `incarnation` counts the node's starts.
+/// Each start gets a new incarnation id, but keeps the same directory id.
 pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Role, incarnation: u32) -> NodeConfig {
     let node_seed = child_seed(seed, id.0 as u64);
     let process_seed = child_seed(node_seed, u64::from(incarnation));

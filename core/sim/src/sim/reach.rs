@@ -25,7 +25,8 @@ const EXPECTED: &str = include_str!("reach/expected.txt");
 pub struct Reach {
     times: BTreeMap<String, u64>,
     events: Vec<(Discriminant<EventKind>, &'static str, String, u64)>,
-    /// Pending requests, by server and connection.
+    /// Maps each (server, connection) to its requests that have no response yet. Needed to decode each response, which
+    /// does not name its API or version.
     asked: BTreeMap<(NodeId, ConnId), VecDeque<PendingRequest>>,
 }
 
@@ -58,8 +59,8 @@ impl Reach {
         }
     }
 
-    /// Counts one occurrence of the situation named `what`, which an invariant checker reports to show that its check
-    /// was exercised.
+    /// Counts one occurrence of the situation named `what`. Invariant checkers report such situations to show that
+    /// their checks were exercised.
     pub(super) fn cover(&mut self, what: &str) {
         *self.times.entry(format!("promise {what}")).or_default() += 1;
     }

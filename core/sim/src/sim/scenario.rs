@@ -123,9 +123,9 @@ pub struct Scenario {
     pub traffic: Vec<Traffic>,
     pub loads: Vec<Load>,
     pub accidents: Vec<ScheduledFault>,
-    /// The one-way latency between any two nodes.
+    /// The one-way network latency between any two nodes, in microseconds.
     pub latency_us: u64,
-    /// The maximum random extra latency per frame.
+    /// The maximum random latency added to each request or response, in microseconds.
     pub jitter_us: u64,
     /// The simulated duration of a disk sync in microseconds, from a node's `Sync` request to the `Synced` input.
     pub fsync_us: u64,

@@ -21,9 +21,9 @@ enum Fault {
     DiskFull,
     // Only in randomly generated worlds:
     SlowDisk,
-    /// One broker receives all metadata updates late.
+    /// Slows the links between one broker and all controllers, so that the broker receives metadata updates late.
     LateMetadata,
-    /// A request is delivered a second time, later.
+    /// Delivers requests that a server has already received to it a second time.
     Repeat,
     Errand,
     /// A producer is killed or paused, possibly within a transaction.
@@ -43,9 +43,8 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// The length of the burst of produced records that precedes each fault in a randomly generated scenario, so that the
-/// fault hits records in flight. In runs that otherwise have little traffic, the burst continues for the same time
-/// after the fault.
+/// The duration of the burst of produced records before each fault in a randomly generated scenario, so that the fault
+/// hits records in flight. In low-traffic runs, an equal burst follows the fault.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {
@@ -101,8 +100,8 @@ impl Fuzz {
         }
     }
 
-    /// Runs the simulation for a random number of events, so that the next fault is likely to interrupt work in
-    /// progress; at most instants nothing is in flight. Returns `None` if the run's time limit was reached.
+    /// Runs a random number of simulation events, so that the next fault is likely to interrupt work in progress. At an
+    /// arbitrary time, usually nothing is in flight. Returns `None` if the run's time limit was reached.
     fn wait_for_traffic(&mut self) -> Option<()> {
         (0..self.rng.u8(..100)).try_for_each(|_| self.advance_to(self.world.next_at().unwrap_or(self.world.now())))
     }

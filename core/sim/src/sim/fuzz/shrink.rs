@@ -14,25 +14,27 @@ pub struct Shrink {
     promise: String,
     seed: u64,
     best: FailingRun,
-    /// The number of consecutive actions that the next step tries to drop, starting at index `at`.
+    /// The number of consecutive actions that the next shrinking step tries to remove. It is halved after each sweep
+    /// over the actions, down to 1.
     width: usize,
     at: usize,
     /// The index of the comma-separated scenario option that the shrinker will next try to remove.
     option: usize,
-    /// Whether the current pass over all actions and scenario options has removed anything. If so, another pass
-    /// follows.
+    /// Whether the shrinker has removed an action or a scenario option in its current pass. If so, it makes another
+    /// pass.
     progress: bool,
 }
 
 #[derive(Clone, Debug)]
 struct FailingRun {
     scenario: String,
-    /// The faults and other actions that were applied before the fuzzer undid all faults, each with its simulated time.
+    /// The actions, such as faults, that lead to the violation, each with its simulated time. Excludes the final
+    /// actions with which the fuzzer undoes all faults.
     actions: Vec<(Time, Action)>,
-    /// The time of the violation.
+    /// The simulated time at which this run violates the invariant.
     at: Time,
-    /// A replayable session with every action up to the violation, including those that undo faults. It opens one
-    /// second before the violation.
+    /// A session that replays this run, with every action up to the violation, including those that undo faults.
+    /// Playback starts one second before the violation.
     session: Session,
 }
 

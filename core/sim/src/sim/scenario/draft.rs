@@ -6,9 +6,8 @@ use super::{Line, Scenario, write};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Draft {
     text: String,
-    /// The scenario's components (the cluster, topics, clients and so on) as the cluster builder's form shows them.
-    /// While the scenario text does not parse, they keep the last valid content, plus any changes made in the form
-    /// since.
+    /// The scenario's components, such as topics and clients, as the cluster builder's form shows them. While the
+    /// scenario text does not parse, these are the last valid components plus any later form edits.
     lines: Vec<Line>,
     wrong: Option<String>,
     /// Whether a manual edit has made the scenario text unparsable, so that the form still shows an earlier version.
@@ -153,9 +152,8 @@ impl Draft {
         }
     }
 
-    /// Replaces the scenario text with one written from the form's current content, and parses it again. The `more`
-    /// argument is an extra statement to append, and may be empty. Of the old text, only the comment lines at its start
-    /// are kept.
+    /// Rebuilds the scenario text from the form's content, and parses it again. The `more` argument is a statement to
+    /// append, or empty. The old text's leading comment lines are kept.
     fn rewrite(&mut self, more: &str) {
         let title = self.text.lines().take_while(|line| line.starts_with('#'));
         let title: String = title.map(|line| format!("{line}\n")).collect();
