@@ -55,8 +55,8 @@ pub fn check(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Collects the public names that exist now: first the CLI commands and flags of `binary`, then the public Rust paths.
-/// Each set is returned with the path of the file that lists its released names.
+/// Returns the current public names as two pairs of (file that lists the released names, current names). The first pair
+/// is for the CLI commands and flags of `binary`, and the second for the public Rust paths.
 fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
     let list = |name: &str| crate::root().join("xtask/compat").join(name);
     Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])

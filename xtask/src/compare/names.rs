@@ -5,12 +5,12 @@
 //! replaces them with symbols when decoding the response. This lets a request be replayed in another round and
 //! responses be compared.
 
-/// The placeholder for the prefix that makes topic names, group ids and transactional ids unique to one test round. It
-/// is as long as a real prefix (see [`prefix`]), so it can be replaced in place in an encoded request.
+/// The placeholder for a test round's unique prefix on topic names, group ids and transactional ids. It has the same
+/// length as a real [`prefix`], so it can be overwritten in an encoded request.
 pub const PREFIX: &str = "cmp-000000-";
 
-/// The placeholder for the first producer id that a broker assigns in a test round; later ids count up from it.
-/// Requests and responses use placeholders because the two compared clusters assign different real ids.
+/// The placeholder for the first producer id assigned in a test round; later ids count up from it. Placeholders are
+/// needed because the two compared clusters assign different ids.
 pub const PRODUCER: i64 = 7_000_000;
 /// The placeholder for the first fetch session id that a broker assigns in a test round. Later sessions count up from
 /// it.
@@ -62,10 +62,10 @@ impl Names {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Discards the ids recorded since an earlier call to [`Self::known`], whose result is passed as `known`.
+    /// Rolls the recorded ids back to `known`, an earlier result of [`Self::known`].
     ///
-    /// Ids get their placeholders in the order in which they are first seen. If one cluster's response has more new ids
-    /// than the other's, both must discard them to keep the numbering aligned.
+    /// Placeholders are numbered in order of first appearance. Rolling back keeps both clusters' numbering aligned when
+    /// one response has more new ids than the other.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);

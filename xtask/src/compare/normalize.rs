@@ -50,10 +50,10 @@ struct Normalizer<'a> {
 }
 
 impl Normalizer<'_> {
-    /// Returns a copy of the struct `value` with all nested arrays sorted. Entries that belong to other test rounds
-    /// running on the same cluster are removed. `fields` is the struct's schema.
+    /// Returns a copy of the struct `value`, whose schema is `fields`, with all nested arrays sorted and entries of
+    /// concurrent test rounds removed.
     ///
-    /// Call this before replacing ids with placeholders, which are numbered in order of appearance.
+    /// Sorting must precede the replacement of ids, because placeholders are numbered in order of appearance.
     fn sorted_struct(&self, fields: &[Field], value: &Value) -> Value {
         let Value::Struct(values) = value else { return value.clone() };
         Value::Struct(fields.iter().zip(values).map(|(field, value)| self.sorted(&field.kind, value)).collect())

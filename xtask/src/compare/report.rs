@@ -79,8 +79,8 @@ impl Report {
         (*times, *whole) = (*times + 1, *whole + took);
     }
 
-    /// Whether `known_differences.txt` covers all of these differences between the responses to `request`. If so, the
-    /// matching entries are counted for the final report.
+    /// Whether every one of the `differences` is listed in `known_differences.txt` for this `request`. If so, also
+    /// counts them for the final report.
     pub fn explained(&self, api: &Api, request: &Request, differences: &[Difference]) -> bool {
         let row = |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, difference));
         let rows: Option<Vec<usize>> = differences.iter().map(row).collect();

@@ -105,8 +105,8 @@ pub fn propagates_asynchronously(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
 }
 
-/// A way to wait until the brokers have applied earlier metadata changes. It owns a dedicated topic, changes that
-/// topic's configuration, and polls until the brokers report the new value.
+/// Waits until the brokers have applied all earlier metadata changes, by changing a dedicated topic's config and
+/// polling for the new value.
 pub struct Barrier {
     topic: String,
     count: i64,

@@ -44,9 +44,8 @@ impl RoundKind {
     }
 }
 
-/// Generates one test round's random requests from `seed`. `sort` is the kind of round. A `Batches` round gets only
-/// Produce requests, most with malformed batches. Other rounds get requests for the APIs and version ranges in
-/// `served`.
+/// Generates the random requests of one test round from `seed`. If `sort` is `Batches`, they are Produce requests,
+/// mostly with malformed batches. Otherwise they use the APIs and version ranges in `served`.
 pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == RoundKind::Batches {
@@ -133,8 +132,8 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     request
 }
 
-/// Prepends the test round's name prefix to the request's `GroupId`, unless the id is empty or already has it. Other
-/// rounds ignore groups with this prefix, so they do not see a group that only one cluster has created.
+/// Adds the test round's name prefix to the request's `GroupId` if it is non-empty and lacks it. This hides the group
+/// from concurrent rounds, which would otherwise see it on only one cluster.
 fn keep_groups_in_round(api: &Api, request: &mut Request) {
     let Value::Struct(values) = &mut request.body else { return };
     for (field, value) in api.request.fields.iter().zip(values) {
@@ -171,9 +170,8 @@ fn mentions_internal(value: &Value) -> bool {
     }
 }
 
-/// Whether every resource in an AlterConfigs or IncrementalAlterConfigs request `body` belongs to the current test
-/// round, which means that its name starts with the round's prefix. A request that targets a broker or the cluster-wide
-/// default therefore returns false.
+/// Whether an AlterConfigs or IncrementalAlterConfigs request `body` targets only resources with the current test
+/// round's name prefix. False if it targets a broker or the cluster-wide default.
 fn mentions_only_round(body: &Value) -> bool {
     let Value::Struct(values) = body else { return true };
     let of_round = |resource: &Value| match resource {

@@ -19,7 +19,7 @@ pub enum ReadResult {
     Silence,
 }
 
-/// The response timeout, which is longer than any generated request may be delayed.
+/// How long to wait for a response. It exceeds the longest delay that any generated request can cause.
 pub const RESPONSE_TIMEOUT: Duration = Duration::from_secs(6);
 
 pub struct Side {

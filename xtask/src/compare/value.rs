@@ -19,8 +19,8 @@ pub enum Value {
     Text(Vec<u8>),
     Bytes(Vec<u8>),
     Uuid([u8; 16]),
-    /// The record batches of a request, not yet encoded. The batches of a decoded response are instead a
-    /// [`Value::Array`] with one description string per batch.
+    /// The record batches of a request, before encoding. Responses use a [`Value::Array`] of batch descriptions
+    /// instead.
     Batches(Vec<Batch>),
     Array(Vec<Self>),
     /// One value for each field of the schema, including fields that the version lacks.

@@ -17,8 +17,7 @@ use super::{
     value::Value,
 };
 
-/// The maximum number of replays used to shorten a request sequence that produced a difference. Each replay omits some
-/// of the earlier requests and checks whether the difference still occurs.
+/// The maximum number of replays spent on removing unnecessary requests from a sequence that exposed a difference.
 const ROUNDS: usize = 16;
 const MAX_SHRINK_REQUESTS: usize = 300;
 
@@ -27,8 +26,8 @@ pub struct Worker<'a> {
     served: &'a BothServed,
     report: &'a Report,
     barrier: Barrier,
-    /// The number of the current test round, which determines the prefix of its topic and group names. Each worker
-    /// starts at a different number and adds 64 per round, so that names do not collide.
+    /// The current test round's number, from which its topic and group name prefix is derived. Workers start at
+    /// different numbers and step by 64, so their names do not collide.
     round: u64,
     pub only: Option<String>,
 }
@@ -40,9 +39,8 @@ pub struct BothServed {
     pub unbuilt: Served,
 }
 
-/// The point at which a request sequence stopped, because the two clusters' responses differed in a way that is not
-/// listed as known. `at` is the index of that request, `outcome` holds both responses, and `unknown` lists the fields
-/// that differ.
+/// The first request of a sequence to which the two clusters responded differently, known differences aside. `at` is
+/// its index, `outcome` holds both responses, and `unknown` lists the unexpected differences.
 struct Stop {
     at: usize,
     outcome: Outcome,
@@ -144,11 +142,9 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Starts a fresh test round and sends `requests` to both clusters. Returns the first difference between their
-    /// responses that is not listed as known, or `None`. It also stops early, returning `None`, after a request that is
-    /// known to leave the clusters in different states.
-    ///
-    /// The requests are added to the report's statistics only if `counts` is true.
+    /// Sends `requests` to both clusters in a fresh test round, and returns the first unexpected difference between
+    /// their responses, if any. Stops early after a request that is known to make the clusters' states diverge. Set
+    /// `counts` to include the requests in the report's statistics.
     fn run(&mut self, requests: &[Request], counts: bool) -> Result<Option<Stop>> {
         self.prepare()?;
         let mut stopped = None;
@@ -217,8 +213,9 @@ impl<'a> Worker<'a> {
         format!("{api} {}: Kafka {}, lab {}", first.kind(), short(&first.kafka), short(&first.lab))
     }
 
-    /// Minimizes `requests` to the fewest and simplest that still produce a difference with the signature `kind`.
-    /// Returns them with that difference, or `None` if it does not reproduce.
+    /// Minimizes a sequence of `requests` whose last one got different responses from the two clusters. `kind` is the
+    /// signature of that difference, which must be preserved. Returns the minimized sequence and its difference, or
+    /// `None` if it does not reproduce.
     fn shrink(&mut self, requests: &[Request], kind: &str) -> Result<Option<(Vec<Request>, Stop)>> {
         let alone = &requests[requests.len() - 1..];
         let mut best = match self.repeats(alone, kind)? {
@@ -251,10 +248,10 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Returns `requests` with the last one simplified as far as possible, such that the two clusters still respond
-    /// differently to it. `kind` is the signature of the difference that must be preserved.
+    /// Simplifies the last of `requests` for as long as it still causes the difference with the signature `kind`.
+    /// Returns the whole sequence.
     ///
-    /// All attempts run in one test round and may affect each other, so the caller must verify the result in a fresh
+    /// The attempts share one test round and may affect each other, so the caller must verify the result in a fresh
     /// round.
     fn simplest(&mut self, requests: &[Request], kind: &str) -> Result<Vec<Request>> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
