@@ -80,7 +80,7 @@ pub fn run(text: &str) -> Result<String, String> {
 #[derive(Default)]
 struct Script {
     world: Option<World>,
-    /// The index of the first simulation event that the script's `events` command has not examined yet.
+    /// The index of the simulation event at which the script's next `events` command starts.
     seen: usize,
     evidence: Option<Evidence>,
 }
@@ -186,9 +186,8 @@ fn check(world: &mut World, out: &mut String) {
     }
 }
 
-/// Runs one of two test script commands: `mark NAME` saves the current cluster state under that name, and `goal
-/// EXPRESSION` prints the value of a goal expression to `out`. Both first bring `evidence`, the cluster history that
-/// goal expressions query, up to date with `world`.
+/// Runs the script command in `line`, after updating the cluster history `evidence` from `world`. `mark NAME` saves the
+/// current cluster state under that name. `goal EXPRESSION` prints the expression's value to `out`.
 fn mark_or_evaluate(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {

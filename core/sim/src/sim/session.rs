@@ -20,9 +20,9 @@ pub struct Session {
     /// The scenario text, as [`Scenario::parse`] accepts it.
     pub scenario: String,
     pub seed: u64,
-    /// The actions in time order.
+    /// The actions to replay, such as faults and client commands, each with its simulated time, oldest first.
     pub actions: Vec<(Time, Action)>,
-    /// The playback position: the simulated time that the user was viewing, at which the link opens.
+    /// The simulated time at which playback starts when the session is opened.
     pub cursor: Time,
 }
 

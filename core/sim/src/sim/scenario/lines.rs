@@ -44,8 +44,8 @@ impl Choice {
         Self { key, said: value != default, value, default }
     }
 
-    /// Creates a setting that is always written to the scenario text, even at its default value, because a reader
-    /// expects to see it there.
+    /// Creates a setting that is always written to the scenario text, such as a topic's `partitions`, because readers
+    /// expect to see it.
     fn always(key: &'static str, value: impl ToString) -> Self {
         Self { key, value: value.to_string(), default: String::new(), said: true }
     }
@@ -75,16 +75,16 @@ fn kafka_config_key(key: &str) -> Option<&'static ConfigKey> {
     table::key(Scope::Topic, key).or_else(|| table::key(Scope::Broker, key))
 }
 
-/// Returns `value` in the letter case that the scenario setting `key` expects, such as `true` for `True`. Returns it
-/// unchanged unless `words.txt`, the table of scenario settings, lists it as an allowed value.
+/// Returns `value` in the letter case that the scenario setting `key` expects, such as `true` for `True`. A value that
+/// is not among the setting's allowed values in `words.txt` is returned unchanged.
 pub(super) fn canonical<'a>(key: &str, value: &'a str) -> &'a str {
     let known =
         lab_setting(key).and_then(|(values, _)| values.split(',').find(|known| known.eq_ignore_ascii_case(value)));
     known.unwrap_or(value)
 }
 
-/// Looks up `key` in `words.txt`, which documents the scenario settings that are not in Kafka's config table. Returns
-/// (comma-separated allowed values, description), or `None` if it is not listed.
+/// Returns the (comma-separated allowed values, description) of the scenario setting `key`, or `None` if it is not
+/// listed in `words.txt`. That file covers the settings that are not in Kafka's config table.
 fn lab_setting(key: &str) -> Option<(&'static str, &'static str)> {
     type Row = (&'static str, &'static str, &'static str);
     static ROWS: OnceLock<Vec<Row>> = OnceLock::new();
@@ -128,8 +128,8 @@ pub fn write(lines: &[Line]) -> String {
     text
 }
 
-/// Prepares a value for scenario text: removes its double quotes and newlines. Then wraps it in double quotes if it
-/// contains whitespace or commas, which would split it, or starts with `#`, which would start a comment.
+/// Returns `value` in a form that is safe in scenario text, with its double quotes and newlines removed. Quotes the
+/// result if it contains whitespace or a comma, or starts with the comment character `#`.
 fn quoted(value: &str) -> String {
     let value = value.replace(['"', '\n'], "");
     if value.starts_with('#') || value.contains(|c: char| c == ',' || c.is_whitespace()) {

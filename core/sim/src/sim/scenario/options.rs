@@ -145,9 +145,8 @@ impl Scenario {
     }
 }
 
-/// Validates `value` for the Kafka broker config `key`. Returns the value in Kafka's canonical form, and the accessor
-/// with which to store it in a `NodeConfig`. Fails if the value is invalid, or if the config is unknown or not
-/// implemented.
+/// Validates `value` for the Kafka broker config `key`. Returns (the value in Kafka's canonical form, the `NodeConfig`
+/// field that stores it). Fails if the value is invalid, or if the config is unknown or not implemented.
 pub(super) fn node_setting(
     key: &str,
     value: &str,

@@ -24,9 +24,8 @@ impl Statement {
         ScenarioError { line: self.line, why: excerpt(&why, 1000) }
     }
 
-    /// Returns a key that identifies what this statement sets, such as `rf` for `rf=3`. Of several statements with the
-    /// same key, only the last is applied. Returns `None` for a declaration with settings, such as `topic orders rf=3`,
-    /// which is always applied.
+    /// Returns the key by which a later statement overrides this one, such as `rf` for `rf=3`. Only the last statement
+    /// with a given key is applied. Returns `None` if the statement cannot be overridden, as for `topic orders rf=3`.
     pub fn replaceable(&self) -> Option<&str> {
         match self.text.split_once('=') {
             Some(("without", _)) => Some(&self.text),
