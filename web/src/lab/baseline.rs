@@ -12,15 +12,15 @@ use crate::backend::Backend;
 /// The maximum wall-clock time for which a rerun with another setting may block the page. A longer rerun continues
 /// during playback.
 pub(super) const MAX_BLOCKING_MS: f64 = 300.0;
-/// The amount of simulated time, in microseconds, by which the baseline run is advanced at once. The baseline is the
-/// original run, against which a rerun with a changed setting is compared.
+/// The step size for simulating the baseline run, in microseconds of simulated time. The baseline is the original run,
+/// against which a rerun with a changed setting is compared.
 const STRETCH_US: u64 = 1_000_000;
 
 /// The original run that the current run repeats with a changed setting. The charts and the timeline draw it for
 /// comparison.
 pub struct Baseline {
-    /// The cache key that identifies the baseline (original) run: the index of its timeline branch, and the number of
-    /// actions on that branch.
+    /// The identity of the baseline run, as (timeline branch index, number of actions on that branch). If it changes,
+    /// the cached baseline is discarded.
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
@@ -49,9 +49,11 @@ impl Baseline {
 pub(super) struct BaselineCache(Option<Rc<Baseline>>);
 
 impl BaselineCache {
-    /// Returns the original run that the current run repeats with a changed setting, or `None` if the current run is
-    /// not such a rerun. Simulates the original to slightly beyond the current time first. If `is_fast_forwarding` is
-    /// true, simulates nothing and returns the cached run, if any.
+    /// Returns the baseline: the original run, against which a rerun with a changed setting is compared. Returns `None`
+    /// if no rerun is being shown.
+    ///
+    /// First simulates the baseline to slightly beyond the current time. If `is_fast_forwarding` is true, skips that
+    /// and returns whatever is cached.
     pub fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
         let now = backend.now();
         let run = backend.original()?;

@@ -145,7 +145,8 @@ impl Lab {
 
     // Reruns.
 
-    /// Reruns the same seed with another setting (`min.insync.replicas=1`) up to the current time, and shows that run.
+    /// Reruns the simulation up to the current time with the same seed and one changed setting, and shows the new run.
+    /// `setting` has the form `KEY=VALUE`, such as `min.insync.replicas=1`.
     pub fn vary(&self, setting: &str) -> Result<(), String> {
         check_setting(setting)?;
         self.run_beside(|backend| backend.vary(setting))

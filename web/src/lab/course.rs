@@ -33,14 +33,14 @@ pub struct Course {
     /// The (branch index, time) of the learner's own run to return to. Set only while a quiz answer is being
     /// demonstrated on a separate branch.
     pub(super) back_to: Option<(usize, Time)>,
-    /// The index of the timeline branch on which a quiz answer is being demonstrated, and the cluster history observed
-    /// on that branch. This history is kept apart from the learner's, so that it does not count towards the lesson's
-    /// goals. `None` outside a demonstration.
+    /// The state of a running demonstration of a quiz answer, as (timeline branch index, cluster history observed
+    /// there). It is stored separately so that the demonstration does not count towards the lesson's goals.
     aside: Option<(usize, Evidence)>,
     /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question gets a
     /// different one.
     pub(super) count: u64,
-    /// The progress last saved to storage; `None` if the lesson only supplies an interview question.
+    /// The lesson progress that was last saved to storage. `None` if progress must not be saved, because the lesson was
+    /// loaded only to ask an interview question.
     remembered: Option<LessonProgress>,
     /// The number of actions that the learner had taken when all goals were first met, or `None` until then.
     passed_with: Option<usize>,
@@ -60,8 +60,7 @@ pub struct CourseView {
     pub steps: usize,
     pub goals: Vec<GoalState>,
     pub passed: bool,
-    /// The number of actions that the learner took to pass the lesson, and the minimum number needed. `None` until the
-    /// lesson is passed.
+    /// The learner's result as (actions taken, minimum number of actions needed). `None` until the lesson is passed.
     pub acts: Option<(usize, usize)>,
     pub asked: Option<ActiveQuestion>,
     /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
@@ -147,8 +146,8 @@ impl Course {
         }
     }
 
-    /// Creates the minimal lesson state that an interview needs to ask one of the lesson's questions, the one named
-    /// `quiz`. The result never saves lesson progress to storage.
+    /// Creates a `Course` that only asks the lesson's question named `quiz`, for use in an interview. It never saves
+    /// lesson progress to storage.
     pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
         course.ask_by_name(backend, quiz);
@@ -194,8 +193,8 @@ impl Course {
         }
     }
 
-    /// Clears the question on screen, then asks the current step's question if it is a prediction step that the learner
-    /// has not answered yet.
+    /// Replaces the question on screen with the current step's question, in which the learner predicts what will
+    /// happen. Leaves no question on screen if the step has none, or if it was already answered.
     fn predict(&mut self, backend: &Backend) {
         self.asked = None;
         let lesson = self.lesson.clone();
@@ -317,9 +316,8 @@ impl PendingLesson {
     }
 }
 
-/// Returns the number of events before the earliest fork in the current timeline branch's ancestry, or `u64::MAX` if
-/// the branch has no parent. That fork precedes the lesson's start if the learner rewound past the start and then
-/// acted.
+/// Returns the number of events before the current timeline branch, or one of its ancestors, first forked. Returns
+/// `u64::MAX` if it never did. The fork can precede the lesson's start, if the learner rewound that far and then acted.
 fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));

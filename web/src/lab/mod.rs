@@ -70,23 +70,23 @@ pub struct Snapshot {
     /// The time at the left end of the timeline. It is around the end of the cluster's startup, or earlier if the user
     /// has stepped back further.
     pub from: Time,
-    /// The time before which the page hides actions. In an incident (a troubleshooting lesson), those actions inject
-    /// the fault that the learner has to diagnose. Zero otherwise.
+    /// The time from which the page shows actions, normally zero. In a troubleshooting lesson it is the lesson's start,
+    /// which hides the earlier actions that injected the fault.
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// The playback speed, as simulated time divided by real time, that applies while the lesson's diagram shows no
-    /// message in flight. Playback is slower while the diagram shows one.
+    /// The playback speed between messages in a lesson's diagram, as simulated time divided by real time. Playback is
+    /// slower while a message is in flight.
     pub waiting_speed: f64,
-    /// The index of the what-if run (a rerun of the lesson for comparison) that is shown instead of the learner's
-    /// cluster, if any.
+    /// The index (0 or 1) of the lesson's comparison run that the learner is watching. `None` while the learner's own
+    /// cluster is shown.
     pub watching: Option<usize>,
     pub background: bool,
     /// A version number that changes whenever the event history does, so that components know when to recompute.
     /// [`Lab::story`] gives access to the events themselves.
     pub story: u64,
-    /// The playback position counted in events: (events up to the displayed time, all events). Only events that the
-    /// page shows are counted.
+    /// The playback position as (number of events up to the displayed time, total number of events). Hidden events are
+    /// not counted.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
     /// The baseline run, drawn for comparison: the same seed before a setting was changed. `None` unless the current
@@ -253,8 +253,8 @@ impl State {
         result
     }
 
-    /// Returns the playback speed multiplier of the current lesson step. Returns 1 outside a lesson, or while a
-    /// comparison run is shown in place of the learner's own.
+    /// Returns the factor by which the current lesson step speeds up playback. Returns 1 outside a lesson, and while
+    /// the learner is watching one of the lesson's comparison runs.
     fn step_speed(&self) -> f64 {
         let step = self.course.as_ref().filter(|_| self.what_if.is_none()).map(Course::scene_step);
         f64::from(step.map_or(1, |step| step.speed))

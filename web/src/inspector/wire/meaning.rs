@@ -1,7 +1,7 @@
 //! One-sentence descriptions of the most important protocol fields.
 
-/// The most important protocol fields as (name, description) pairs, most important first. Names are Kafka's, in snake
-/// case. A description has no subject, because the page shows it after the field's name and value.
+/// The protocol fields that the page explains, as (field name in snake case, description), most important first. Each
+/// description completes a sentence that begins with the field's name and value.
 const MEANINGS: [(&str, &str); 20] = [
     ("fetch_offset", "is also an acknowledgement: a follower that fetches from this offset has every record below it."),
     ("high_watermark", "updates the follower's own high watermark when this response arrives."),

@@ -24,9 +24,9 @@ pub struct Pair {
     pub answer: Option<Half>,
 }
 
-/// Pairs a request with its response, or a response with its request. `chosen` is the ID of the message's `Sent` event,
-/// and `facts` describes the message. Its counterpart is the newest message in the opposite direction with the same API
-/// key and correlation id.
+/// Returns the request-response pair that a message belongs to. `chosen` is the ID of the message's `Sent` event, and
+/// `facts` describes the message. The other half is the newest message in the opposite direction with the same API key
+/// and correlation id.
 pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Pair {
     let fits = |other: &FrameFacts| {
         other.correlation_id == facts.correlation_id

@@ -22,8 +22,8 @@ pub struct SequenceProps {
     pub now: Time,
 }
 
-/// Renders a sequence diagram of a request and its response. The send and arrival times are evenly spaced to show their
-/// order, and labelled with their actual values.
+/// Renders a sequence diagram of a request and its response. The diagram is not to scale: each send and arrival is
+/// drawn at a fixed position, and labelled with its time.
 #[component]
 pub fn Sequence(props: &SequenceProps) -> Html {
     let Pair { question, answer } = &props.pair;
