@@ -31,9 +31,11 @@ pub fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("the value serializes to JSON")
 }
 
-/// Parses the JSON object in `text` into a `T`, using the default for each field that is invalid. A field is checked by
-/// parsing a `T` from that field alone and passing it to `is_valid`, so every field of `T` must have a default. Returns
-/// `None` if `text` is not a JSON object.
+/// Parses the JSON object in `text` into a `T`, replacing each invalid field with its default. Returns `None` if `text`
+/// is not a JSON object.
+///
+/// Every field of `T` must have a default, because fields are validated one at a time: `is_valid` receives a `T` parsed
+/// from that field alone.
 pub fn salvage<T: DeserializeOwned>(text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
     let mut fields: Object = parse(text)?;
     fields.retain(|name, raw| {

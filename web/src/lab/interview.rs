@@ -22,7 +22,8 @@ pub struct Interview {
     sitting: Sitting,
     /// Whether the interview is saved to storage. False for a single question that was opened by its URL.
     is_kept: bool,
-    /// Whether the setup form is open. The previous result stays stored until another interview begins.
+    /// Whether the page shows the form for setting up a new interview. Opening the form does not discard the previous
+    /// interview's result.
     is_choosing: bool,
     sure: Option<bool>,
     trouble: Option<String>,
@@ -122,9 +123,10 @@ impl Interview {
         opened.map_err(|why| self.trouble = Some(why)).ok()
     }
 
-    /// Moves to the next question, or to the current question's follow-up if there is one and `wants_follow_up` is
-    /// true. An unanswered question is recorded as skipped and scores zero; an unanswered follow-up is not recorded.
-    /// `course` holds the current question if it is computed from a simulation.
+    /// Moves to the current question's follow-up if it has one and `wants_follow_up` is true, and otherwise to the next
+    /// question. `course` holds the current question if it is simulation-based.
+    ///
+    /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
         if self.sitting.outcome().is_none() && !self.sitting.second {
             let computed = || computed_outcome(&self.sitting, course?);
@@ -254,8 +256,8 @@ impl Interview {
     }
 }
 
-/// Creates an unscored result for the open-ended question in `model`, or for its follow-up if `is_follow_up` is set. It
-/// holds the question, the model answer and its key points, none of which is marked as covered yet.
+/// Creates the initial result for an open-ended interview question, with no key point marked as covered. `model`
+/// supplies the question and its model answer. If `is_follow_up` is set, the result is for the question's follow-up.
 fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     let (question, expected, points) = match is_follow_up {
         true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),

@@ -64,7 +64,7 @@ impl Listeners {
         halt.filter(|_| !was_halted)
     }
 
-    /// Clears the record that the simulation's halt was reported, so that the user is notified of it again.
+    /// Makes the page report a halted simulation again, even if the user has already been notified.
     pub fn reset_halt(&self) {
         self.was_halted.set(false);
     }

@@ -42,17 +42,16 @@ pub struct ActiveQuestion {
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuestionDelay {
     pub why: String,
-    /// Whether the learner can now request the question again, because nothing prevents asking it any longer.
+    /// Whether the delay is over, so that the learner can request the question again.
     pub over: bool,
-    /// The learner's unfinished answer, saved while the question is hidden during playback. It holds the question's
-    /// text, the texts of the chosen options, and the draft. The draft is restored when playback pauses, if the
-    /// question's text is unchanged.
+    /// The learner's unfinished answer, as (question text, texts of the chosen options, draft). It is saved while
+    /// playback hides the question. On the next pause it is restored, provided that the question's text is unchanged.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl QuestionDelay {
-    /// Whether the question is blocked only by an unmet precondition, so that letting the cluster run may unblock it.
-    /// Returns `false` if the question can be asked again now, or is only hidden during playback.
+    /// Whether the question is waiting for a precondition, which running the cluster may satisfy. False if the question
+    /// can already be asked again, or if it is only hidden during playback.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }

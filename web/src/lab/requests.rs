@@ -12,8 +12,8 @@ use crate::{backend::Backend, model};
 #[derive(Default)]
 pub(super) struct Requests {
     has_produced: bool,
-    /// Descriptions of the user's latest requests, such as a produce, that take effect only when simulated time
-    /// advances. They were all made at the time `pending_at`.
+    /// Descriptions of the user's requests, such as producing a record, that have not taken effect because simulated
+    /// time has not advanced. The list is valid only at the time `pending_at`.
     pending: Vec<String>,
     pending_at: Time,
     /// The console's latest tool command, shared between snapshots until it changes.

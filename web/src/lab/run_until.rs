@@ -26,8 +26,7 @@ pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
 /// The point at which a fast-forward stops: either a fixed time, or a condition to wait for with a deadline.
 pub(super) struct RunTarget {
-    /// The condition that ends the fast-forward. If it is `None`, the simulation runs until the time in the `last`
-    /// field.
+    /// The condition that ends the fast-forward, or `None` to run until a fixed time.
     condition: Option<Expr>,
     variables: Variables,
     evidence: Evidence,

@@ -8,8 +8,8 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::course::Course;
 use crate::backend::Backend;
 
-/// The simulated time, in milliseconds, for which playback continues after a lesson step's goal is met. The first value
-/// applies if no message is in flight in the diagram, and the second if one is.
+/// The delay between meeting a lesson step's goal and pausing playback, in milliseconds of simulated time. The values
+/// are (delay with no message in flight, delay while the diagram shows a message in flight).
 const SETTLE_MS: (u64, u64) = (30, 200);
 
 /// The learner's progress through a lesson's steps, and the execution state of the current step's script.
@@ -19,8 +19,7 @@ pub(super) struct Stepper {
     completed: usize,
     /// Whether the current step's action has been started.
     has_started: bool,
-    /// The lines of the current lesson step's script that have not run yet. While the first line is a timed wait, the
-    /// `wait_until` field holds the time at which that wait ends.
+    /// The lines of the current lesson step's script that have not run yet, in order.
     queue: VecDeque<String>,
     wait_until: Option<Time>,
     /// The time at which the current step's goal was met.
@@ -30,9 +29,10 @@ pub(super) struct Stepper {
 }
 
 impl Stepper {
-    /// Creates the step state for a lesson that resumes at the step with index `step`. Pass `is_fresh` as true if the
-    /// learner has not acted yet: `now` is then recorded as the step's start time. Otherwise the start time is unknown,
-    /// so the learner cannot rewind to retry the step.
+    /// Creates the step state for a lesson that resumes at the step with index `step`.
+    ///
+    /// `is_fresh` is whether the learner has not acted yet. If so, `now` becomes the step's start time. If not, the
+    /// start time is unknown and the step cannot be replayed.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -63,8 +63,8 @@ pub(crate) struct StepView {
     pub highlights: Vec<Part>,
     /// The commands, such as `kill` and `start`, that get a button in the lesson's diagram.
     pub verbs: Vec<&'static str>,
-    /// The nodes that the lesson step's script acts on. The diagram offers its buttons only on nodes of the same kinds,
-    /// such as on every broker if one target is a broker.
+    /// The nodes that the lesson step's script acts on. They determine which kinds of node get buttons in the diagram.
+    /// For example, if one target is a broker, every broker gets buttons.
     pub targets: Vec<NodeId>,
     /// (label, script) for each action button in the lesson's text pane.
     pub offers: Vec<(String, String)>,
@@ -128,9 +128,11 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Marks the current lesson step as completed if its goal is met and its script has finished. Returns `true` only
-    /// from the call that completes the step. If `is_playing` is true, completion first waits for the delay in
-    /// `SETTLE_MS`. `is_flying` says that a message is in flight, which selects the longer delay.
+    /// Completes the current lesson step if its goal is met and its script has finished. Returns whether this call
+    /// completed it.
+    ///
+    /// During playback (`is_playing`), completion is delayed by `SETTLE_MS`. The delay is longer if a message is in
+    /// flight (`is_flying`).
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -176,8 +178,8 @@ impl Course {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
 
-    /// Marks the current lesson step as started. `performs` receives the step's kind, and returns whether the page
-    /// should also perform the step's scripted actions for the learner.
+    /// Marks the current lesson step as started, and optionally queues its script to run for the learner. The predicate
+    /// `performs` decides from the step's kind whether to queue the script.
     pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
             self.stepper.queue = self.scene_step().lines.clone().into();

@@ -13,8 +13,7 @@ use crate::{
     scene::Subject,
 };
 
-/// The maximum simulated time by which the page skips ahead, while playback is paused, to let a Kafka CLI tool in the
-/// console finish. `TOOL_WAIT_PLAYING_MS` is the limit during playback.
+/// The maximum simulated time that a paused simulation skips so that a Kafka CLI tool in the console can finish.
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
 
@@ -24,8 +23,8 @@ pub(super) struct Playback {
     speed: f64,
     /// The time until which playback is slowed down after an action or a notable event.
     attention_until: Time,
-    /// The time of the latest activity, such as a non-background event or a press of Play. Playback pauses itself if
-    /// the cluster stays idle for long enough after this time. The `idle_at` field holds the time of that pause.
+    /// The time of the latest activity, such as a press of Play or an event other than background traffic. Playback
+    /// pauses itself if the cluster is quiescent and more than `IDLE_MS` has passed since then.
     busy_at: Time,
     idle_at: Option<Time>,
     /// Whether playback is running only to let a CLI tool finish. Set when a tool is started while playback is paused.

@@ -11,11 +11,11 @@ use crate::{
 /// How long before the end of the cluster's startup the timeline begins, in microseconds of simulated time. This lets
 /// the user rewind to before an action that they took as soon as the page opened.
 const BEFORE_US: u64 = 1_000_000;
-/// The maximum number of steps that one press of the next or previous event control takes while searching for an event
-/// with a visible effect.
+/// The maximum number of instants that the next or previous event button passes over while searching for an event that
+/// changes the diagram.
 const MAX_SKIPPED_INSTANTS: usize = 100;
-/// The number of latest events that single-stepping examines to decide whether anything visible happened at the new
-/// playback position.
+/// The maximum number of events that are checked after stepping to a new instant, to decide whether the diagram changed
+/// there.
 const MAX_EVENTS_PER_INSTANT: usize = 200;
 
 /// A cache of the backend's visible events, and the span of time that the page shows.

@@ -23,8 +23,8 @@ impl WhatIf {
         self.run
     }
 
-    /// Whether the what-if run's end time is later than `from` and no later than `to`, so that playback reached it in
-    /// that interval.
+    /// Whether this comparison run ends after the time `from`, and at or before the time `to`. Used to pause playback
+    /// at the run's end.
     pub fn ends_between(&self, from: Time, to: Time) -> bool {
         from < self.ends_at && self.ends_at <= to
     }

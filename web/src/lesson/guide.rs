@@ -15,8 +15,8 @@ use crate::{
     ui::{Dialog, UiAction},
 };
 
-/// Whether the tour applies to this cluster. It does for a live cluster, and for the default scenario unless it came
-/// from a shared link or brokers were added.
+/// Whether the Sandbox's guided tour is available. It always is on a live cluster. A simulation must run the default
+/// scenario with three brokers, and must not come from a shared link.
 pub(super) fn has_tour(lab: &Lab, snapshot: &Snapshot) -> bool {
     let is_default = || lab.is_default_scenario() && model::brokers(&snapshot.view).count() == 3;
     snapshot.live.is_some() || lab.workspace().shared_at.is_none() && is_default()
