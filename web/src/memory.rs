@@ -23,7 +23,8 @@ use crate::{
 };
 
 const KEY: &str = "kafka-lab.learner";
-/// The event that browsers send to other tabs when storage changes. This tab dispatches it to itself after an import.
+/// The name of the DOM event that signals a change to stored progress. Browsers send it only to other tabs, so this tab
+/// dispatches it itself after importing a progress file.
 pub const CHANGED: &str = "storage";
 /// The maximum number of stored answers. The oldest are evicted.
 const MAX_STORED_ANSWERS: usize = 400;
@@ -134,8 +135,8 @@ impl Memory {
         Storage::Local.persists(KEY)
     }
 
-    /// Rewrites the stored progress so that entries that cannot be parsed are kept in its `unreadable` list instead of
-    /// being lost. Returns a message for the user, or `None` if no such entry was found.
+    /// Moves any invalid entries of the stored progress into its `unreadable` list, where they are kept for repair.
+    /// Returns a message that tells the user, or `None` if all entries are valid.
     pub fn set_aside_unreadable() -> Option<String> {
         let (_, unreadable) = Self::read_stored();
         if unreadable.is_empty() {
@@ -168,7 +169,8 @@ impl Memory {
         Storage::Local.set(KEY, to_json(self));
     }
 
-    /// Merges in progress from another browser, keeping the furthest progress and the latest position of each lesson.
+    /// Merges `other`, the progress imported from a file, into this progress. For each lesson, keeps the furthest step
+    /// and the most recently saved position. Interview answers are combined without duplicates.
     pub fn add(&mut self, other: Self) {
         for (name, taken) in other.lessons {
             let known = self.lessons.entry(name).or_default();
@@ -230,8 +232,8 @@ impl Memory {
     }
 }
 
-/// Whether another browser tab has changed the saved position of the lesson, or the state of the interview, that this
-/// tab shows. `changed` is the browser's storage event, and `address` is this tab's URL fragment.
+/// Whether another browser tab has changed the stored state of the lesson or interview that is open in this tab.
+/// `changed` is the browser's storage event, and `address` is this tab's URL fragment.
 pub fn has_moved(changed: &Event, address: &str) -> bool {
     let text = |field: &str| js_sys::Reflect::get(changed, &field.into()).ok()?.as_string();
     let place = |field| {

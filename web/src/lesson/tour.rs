@@ -118,9 +118,8 @@ fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Performs the tour step with index `step` for the user. `live` is whether the cluster is real rather than simulated.
-/// `back` is whether the user has already rewound. If so, the tour's Rewind step shuts down broker 1 instead of
-/// rewinding.
+/// Performs the action of the tour step with index `step` for the user. `live` is whether the cluster is real. `back`
+/// is whether the user has already rewound, in which case the Rewind step shuts down broker 1.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

@@ -10,12 +10,12 @@ use crate::lenient::{Object, Raw, parse, salvage};
 /// The latest timestamp accepted in stored progress: the start of the year 2200, in milliseconds since the Unix epoch.
 /// Later ones could make review scheduling panic, because it adds up to a century to them.
 const LATEST_MS: f64 = 7_258_118_400_000.0;
-/// The upper limit on counts in stored progress: the number of lessons and of saved positions, a lesson's step index,
-/// and the number of questions and answers in one interview. Larger values make the entry unreadable.
+/// The largest count or index accepted in stored progress. It limits the number of lessons and saved positions, a
+/// lesson's step index, and an interview's questions and answers. An entry that exceeds it is treated as unreadable.
 const MAX_COUNT: usize = 1000;
 const MAX_ANSWERS: usize = 100_000;
-/// The largest value accepted in stored progress for `SavedPosition::stepped`, which counts the learner's uses of the
-/// previous and next event controls.
+/// The largest value accepted for `SavedPosition::stepped` when progress is loaded. That field counts how often the
+/// learner has stepped to the next or previous event.
 const MAX_STEPPED: i64 = 1_000_000_000;
 
 impl Memory {
@@ -71,9 +71,9 @@ impl Reader {
         value
     }
 
-    /// Parses the JSON object in `text` as a struct, using the default for each field that is unparsable or fails
-    /// `is_valid`. If any field is invalid, also records the whole text as an unreadable entry at the JSON path `path`.
-    /// Returns `None` if `text` is not a JSON object.
+    /// Parses the JSON object in `text`, replacing each field that is unparsable or fails `is_valid` with its default.
+    /// Returns `None` if `text` is not a JSON object. On any error, also records the whole text as an unreadable entry
+    /// under `path`.
     fn fields<T: DeserializeOwned>(&mut self, path: &str, text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
         self.whole(path, text, is_valid).or_else(|| salvage(text, is_valid))
     }

@@ -59,8 +59,8 @@ pub(crate) fn mark_history(address: &str) {
     let _ = gloo::utils::history().replace_state(&address.into(), "");
 }
 
-/// Records that this browser tab generated the share link `address`, a URL fragment of the form `s=...`. When the link
-/// is opened here, the page then does not present it as someone else's shared run.
+/// Marks the share link `address` (a URL fragment such as `s=...`) as created in this browser tab. Opening it here then
+/// shows an ordinary Sandbox run, without the introduction for shared runs.
 pub(crate) fn mark_own(address: &str) {
     Storage::Session.set(&own_key(address), "true".into());
 }

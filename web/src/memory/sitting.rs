@@ -11,8 +11,8 @@ use super::Answer;
 #[serde(default)]
 pub struct Sitting {
     pub rounds: Vec<Turn>,
-    /// The index in `rounds` of the current interview question. The `second` field is true while that question's
-    /// follow-up is on screen.
+    /// The index in `rounds` of the current interview question. It equals the number of rounds once the interview has
+    /// ended.
     pub at: usize,
     pub second: bool,
     /// The answers to simulation-based questions. Release 0.2.0 stored only these, and no `outcomes`.
@@ -35,8 +35,8 @@ pub(crate) struct Outcome {
     pub given: String,
     /// The model answer, or the correct options with their explanations.
     pub expected: Vec<String>,
-    /// (text, whether the learner covered it) for each key point of the model answer. A simulation-based question or a
-    /// follow-up has a single point with empty text.
+    /// The key points that make up the score, as (text, whether the learner's answer covered it). A simulation-based
+    /// question or a follow-up is simply right or wrong, so it has one point with empty text.
     pub points: Vec<(String, bool)>,
     pub is_skipped: bool,
     pub was_sure: bool,
@@ -85,8 +85,8 @@ impl Sitting {
         self.rounds.get(self.at)
     }
 
-    /// Returns the interview question on screen, which may be a follow-up, provided that it is computed from a
-    /// simulation. Returns `None` for an open-ended question, or after the last question.
+    /// Returns the simulation-based question or follow-up that is on screen. Returns `None` if the current question is
+    /// open-ended, or if the interview has ended.
     pub(crate) fn item(&self) -> Option<&Item> {
         let Turn::Computed(round) = self.turn()? else { return None };
         if self.second { round.second.as_ref() } else { Some(&round.first) }

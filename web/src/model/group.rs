@@ -38,8 +38,8 @@ pub struct Member {
     /// The node id of the member's consumer process, which the page can stop, kill or start. `None` for an external
     /// client, which the page cannot control.
     pub consumer: Option<NodeId>,
-    /// Whether the consumer is part of a consume-transform-produce application. If so, the diagram shows the consumer's
-    /// control buttons on the application's box instead.
+    /// Whether the consumer is part of a consume-transform-produce application. Such a consumer has its control buttons
+    /// on the application's box in the diagram, not in the group's member list.
     pub is_application: bool,
     pub process: ProcessState,
     /// The time that the consumer spends processing each record.
@@ -88,8 +88,8 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     ids.into_iter().map(of).collect()
 }
 
-/// Returns the sort key of the consumer group `id` in the page's list of groups. Groups are ordered by where their
-/// first consumer appears among all consumers, then by id, so that adding a group does not reorder the others.
+/// Returns the key by which the page sorts the consumer group `id`: (index of the group's first consumer among all
+/// clients that consume, group id). With this order, adding a group does not move the others.
 fn sort_key<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
     let first = view.consumers().position(|c| c.group_id.as_deref() == Some(id));
     (first.unwrap_or(usize::MAX), id)
