@@ -8,8 +8,8 @@ use lab_core::{seam::Time, trace::FrameFacts};
 
 use crate::backend::Backend;
 
-/// The wall-clock time, in milliseconds, that a message takes to cross the screen shortly after a notable event.
-/// `ROUTINE_HOP_MS` applies at other times.
+/// The wall-clock time, in milliseconds, that a message takes to cross the screen in slow motion. Playback uses slow
+/// motion for a short time after a user action or a notable event.
 pub const HOP_MS: f64 = 450.0;
 pub const ROUTINE_HOP_MS: f64 = 60.0;
 /// The factor by which simulated time runs faster than real time while no message is in flight.
@@ -33,12 +33,11 @@ const FRAME_MS: f64 = 12.0;
 /// messages.
 pub(crate) struct Pace {
     speed: f64,
-    /// The ratio of simulated time to real time while no message is in flight. It is multiplied by the playback speed
-    /// in the `speed` field.
+    /// The ratio of simulated time to real time while no message is in flight, at a playback speed of 1.
     waiting: f64,
     hop_ms: f64,
-    /// The simulated time until which messages are animated slowly, so that the user can follow a notable event. After
-    /// this time, each message crosses the screen in the shorter `ROUTINE_HOP_MS`.
+    /// The simulated time at which slow motion ends. Slow motion lets the user follow the messages after a notable
+    /// event. Later messages cross the screen faster, in `ROUTINE_HOP_MS`.
     attention_until: Time,
 }
 

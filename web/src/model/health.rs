@@ -25,14 +25,16 @@ pub(crate) struct Health {
     pub cause: String,
     /// The name of the cluster's next automatic step, such as an election, and the milliseconds until it happens.
     pub countdown: Option<(&'static str, u64)>,
-    /// The first affected partition.
+    /// A partition that the problem affects, preferably the one on screen. `None` if the problem is not tied to a
+    /// partition.
     pub partition: Option<TopicPartition>,
 }
 
 impl Health {
-    /// Returns the cluster's health: its most serious problem, or a healthy status. `focus` is the partition on screen.
-    /// An outage of that partition takes precedence over other problems, and it is named first if a problem affects
-    /// several partitions.
+    /// Returns the cluster's most serious problem, or a healthy status if it has none.
+    ///
+    /// `focus` is the partition on screen. An outage of that partition takes precedence over other problems. If a
+    /// problem affects several partitions, its description names that partition first.
     pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
         if view.nodes.is_empty() {
             return Self::new(Level::Outage, "Not connected", "no node has reported its state");

@@ -1,8 +1,7 @@
 //! The colour and letter of a record key, which are the same in every scene and in the Sandbox.
 
-/// A lookup table from the initial letter of a record key (A to Z) to the index of its colour, as an ASCII digit from 0
-/// to 5. The colours mostly repeat in order, with exceptions so that the keys in each built-in scenario get different
-/// colours.
+/// The colour index (an ASCII digit from 0 to 5) for each initial letter of a record key, from A to Z. The sequence is
+/// irregular so that the keys of each built-in scenario get different colours.
 const BY_INITIAL: &[u8; 26] = b"01234501234531234501234505";
 const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"];
 

@@ -42,9 +42,9 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// Returns the producer-side lifecycle stages of the record `id`: `buffered` and `sent`, omitting any that cannot be
-/// found. `story` is the event history, and `appended` is the index in it of the leader's append of the record. The
-/// `event` callback looks up by ID any event that the history omits.
+/// Returns the `buffered` and `sent` stages of the record `id`, as far as they can be found in the event history
+/// `story`. `appended` is the index in `story` at which the leader appended the record. The `event` callback looks up
+/// by ID any event that the history omits.
 fn sent(
     id: &RecordId,
     story: &[Event],
@@ -78,9 +78,9 @@ fn sent(
     handed_over.into_iter().chain([LifecycleStage { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Returns the producer's node ID and the Produce request's event ID for the append event `appended`, or `None` if they
-/// cannot be found. Follows the append's chain of causes, searching for each cause first in `before`, the earlier
-/// events, and then with the `event` callback.
+/// Traces the append event `appended` back to the Produce request that caused it. Returns (producer's node ID,
+/// request's event ID), or `None` if the request is not found. Each cause is looked up in the earlier events, `before`,
+/// and then through the `event` callback.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..MAX_CAUSE_DEPTH {
@@ -104,9 +104,8 @@ struct RecordTracker<'a> {
     /// Whether a later leader reused the offset for another record. Further events for that offset then concern the
     /// other record.
     replaced: bool,
-    /// The commits that have already been reported as lifecycle stages, so that each appears only once. An empty string
-    /// stands for the high watermark passing the record. Any other entry is the id of a group that committed an offset
-    /// past it.
+    /// The commit stages that have already been reported, so that none appears twice. A group id means that the group
+    /// has committed an offset past the record. The empty string means that the high watermark has passed it.
     seen: BTreeSet<String>,
 }
 

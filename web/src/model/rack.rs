@@ -13,7 +13,7 @@ pub(crate) struct Rack {
     pub name: Option<String>,
     pub brokers: Vec<NodeId>,
     pub controllers: Vec<NodeId>,
-    /// Whether every node in it is down.
+    /// Whether every broker and controller in the rack is down.
     pub is_off: bool,
 }
 

@@ -22,7 +22,7 @@ pub struct Record {
     pub epoch: i32,
     pub key: Option<String>,
     pub transaction: InTransaction,
-    /// The lines of the record's tooltip. The first is its name.
+    /// The text of the record's tooltip. Its first line identifies the record, as in `Record 5 of orders-0`.
     pub tells: String,
 }
 

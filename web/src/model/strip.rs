@@ -37,13 +37,13 @@ pub struct Strip {
     /// so that they line up.
     pub axis_end: i64,
     pub epochs: Vec<(i32, i64)>,
-    /// The base offsets of the log's newest segments, newest first, at which segment boundaries are drawn. The log's
-    /// oldest segment is never included.
+    /// The offsets at which segment boundaries are drawn, newest first. They are the base offsets of the newest
+    /// segments. The log's first segment has no boundary before it, so it is omitted.
     pub segments: Vec<i64>,
     /// The (first, last) offsets, inclusive, of the records that were recently truncated from this log, if any.
     pub cut: Option<(i64, i64)>,
-    /// Whether more records may have been truncated than the `cut` range shows, because the cluster view lists only a
-    /// limited number of them.
+    /// Whether the truncation may have removed more records than `cut` covers. The cluster view reports only a limited
+    /// number of truncated records.
     pub cut_more: bool,
     /// The log's newest records, each with its tooltip. Empty if the log is drawn too small for the user to hover over
     /// single records.

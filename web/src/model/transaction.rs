@@ -12,8 +12,9 @@ pub fn phase_label(phase: TransactionPhase) -> &'static str {
     }
 }
 
-/// Returns a label with a producer's transactional id, transaction phase, producer epoch and producer id, such as
-/// `shop: open, epoch 3, producer 0`. Returns `None` for a non-transactional producer.
+/// Returns a transactional producer's status label, such as `shop: open, epoch 3, producer 0`. The parts are its
+/// transactional id, transaction phase, producer epoch and producer id. Returns `None` for a non-transactional
+/// producer.
 pub fn transactional_label(producer: &ProducerView) -> Option<String> {
     let id = producer.transactional_id.as_ref()?;
     let who = match producer.producer_id {

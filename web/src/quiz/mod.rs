@@ -149,9 +149,9 @@ fn use_subject(asked: &ActiveQuestion) {
     });
 }
 
-/// Renders the result of a submitted answer: whether it was correct, the source of the correct answer, and a button to
-/// watch the outcome if there is one to watch. The `next` ref is attached to that button, or else to the result text,
-/// so that the caller can focus it.
+/// Renders the result of a submitted quiz answer: whether it was correct, and the source of the correct answer. Adds a
+/// button to watch the outcome, if there is one. `next` is attached to the element that the caller should focus: that
+/// button, or else the result text.
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;
