@@ -23,8 +23,8 @@ const KEYFRAME_MS: u64 = 5000;
 /// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Beyond it, snapshots far from the
 /// playback position are dropped first, which makes seeking there slower.
 const MAX_KEYFRAMES: usize = 24;
-/// The minimum simulated time by which a rewind starts before its target when the events there have been evicted from
-/// memory. Running that stretch again records the events again, so that they can be displayed.
+/// The minimum simulated time that a rewind replays before its target if the events there were evicted from memory. The
+/// replay records those events again, so that they can be displayed.
 const REPLAY_MS: u64 = 30_000;
 
 /// One alternative history of a simulation run. Branch 0 is the original; another is created when the user rewinds and
@@ -53,7 +53,8 @@ pub struct Timeline {
     /// For each branch, snapshots of the simulation in time order, from which a rewind replays. The first is the
     /// initial state. To save memory, later snapshots omit the event history, which `memories` holds once per branch.
     keyframes: Vec<Vec<Rc<World>>>,
-    /// For each branch, the recent events and network frames as of the furthest time to which it has run.
+    /// The saved events and network frames of each branch, by branch index. A rewind copies them into the restored
+    /// snapshot, which has no history of its own.
     memories: Vec<RetainedHistory>,
     current: usize,
 }
@@ -124,9 +125,9 @@ impl Timeline {
         }
     }
 
-    /// Restores the latest snapshot of the current branch at or before time `at`. The caller must then run the
-    /// simulation forward to `at`. If the events before that snapshot were evicted, restores an earlier one so that the
-    /// replay regenerates them.
+    /// Restores the current branch's latest snapshot at or before time `at`. The caller must then run the simulation
+    /// forward to `at`. If the events before that snapshot were evicted, uses an earlier snapshot, so that running
+    /// forward records them again.
     fn restore(&mut self, at: Time) {
         let (frames, memory) = (&self.keyframes[self.current], &self.memories[self.current]);
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
@@ -217,9 +218,8 @@ impl Timeline {
         now
     }
 
-    /// Returns the index of the branch to compare the current one with, after the user has rerun the simulation with
-    /// changed settings. This is the branch from which the latest rerun was started. Returns `None` if the current
-    /// branch is not a rerun and does not descend from one.
+    /// Returns the index of the branch from which the current branch was rerun with changed settings, so that the two
+    /// can be compared. A fork of a rerun counts as that rerun. Returns `None` for any other branch.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -276,8 +276,8 @@ impl Timeline {
             .or_else(|| self.replay_intervals(self.head()).find_map(|world| world.frame(event)))
     }
 
-    /// Regenerates the current branch's history before time `to`, working backwards. Each item is the simulation after
-    /// a replay from one snapshot to the next, and holds the events of that interval. The replays run lazily.
+    /// Lazily replays each interval between the current branch's snapshots before time `to`, newest first. Yields the
+    /// simulation at the end of each interval, which holds that interval's events.
     fn replay_intervals(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {

@@ -15,8 +15,8 @@ pub struct WhatIf {
     as_it_is: Scenario,
     changed: Scenario,
     actions: Vec<(Time, Action)>,
-    /// The actions for the run with the changed setting. They equal `actions`, except that any action that sets the
-    /// same config uses the new value.
+    /// The actions for the run with the changed setting. This is a copy of `actions` in which any action that would
+    /// override the setting uses the new value instead.
     overruled: Vec<(Time, Action)>,
     until: Time,
 }

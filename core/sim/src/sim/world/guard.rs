@@ -15,13 +15,13 @@ use crate::{
     sim::{network::Item, node::Node},
 };
 
-/// The highest sustained rate of simulator steps per simulated millisecond. Steps above this rate accumulate, and the
-/// simulation is halted once the excess passes `BURST_STEPS`. For comparison, a cluster handling 1,000 records per
-/// second takes about five steps per millisecond.
+/// The highest sustained number of simulator steps per simulated millisecond. The simulation halts once it has exceeded
+/// this rate by `BURST_STEPS` steps in total. A cluster handling 1,000 records per second needs only about five steps
+/// per millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
-/// The number of network bytes that take about as much real time to simulate as one step. When a caller limits the
-/// number of steps, each such amount sent counts as one extra step.
+/// The number of bytes sent on the simulated network that count as one extra step against a step budget. Simulating
+/// that many bytes takes about as much real time as one step.
 const STEP_BYTES: u64 = 2048;
 /// The memory in MiB that logs and queued records may use before the simulation is halted. A rewindable timeline has
 /// the lower limit `MAX_TIMELINE_MIB`, because it runs in a browser.
@@ -35,8 +35,8 @@ const MAX_REPLICAS: usize = 20_000;
 /// The number of simulator steps between checks of the cluster's replica count against its limit. It is small because
 /// one request can create thousands of replicas.
 const COUNT_STEPS: u64 = 32;
-/// The maximum total size of the network frames kept for inspection. Beyond it they are all dropped; replaying the run
-/// can rebuild them.
+/// The maximum total size in bytes of the network frames kept for inspection. Above this size, all kept frames are
+/// dropped. A replay of the run can rebuild them.
 const MAX_KEPT_FRAME_BYTES: usize = 64 << 20;
 /// The estimated memory of a queued input or record, without its payload.
 const ITEM_BYTES: usize = 200;
@@ -60,24 +60,25 @@ pub struct Halt {
 #[derive(Clone, Default)]
 pub(super) struct Guard {
     pub halt: Option<Halt>,
-    /// Whether a timeline has saved snapshots of this world. They keep deleted log segments alive, so retention frees
-    /// no memory.
+    /// Whether a timeline has saved snapshots of this world. Snapshots keep deleted log segments in memory, so the
+    /// memory limit then counts every byte ever produced.
     pub has_keyframes: bool,
     /// The accumulated number of simulator steps above the allowed rate. Each step adds one, and each simulated
     /// millisecond subtracts [`STEPS_PER_MS`], down to zero. The simulation halts when this passes `BURST_STEPS`.
     excess_steps: u64,
     counted_ms: u64,
-    /// The metadata log offset at which the cluster's replicas were last counted against their limit. The count is
-    /// skipped while the offset is unchanged.
+    /// The metadata log offset at the last check of the replica count against its limit. The check is skipped while the
+    /// offset is unchanged.
     counted_offset: i64,
     unmeasured_steps: u64,
     unmeasured_bytes: u64,
     /// The total size in bytes of all requests and responses sent on the simulated network so far.
     sent_bytes: u64,
-    /// Bytes of all Produce requests so far.
+    /// The total size in bytes of all Produce requests so far. Used to estimate the memory of the logs when snapshots
+    /// keep deleted segments.
     produced_bytes: u64,
-    /// The total bytes on all simulated disks when the replicas' identical files were last deduplicated, or the lowest
-    /// total measured since. The next deduplication is due after `SHARE_BYTES` of growth.
+    /// The baseline disk usage in bytes: the lowest total on all simulated disks since their identical files were last
+    /// deduplicated. The next deduplication is due at `SHARE_BYTES` above it.
     shared_at_bytes: u64,
 }
 

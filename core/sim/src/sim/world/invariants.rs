@@ -113,9 +113,8 @@ impl World {
         self.report_findings(ix, None, found);
     }
 
-    /// Records the invariant checkers' results for node `ix`. Each violation and each range of lost records in `found`
-    /// becomes an event, caused by `cause`. Also notes which checks were skipped because Kafka makes no guarantee, and
-    /// updates the fuzzer's coverage counters.
+    /// Records each violation and each range of lost records in `found` as an event on node `ix`, caused by `cause`.
+    /// Also stores the exemptions that the checkers used, and updates the fuzzer's coverage counters.
     pub(super) fn report_findings(&mut self, ix: NodeIndex, cause: Option<EventId>, found: Findings) {
         if let Some(reach) = &mut self.reach {
             found.came_by.iter().for_each(|what| reach.cover(what));

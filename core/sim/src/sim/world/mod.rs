@@ -59,13 +59,13 @@ use super::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// The estimated memory of one retained event, in bytes. To bound total memory, a timeline keeps fewer events as the
-/// simulated disks fill: it divides the bytes on disk by this value, and lowers its event limit by the result.
+/// The estimated memory of one retained event, in bytes. To bound total memory, a timeline keeps one event fewer for
+/// each such amount on the simulated disks.
 ///
 /// The estimate includes the event's share of frames, checker state and snapshots. It was measured in WASM, where an
 /// event is smaller than in a native build (`cargo xtask bench chromium`).
 const DISK_BYTES_PER_EVENT: u64 = 128;
-/// The minimum number of events retained, regardless of log size.
+/// The minimum number of simulation events that a timeline retains, however large the partition logs grow.
 const MIN_KEPT_EVENTS: usize = 20_000;
 
 /// One deterministic simulation of a Kafka cluster, with its nodes, clients, network, disks and clock. A clone
@@ -99,7 +99,7 @@ pub struct World {
     /// runs as its own tool node, whose role holds the line's index.
     pub(in crate::sim) lines: Vec<String>,
     pub(in crate::sim) violations: Vec<String>,
-    /// The time at which each violation was found.
+    /// The simulated time at which each entry of `violations` was found, in the same order.
     violated_at: Vec<Time>,
     frames_delivered: u64,
     /// The number of requests so far that were sent directly to a server, without a simulated client. Each such request
@@ -116,8 +116,8 @@ pub struct World {
     /// Counts of the situations that this run reached (event kinds, API error codes and invariant cases), or `None` if
     /// fuzzer coverage is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
-    /// The number of node inputs that have been checked for invariant violations so far. It paces the expensive check
-    /// for unfinished work (`check_drained`), which runs once every `DRAIN_CHECK_INTERVAL` inputs.
+    /// The number of node inputs checked for invariant violations so far. Used to run the expensive `check_drained`
+    /// only once every `DRAIN_CHECK_INTERVAL` inputs.
     checked: u64,
     guard: guard::Guard,
     /// The active streams of generated records. Maps (producer's node index, topic) to (records per second, bytes per
@@ -171,8 +171,8 @@ impl World {
         Self { events: self.events.forgotten(), frames: self.frames.forgotten(), ..self.clone() }
     }
 
-    /// Restores the past events and frames that this world no longer holds, by copying them from `later`. That is the
-    /// history of the same run, saved at a later time. Entries newer than this world's current state are not copied.
+    /// Copies past events and frames that this world has evicted from `later`, a history saved later in the same run.
+    /// Entries newer than this world's current state are not copied.
     pub(in crate::sim) fn restore_history(&mut self, later: &RetainedHistory) {
         if later.events.first() < self.events.first() {
             self.events = later.events.until(self.events.len());
@@ -300,8 +300,8 @@ impl World {
         &self.actions
     }
 
-    /// Returns the retained events, indexed from the start of the run. About the newest 70,000 are retained. In a
-    /// [`super::timeline::Timeline`], that falls to as few as 20,000 as the partition logs grow.
+    /// Returns the retained events, indexed from the start of the run. A world retains about the newest 70,000. A
+    /// [`super::timeline::Timeline`] lowers that to as few as 20,000 when the partition logs are large.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }
