@@ -14,7 +14,7 @@ pub use self::mem::MemDisk;
 /// The file that a sync request (`Output::Sync`) makes durable, identified by open handle or by path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SyncTarget {
-    /// The contents of an open file.
+    /// Syncs the contents of an open file, but not its directory entry.
     File(FileId),
     /// The file at this path, such as one written by [`Disk::replace`]. Its contents are synced first, then its
     /// directory entry.
@@ -55,11 +55,10 @@ pub trait Disk {
     fn append(&mut self, file: FileId, parts: &[&[u8]]) -> DiskResult<u64>;
     /// Reads up to `len` bytes from `position`, or fewer at the end of the file.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
-    /// Shortens the file to `len` bytes. This changes its `generation`, which invalidates every `FileSlice` taken
-    /// earlier.
+    /// Shortens the file to `len` bytes, which invalidates every `FileSlice` taken from it earlier.
     ///
-    /// A power loss may undo the truncation. If so, it also undoes any file creation that followed, because the file
-    /// system journals these operations in order. The log relies on that order, as Kafka does.
+    /// A power loss may undo the truncation. It then also undoes any later file creation, because the file system
+    /// journals these operations in order. The log relies on that order, as Kafka does.
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()>;
     /// Preallocates space by padding the file with zeros to `len` bytes. A `len` of 0 removes the padding. While the
     /// file is open, its length and reads exclude the padding; after a crash, the padding appears as content. Does

@@ -14,9 +14,8 @@ pub struct AbortedTxn {
     pub first_offset: i64,
     /// Offset of the abort marker.
     pub last_offset: i64,
-    /// The partition's last stable offset just after the abort marker was appended. Any transaction that is aborted
-    /// later starts at or after this offset. A search for the aborted transactions in a fetch range can therefore stop
-    /// at this entry if the range ends at or before this offset.
+    /// The partition's last stable offset just after the abort marker was appended. No transaction that is aborted
+    /// later starts below it, so a search for aborted transactions below this offset can stop here.
     pub last_stable_offset: i64,
 }
 
@@ -86,7 +85,8 @@ impl AbortedTxns {
         let _ = self.write(disk);
     }
 
-    /// Writes the entries that are not yet in the file.
+    /// Brings the `.txnindex` file up to date with the in-memory entries, by appending the new ones or rewriting the
+    /// file.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.written == self.entries.len() {
             return Ok(());

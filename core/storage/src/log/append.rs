@@ -19,7 +19,8 @@ pub struct Appended {
     pub last_offset: i64,
     /// The leader epoch of the appended batch, or of the last one if several were appended.
     pub leader_epoch: i32,
-    /// The broker's time if `message.timestamp.type` is `LogAppendTime`, otherwise -1, as in the Produce response.
+    /// The timestamp that the broker gave the batch if `message.timestamp.type` is `LogAppendTime`, and otherwise -1,
+    /// as in the Produce response.
     pub log_append_time_ms: i64,
     pub records: i64,
     pub bytes: usize,

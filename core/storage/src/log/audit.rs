@@ -47,7 +47,7 @@ macro_rules! require {
 type Batches = BTreeMap<u64, BatchHeader>;
 
 impl Log {
-    /// The segments, oldest first.
+    /// Returns the offset range, size and largest timestamp of each segment, oldest first.
     pub fn segment_summaries(&self) -> impl Iterator<Item = SegmentSummary> {
         self.segments.iter().map(|segment| SegmentSummary {
             base_offset: segment.base_offset,

@@ -43,8 +43,8 @@ pub(super) enum ScheduledTask {
         incarnation: u32,
         token: Token,
         target: SyncTarget,
-        /// Whether `target` was an open file handle when the fsync was requested. If so, the fsync still succeeds when
-        /// the process has closed the file in the meantime.
+        /// Whether `target` was an open file handle when the fsync was requested. If so, the fsync succeeds even if the
+        /// process has closed the file since.
         was_open: bool,
     },
     JobDone {

@@ -12,9 +12,9 @@ impl MemDisk {
         self.recount();
     }
 
-    /// Simulates a power loss. All synced data survives. Each file keeps a random prefix of its unsynced appends,
-    /// sometimes with garbage at the end. A random prefix of the creations, truncations, renames and removals since the
-    /// last path sync also survives, because journaling file systems keep them in order.
+    /// Simulates a power loss, which all synced data survives. Each file keeps a random prefix of its unsynced appends,
+    /// sometimes with garbage at the end. Unsynced creations, truncations, renames and removals survive in order up to
+    /// a random point, as on a journaling file system.
     pub fn power_loss(&mut self, rng: &mut fastrand::Rng) {
         self.handles.clear();
         let kept = random::index(rng, self.journal.len() + 1);

@@ -22,13 +22,13 @@ use super::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 pub struct MemDisk {
     files: BTreeMap<u64, MemFile>,
     names: BTreeMap<String, u64>,
-    /// The directory entries that have been synced, and so survive a power loss.
+    /// Maps each path to its file id, as of the last synced directory change. These directory entries survive a power
+    /// loss.
     synced_names: BTreeMap<String, u64>,
     /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
-    /// The file truncations that are not durable yet, so that a power loss may undo them. Each is ordered relative to
-    /// the directory changes in `journal`: a file created after a truncation survives a power loss only if the
-    /// truncation does.
+    /// The file truncations that a power loss may still undo. They are ordered with the directory changes in `journal`:
+    /// if a truncation is undone, so is every later file creation.
     cuts: Vec<Truncation>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
@@ -38,7 +38,8 @@ pub struct MemDisk {
     capacity: Option<u64>,
     full: bool,
     broken: BTreeMap<String, String>,
-    /// The modification time that writes receive, in Unix milliseconds.
+    /// The current time in Unix milliseconds, which each write stores as its file's modification time. `None` until
+    /// `set_clock` is called.
     clock_ms: Option<i64>,
 }
 
@@ -52,7 +53,7 @@ type NameChange = (String, Option<u64>);
 struct Truncation {
     file: u64,
     len: usize,
-    /// The number of unsynced directory changes (entries of `MemDisk::journal`) that were made before this truncation.
+    /// The position of this truncation in `MemDisk::journal`: the number of unsynced directory changes made before it.
     after: usize,
 }
 
@@ -66,8 +67,8 @@ struct MemFile {
     content: Content,
     /// The file's content as of its last fsync. A power loss may revert the file to it.
     synced: Content,
-    /// The number of leading bytes of `content` that are certain to survive a power loss. It equals the length of
-    /// `synced`, unless the file has been truncated below that since the last sync.
+    /// The number of leading bytes of `content` that are certain to survive a power loss. This is the length at the
+    /// last fsync, or less if the file was truncated since.
     safe: usize,
     generation: u32,
     modified_ms: Option<i64>,
@@ -162,9 +163,9 @@ impl MemDisk {
         self.names.iter().map(|(path, file)| (path.as_str(), self.files[file].content.len() as u64))
     }
 
-    /// Reads the durable part of the file at `path`, from byte `position` onwards. Returns the file's generation and
-    /// those bytes, or `None` if the file does not exist. The generation is a number that changes on every truncation
-    /// or power loss, so an unchanged one means that earlier bytes are unchanged too.
+    /// Returns the generation of the file at `path`, and its durable bytes from `position` onwards. Returns `None` if
+    /// the file does not exist. The generation changes on every truncation or power loss, so a caller can tell whether
+    /// earlier reads are still valid.
     pub fn synced(&self, path: &str, position: usize) -> Option<(u32, Bytes)> {
         let file = &self.files[self.names.get(path)?];
         Some((file.generation, file.content.read(position, file.safe.saturating_sub(position))))
