@@ -56,8 +56,7 @@ pub(super) struct Node {
     pub(super) incarnation: u32,
     /// The time of the earliest timer that the simulator has scheduled for this node, or `None` if there is none.
     pub(super) wake_at: Option<Time>,
-    /// The number of times in a row that the node's timer has fired without simulated time advancing. Used to detect a
-    /// busy loop.
+    /// The number of consecutive inputs after which the node's timer was already due. Used to detect a busy loop.
     pub(super) idle_wakes: u32,
     /// The extra latency in microseconds that a slow-disk fault adds to each disk sync.
     pub(super) sync_extra_us: u64,
