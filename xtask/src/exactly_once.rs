@@ -52,7 +52,7 @@ pub struct Outcome {
     expected: usize,
     /// Number of times an application exited with an error and was restarted.
     given_up: usize,
-    /// Descriptions of lost or duplicated results, if any.
+    /// Descriptions of lost or duplicated output records. Empty if the test passed.
     wrong: Vec<String>,
 }
 

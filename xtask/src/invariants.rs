@@ -11,9 +11,8 @@ use crate::{root, tidy};
 /// architecture rules.
 const CORE: &str = "core";
 
-/// An architecture rule that is checked by text search: no source file under `dir` may contain any of `words`.
-/// `invariant` is the rule's description, printed when it is violated. `allowed` takes a file's path and returns
-/// whether that file is exempt.
+/// An architecture rule checked by text search: source files under `dir` must not contain any of `words`. `invariant`
+/// is the description printed on a violation, and `allowed` returns whether a file path is exempt.
 struct ForbiddenWords {
     invariant: &'static str,
     dir: &'static str,
@@ -118,8 +117,8 @@ fn check_dependencies() -> Result<()> {
     check_versions(&sh)
 }
 
-/// The crates that may appear in two versions in the dependency tree, as (crate, reason). The reason shows which
-/// upgrade would make the entry unnecessary.
+/// The crates that may occur in two versions in the dependency tree, as (crate, reason). Each reason names the
+/// dependency that causes the duplicate.
 const SECOND_VERSIONS: &[(&str, &str)] = &[
     ("block-buffer", "digest 0.10, see there"),
     ("cpufeatures", "digest 0.10, see there"),

@@ -24,8 +24,7 @@ use crate::{
 /// The broker settings that librdkafka's test suite requires (see its `tests/scenarios/*.json`).
 const CONFIG: [(&str, &str); 2] = [("num.partitions", "4"), ("default.replication.factor", "3")];
 const NODES: usize = 3;
-/// The time limit for one run of librdkafka's test runner. The tests' own timeouts, including their final waits, are no
-/// longer than this.
+/// The time after which librdkafka's test runner is killed. It is at least as long as any test's own timeout.
 const LIMIT: Duration = Duration::from_secs(300);
 
 pub fn librdkafka(args: &[String]) -> Result<()> {
@@ -94,8 +93,8 @@ fn config(scenario: Scenario) -> Vec<(&'static str, &'static str)> {
     CONFIG.into_iter().chain([("auto.create.topics.enable", auto_create)]).collect()
 }
 
-/// Runs these librdkafka `tests` against the cluster at `bootstrap`, printing each result as it completes, and returns
-/// the outcomes by test name. `who` names the broker implementation in the output.
+/// Runs librdkafka's `tests` against the cluster at `bootstrap`, and returns the outcomes by test name. Prints each
+/// result, and a summary labelled with the cluster name `who`.
 fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], bootstrap: &str) -> Result<Outcomes> {
     print_status(&format!("librdkafka's tests on {NODES} nodes of {who}, scenario {}", scenario.name()));
     let mut outcomes = Outcomes::new();

@@ -15,8 +15,8 @@ const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
 const REEXPORTED: [&str; 7] =
     ["lab_common", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
 
-/// A rustdoc wrapper script that enables JSON output, which is unstable. It sets `RUSTC_BOOTSTRAP` for rustdoc only,
-/// because build scripts watch that variable and everything would be recompiled.
+/// A shell script that runs rustdoc with its unstable JSON output. It sets `RUSTC_BOOTSTRAP` for rustdoc alone, because
+/// setting that variable for Cargo would recompile everything.
 const RUSTDOC: &str = "#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc -Zunstable-options --output-format json --document-hidden-items \"$@\"\n";
 
 pub(super) fn names() -> Result<Names> {
@@ -50,9 +50,9 @@ struct Item<'a> {
     json: &'a Value,
 }
 
-/// The members of a Rust module or type, keyed by (name, is a value). The flag is true for a function, constant, static
-/// or macro, which may have the same name as a type or module. A member maps to its rustdoc item, or to `None` if it is
-/// defined outside the workspace.
+/// The members of a Rust module or type: (name, is in the value namespace) maps to the rustdoc item, or to `None` if it
+/// is defined outside the workspace. The flag is needed because a function, constant, static or macro may share its
+/// name with a type or module.
 type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
 
 struct Workspace<'a> {
@@ -153,9 +153,9 @@ mod tests {
 
     use super::*;
 
-    /// Checks that a re-exported item keeps its members, and that an explicit item shadows a glob import. The input is
-    /// the rustdoc JSON of a crate `facade` that contains `pub use inner::*; pub use inner::New as Old; pub mod hidden
-    /// {}`.
+    /// Checks that a re-exported item keeps its members, and that an explicit item shadows a glob import.
+    ///
+    /// The test input describes a crate with `pub use inner::*; pub use inner::New as Old; pub mod hidden {}`.
     #[test]
     fn reexports_keep_their_members_unless_they_are_shadowed() {
         let module = |name, items: &[u32]| json!({ "name": name, "inner": { "module": { "items": items } } });

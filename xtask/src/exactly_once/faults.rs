@@ -33,9 +33,8 @@ impl FaultInjector {
         self.down.is_none() && Instant::now() >= self.until
     }
 
-    /// Performs the next fault injection step, if its time has come. If a node is down, the step restarts it. Otherwise
-    /// it kills the next node, unless the fault period is over. On every second kill, it also kills and restarts one of
-    /// the application `instances`.
+    /// Performs the next fault injection step if one is due. Steps alternate between killing a node and restarting it,
+    /// until the fault period ends. Every second kill also kills and restarts one of the application `instances`.
     pub fn step(&mut self, cluster: &mut Cluster, instances: &mut [Instance]) -> Result<()> {
         if Instant::now() < self.next {
             return Ok(());

@@ -65,12 +65,10 @@ pub fn join(stage: &mut Stage) -> Result<Outcome> {
     })
 }
 
-/// Runs the Kafka Streams `application` while faults are injected, and returns how its output compares with the correct
-/// results.
+/// Runs the Kafka Streams `application` under injected faults, and returns the result of checking its `output` topic.
 ///
-/// `inputs` pairs each input topic with a function that generates the topic's nth record as a `key:value` line.
-/// `output` is the name of the output topic. The function `expected` computes the correct output from the records of
-/// the input topics.
+/// `inputs` pairs each input topic with a function that generates its nth record as `key:value`. `expected` computes
+/// the correct output from the input records.
 fn process(
     stage: &mut Stage,
     application: &str,

@@ -53,8 +53,8 @@ pub fn prepare() -> Result<Suite> {
     Suite::read(&source.join("tests"), kafka_path)
 }
 
-/// Creates the `$KAFKA_PATH` directory under `place` and returns it, or `None` if Java is not installed. Some
-/// librdkafka tests call Kafka's scripts in its `bin`, or run Java programs compiled against the jars in its `libs`.
+/// Creates the Kafka installation directory that librdkafka's tests expect in `$KAFKA_PATH`, with scripts in `bin` and
+/// jars in `libs`. Returns its path under `place`, or `None` if Kafka's jars are unavailable.
 fn kafka_path(place: &Path) -> Result<Option<std::path::PathBuf>> {
     let Some(libs) = peer::jars()? else { return Ok(None) };
     let bin = place.join("kafka/bin");

@@ -89,8 +89,8 @@ impl Suite {
         self.tests.iter().filter(move |test| test.scenario == scenario).cloned()
     }
 
-    /// Runs the librdkafka tests whose names start with the four-digit `number` against the cluster at `bootstrap`,
-    /// killing the runner after `limit`. Returns the name and outcome of each.
+    /// Runs the librdkafka tests with the four-digit test `number` against the cluster at `bootstrap`, and returns each
+    /// test's (name, outcome). The test runner is killed after `limit`.
     pub fn run(
         &self,
         number: &str,

@@ -7,15 +7,15 @@ use std::{fs, path::Path};
 
 use anyhow::{Result, ensure};
 
-/// A group of Rust paths, written as (common module path, space-separated relative paths). For example, `("a::b", "c
-/// d")` stands for `a::b::c` and `a::b::d`.
+/// A compact list of Rust paths: (common prefix, space-separated suffixes). For example, `("a::b", "c d")` means
+/// `a::b::c` and `a::b::d`.
 ///
-/// A path that ends in `_` is a prefix: `describe_` matches `describe_configs`. A last segment that is only `_` matches
-/// the code that serde derives in that module.
+/// A trailing `_` is a wildcard, so `describe_` matches `describe_configs`. A lone `_` matches the module's
+/// serde-derived code.
 type Paths = (&'static str, &'static str);
 
-/// The code that goes into the second WASM file, which is loaded after the home page is shown. The home page does not
-/// need it to draw its cluster, play it and kill a broker. Functions that only this code calls are moved with it.
+/// The code that the home page does not need, which goes into a second WASM file loaded after the first screen.
+/// Functions called only by this code move with it.
 const DEFERRED: &[Paths] = &[
     ("lab_common", "pattern"),
     ("lab_protocol", "assign::sticky"),
@@ -41,8 +41,7 @@ const DEFERRED: &[Paths] = &[
     ("lab_web::site", "articles course handbook reference search"),
 ];
 
-/// The exceptions to [`DEFERRED`], the list of code that is moved to a second, later-loaded WASM file. The home page
-/// needs these paths, so they stay in the first file.
+/// Paths that match [`DEFERRED`] but stay in the first WASM file, because the home page needs them.
 const EXCEPTIONS: &[Paths] = &[
     ("lab_storage::log::cleaner", "cleanable::cleaned_to swap::finish_or_undo"),
     ("lab_server", "broker::transactions transaction::queries"),
@@ -57,13 +56,14 @@ const EXCEPTIONS: &[Paths] = &[
 const DEFERRED_CRATES: [&str; 10] =
     ["lz4_flex", "miniz_oxide", "plotters", "regex_lite", "rs_fsrs", "ruzstd", "sha2", "snap::", "toml", "zlib_rs"];
 
-/// Private modules of serde and the standard library whose code goes into the WASM file that is loaded later. `check`
-/// does not verify that they exist, because they vary with the user's compiler.
+/// Private modules of serde and the standard library that go into the second, later-loaded WASM file. Their existence
+/// is not checked, because it depends on the compiler version.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Name fragments of generic and derived functions that are never selected by name for the second, later-loaded WASM
-/// file. The compiler merges identical copies of such functions and keeps one arbitrary name. A name from a deferred
-/// module therefore does not prove that the home page can do without the function.
+/// Name fragments that stop a function from being selected by name for the second, later-loaded WASM file.
+///
+/// The compiler merges identical generic and derived functions under one arbitrary name. The home page may therefore
+/// need such a function even if its name suggests otherwise.
 const MERGED: [&str; 8] = [
     "core::ptr::drop_in_place",
     "Default>::default",
