@@ -11,10 +11,10 @@ use xshell::{Shell, cmd};
 
 use crate::{bench, peer};
 
-/// Creates the input for the WASM replay test. It runs one controller and one broker with input recording enabled,
-/// killing and restarting the broker once, and checks that the native binary can replay the recordings.
+/// Records the inputs of a real controller and broker for the WASM replay test, and checks that the native binary can
+/// replay them. The broker is killed and restarted once.
 ///
-/// Returns the path of one file that holds all recordings, each prefixed by its length as a little-endian `u64`.
+/// Returns the path of a file with all recordings, each prefixed by its length as a little-endian `u64`.
 pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     let dir = crate::root().join("target/recorded");
     sh.remove_path(&dir)?;

@@ -8,10 +8,10 @@ use serde_json::json;
 use super::hashed_name;
 use crate::lab::Build;
 
-/// The maximum number of bytes that a browser may download for the first screen of a `Dist` build.
+/// The download budget in bytes for the first screen of a `Dist` build.
 ///
-/// Other builds are about 200 KB larger, but their limit (`QUICK`) is only 150 KB higher. Their check is thus stricter,
-/// so `cargo xtask test` fails before a release build would.
+/// Other builds are about 200 KB larger but get only 150 KB more (`QUICK`). As a result, `cargo xtask test` exceeds its
+/// budget before a release build does.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 

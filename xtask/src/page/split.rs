@@ -26,8 +26,8 @@ const IS_HERE: &str = "later_is_here";
 pub struct Parts {
     pub first: Vec<u8>,
     pub later: Vec<u8>,
-    /// The names of the functions that were moved to the later-loaded WASM file. If one is called before that file has
-    /// loaded, the JavaScript loader receives its index in this list.
+    /// The names of the functions in the second, later-loaded WASM file. When a function is called before that file has
+    /// loaded, the JavaScript loader identifies it by its index in this list.
     pub names: Vec<String>,
 }
 
@@ -95,8 +95,8 @@ impl<'a> Visitor<'a> for Calls {
     }
 }
 
-/// An item (function, table, memory or global) that the first WASM file must export, because the second, later-loaded
-/// file imports it. `place` is the item's index among those of its kind.
+/// A function, table, memory or global that the second WASM file imports from the first. `place` is its index among the
+/// items of the same `kind`.
 struct Wanted {
     name: String,
     kind: Kind,
@@ -110,11 +110,11 @@ enum Kind {
     Global,
 }
 
-/// Builds the second, later-loaded WASM file in place from `module`, a copy of the whole program. Returns the items
-/// that it must import from the first file.
+/// Turns `module`, a copy of the whole program, into the second WASM file. Returns the items that it imports from the
+/// first file.
 ///
-/// Only the functions whose indexes are in `moved` are kept. They are appended to the function table, whose original
-/// size is `slots`.
+/// Only the functions at the indexes in `moved` remain. They are placed in the function table after its original
+/// `slots` entries.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -171,11 +171,11 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Builds the first WASM file in place from `module`, a copy of the whole program.
+/// Turns `module`, a copy of the whole program, into the first WASM file, and exports the `wanted` items for the second
+/// file.
 ///
-/// Each function whose index is in `moved` becomes a stub. The stub loads the second file if necessary, then calls the
-/// real function through the function table, whose original size is `slots`. The items in `wanted` are exported for the
-/// second file to use.
+/// The functions at the indexes in `moved` become stubs. A stub loads the second file if necessary, then calls the real
+/// function through the function table. `slots` is that table's original size.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));

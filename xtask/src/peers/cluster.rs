@@ -110,9 +110,10 @@ impl Cluster {
         partitions.iter().map(lag).sum()
     }
 
-    /// Tests `kafka-consumer-groups` on `group`: it must show no lag, reject an offset reset while members are active,
-    /// and allow a reset and deletion once they have left. This stops and removes all `members`. Returns a message for
-    /// each failed check.
+    /// Tests Kafka's `kafka-consumer-groups` tool on `group`, and returns a message for each failed check.
+    ///
+    /// The tool must show no lag, and must reject an offset reset while the group is active. All `members` are then
+    /// stopped and removed, after which the reset and the group's deletion must succeed.
     pub fn tools(&self, group: &str, topic: &str, members: &mut Vec<Member>) -> Result<Vec<String>> {
         let Some(libs) = peer::jars()? else { return Ok(Vec::new()) };
         let tool = |args: &[&str]| -> Result<String> {

@@ -23,10 +23,8 @@ const RECORDS: usize = 1200;
 /// committed. It exceeds every session and rebalance timeout that the members request.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// One client library's results in the consumer group test. `read` is the number of records that its member consumed.
-///
-/// The other fields are rebalance times in seconds: after the member joined (`join`), was killed (`killed`) and left
-/// cleanly (`left`). Each is `None` if that rebalance failed.
+/// One client library's results in the consumer group test. `read` counts the records that its member consumed. `join`,
+/// `killed` and `left` are the seconds that the rebalance took after that event, or `None` if it failed.
 #[derive(Default)]
 struct Row {
     join: Option<f64>,

@@ -35,8 +35,8 @@ fn shell() -> Result<Shell> {
     Ok(Shell::new()?)
 }
 
-/// Runs `install` for the component `name`, unless it has already succeeded with the same contents of the files in
-/// `pins` (such as lock files). `takes` is the expected duration, which is printed first.
+/// Runs `install` for the component `name`, unless it succeeded before and the `pins` files (such as lock files) are
+/// unchanged. `takes` is the expected duration, shown to the user.
 fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Result<()>) -> Result<()> {
     let stamp = place().join(format!("{name}.installed"));
     let mut wanted = String::new();

@@ -203,11 +203,11 @@ impl Runner<'_> {
     }
 }
 
-/// Prints the client libraries' test results as Markdown tables. `ours` holds the results on Kafka Lab, and `theirs`
-/// those on Apache Kafka, if it was tested.
+/// Prints the client libraries' results on Kafka Lab (`ours`) and, if tested, Apache Kafka (`theirs`) as Markdown
+/// tables.
 ///
-/// Returns a message for each step whose result differs between the two. Without `theirs`, returns one for each step
-/// that failed. Known failures, listed in `known.txt`, are not reported.
+/// Returns a message for each step that differs between the two, or for each failed step if `theirs` is `None`.
+/// Failures listed in `known.txt` get no message.
 pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (t, table) in tables().iter().enumerate() {
@@ -259,8 +259,8 @@ pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<
     wrong
 }
 
-/// Prints the footnotes under a results table, which explain why steps failed or are unsupported. Each entry of `notes`
-/// is (library and step, cluster name, reason). Entries with the same reason share a line.
+/// Prints the footnotes that explain failed and unsupported steps under a results table, one line per distinct reason.
+/// Each note is (label naming the library and step, cluster name, reason).
 fn print_notes(notes: &[(String, &str, String)]) {
     let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for (place, cluster, why) in notes {

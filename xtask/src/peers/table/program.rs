@@ -78,9 +78,8 @@ impl Running {
         }
     }
 
-    /// Waits up to `limit` for the test program to print a JSON object, and returns it. Other output lines are skipped.
-    /// On a timeout or interrupt, or if the program closes its output, it kills the program and returns an error
-    /// message.
+    /// Returns the next JSON object that the test program prints, skipping other lines. If `limit` expires, the task is
+    /// interrupted or the output ends, kills the program and returns an error message.
     fn read_response(&mut self, limit: Duration) -> Result<Value, String> {
         let until = Instant::now() + limit;
         loop {

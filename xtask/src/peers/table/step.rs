@@ -68,9 +68,8 @@ pub struct Stage<'a> {
 }
 
 impl Stage<'_> {
-    /// Runs one test `step` with the client library. Returns the test program's last response, which says whether the
-    /// step succeeded, failed or is unsupported. Returns an error if the setup failed, or if the library reported
-    /// success but the result is incorrect.
+    /// Runs one test `step`, and returns the client library's last response: done, failed or unsupported. Returns an
+    /// error if the setup fails, or if the library reports success with an incorrect result.
     pub fn run(&mut self, step: &Step) -> Result<Response> {
         let topic = format!("{}-{}", self.prefix, step.name.replace([' ', '='], "-"));
         match step.what {
@@ -219,9 +218,9 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    /// Tests transactions in the client library (KIP-98, KIP-447). The library consumes `topic` in a group and copies
-    /// the records to another topic twice: first in a transaction that it aborts, then in one that it commits together
-    /// with the group's offsets. Only the second copy may be visible.
+    /// Tests the client library's transactions (KIP-98, KIP-447) by copying `topic` to another topic twice. The first
+    /// transaction aborts, and the second commits together with the group's offsets. Only the second copy may be
+    /// visible.
     fn copy(&mut self, topic: &str) -> Result<Response> {
         let (into, group) = (format!("{topic}-copied"), format!("{topic}-group"));
         for topic in [topic, &into] {
