@@ -25,9 +25,9 @@ use crate::{
 const JARS: [&str; 5] =
     ["kafka-clients", "kafka-metadata", "kafka-raft", "kafka-group-coordinator", "kafka-transaction-coordinator"];
 
-/// Checks that Kafka Lab's message definitions and configuration keys match Apache Kafka's. `args` may name the
-/// directory of Kafka's jars. Returns a description of what was skipped for lack of the jars or Java, or `None` if
-/// everything was checked.
+/// Checks that Kafka Lab's message definitions and configuration keys match Apache Kafka's. `args` may hold the
+/// directory of Kafka's jars. Returns `None` if everything was checked, or else names the checks skipped because the
+/// jars or Java are missing.
 pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
     let Some(jars) = find_jars(args.first().map(Path::new))? else {
         return Ok(Some("the schemas and configuration keys"));
@@ -57,9 +57,8 @@ pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
     Ok((!has_compared_keys).then_some("the configuration keys"))
 }
 
-/// Checks the checked-in tables of configuration keys and client defaults against the definitions in Kafka's `jars`,
-/// and fails if they differ. If `renew` is set, it overwrites the tables from those definitions instead. Returns `true`
-/// if it ran, or `false` if it was skipped because Java or a jar is missing.
+/// Checks the checked-in tables of configuration keys and client defaults against Kafka's `jars`, or regenerates them
+/// if `renew` is set. Fails on a mismatch. Returns `false` if the check was skipped because Java or a jar is missing.
 fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<bool> {
     let Some(folder) = jars.first().and_then(|jar| jar.parent()).filter(|_| which("java").is_some()) else {
         print_status("skipped: comparing configuration keys needs Java");
@@ -74,8 +73,8 @@ fn configuration_keys(jars: &[PathBuf], renew: bool) -> Result<bool> {
     generated_table(folder, program, table, renew).map(|()| true)
 }
 
-/// Checks that the checked-in file `table` has the same lines as the output of the Java `program`, run against the jars
-/// in `folder`. If `renew` is set, the file is first overwritten with that output.
+/// Runs the Java `program` against the jars in `folder`, and checks that the checked-in file `table` has the same lines
+/// as its output. If `renew` is set, overwrites the file with that output first.
 fn generated_table(folder: &Path, program: &str, table: &str, renew: bool) -> Result<()> {
     let (file, program) = (crate::root().join(table), crate::root().join(program));
     let classes = format!("{}/*", folder.display());
@@ -224,8 +223,7 @@ fn compare_fields(
 }
 
 /// Appends a message to `differences` if the field at `path` has different types in Kafka Lab (`ours`) and Apache Kafka
-/// (`kafka`). A struct type also matches if Kafka Lab's name ends with Kafka's, because Kafka Lab adds a prefix where
-/// struct names would clash.
+/// (`kafka`). Kafka Lab's struct names may have an extra prefix, which avoids name clashes.
 fn compare_types(path: &str, ours: &str, kafka: &str, differences: &mut Vec<String>) {
     let arrays = |name: &str| name.matches("[]").count();
     let (element, expected) = (ours.trim_start_matches("[]"), kafka.trim_start_matches("[]"));

@@ -16,8 +16,8 @@ use crate::{
 
 const SPRING_KAFKA_VERSION: &str = "4.2.0";
 
-/// The quiz questions whose Java code must fail to compile, as (snippet location, expected text in a compiler error).
-/// They are listed here, not marked in the snippets, because a mark there would give the answer away.
+/// The quiz snippets that must fail to compile, as (snippet location, text expected in the compiler error). Marking
+/// them in the snippets themselves would reveal the answers.
 const MUST_NOT_COMPILE: [(&str, &str); 3] = [
     ("java-clinic/quiz.toml: group-id", "String cannot be converted to ConsumerGroupMetadata"),
     ("java-clinic/quiz.toml: committed", "TopicPartition cannot be converted to Set<TopicPartition>"),
@@ -47,8 +47,8 @@ import org.springframework.kafka.core.*;
 import org.springframework.kafka.support.*;
 ";
 
-/// The Java source of the base classes that declare the variables and methods that lesson snippets use without defining
-/// them: `Step` for the `[code]` entries of `lesson.toml`, and `Question` for quiz questions.
+/// Java base classes that declare the variables and methods that lesson snippets assume. The `[code]` entries of
+/// `lesson.toml` extend `Step`, and quiz snippets extend `Question`.
 const SCOPES: &str = "
 abstract class Step {
     Properties props;

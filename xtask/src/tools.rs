@@ -9,8 +9,8 @@ pub const WASM: &str = "wasm32-unknown-unknown";
 pub const MACOS: &str = "aarch64-apple-darwin";
 /// The accessibility checker that the browser tests run in the page.
 pub const AXE: &str = "axe-core";
-/// The entry for Apache Kafka's jars in `Tools::unavailable`. It is added if Java or Maven is missing, because the jars
-/// then cannot be downloaded. The download itself happens on first use, in `peer::jars`.
+/// The name under which `Tools::unavailable` lists Apache Kafka's jars. They are unavailable if Java or Maven is
+/// missing; otherwise `peer::jars` downloads them on first use.
 pub const KAFKA_JARS: &str = "Kafka's jars";
 
 const AXE_VERSION: &str = "4.14.1";
@@ -33,7 +33,7 @@ const PROGRAMS: [(&str, &str); 13] = [
     ("unshare", "util-linux"),
 ];
 
-/// The result of installing the test tools.
+/// The outcome of installing the external tools that tests need. It lists those that are still unavailable.
 pub struct Tools {
     /// The tools that are missing and could not be installed, for lack of privileges, an installer or its registry.
     pub unavailable: Vec<&'static str>,

@@ -20,8 +20,8 @@ use crate::{
 /// of the fuzzer's reach.
 const SEEDS: u64 = 300;
 
-/// The reduced number of fuzzer seeds for the bugs in `BY_TEST`. The fuzzer is not expected to detect those bugs, so
-/// trying all `SEEDS` would waste time before their dedicated tests run.
+/// The number of fuzzer seeds for a bug that has a dedicated test in `BY_TEST`. It is small because the fuzzer is not
+/// expected to detect such a bug.
 const SEEDS_BESIDE_TEST: u64 = 10;
 
 /// Number of bugs tested in parallel.
@@ -165,8 +165,8 @@ struct Bug {
 type Caught = Option<Detector>;
 
 enum Detector {
-    /// The fuzzer detected the bug. `seed` is the first failing seed and its scenario, formatted as "SEED in SCENARIO".
-    /// `what` describes the invariant or assertion that failed.
+    /// The fuzzer detected the bug. `seed` names the first failing run as "SEED in SCENARIO", and `what` describes the
+    /// violated invariant or assertion.
     Fuzz {
         seed: String,
         what: String,
@@ -255,11 +255,10 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// Injects `bug` into `program`, the `kafka-lab` binary, and returns the check that detects it, or `None`. It runs the
-/// fuzzer on up to `seeds` seeds.
+/// Enables `bug` in the `kafka-lab` binary `program`, fuzzes with up to `seeds` seeds, and returns the check that
+/// detected it, if any.
 ///
-/// If `BY_TEST` lists a dedicated test for the bug, only `SEEDS_BESIDE_TEST` seeds are tried. That test then runs if
-/// the fuzzer found nothing.
+/// A bug listed in `BY_TEST` gets only `SEEDS_BESIDE_TEST` seeds. If those miss it, its dedicated test runs.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };
