@@ -29,7 +29,8 @@ pub struct LogConfig {
     pub min_cleanable_dirty_ratio: f64,
     /// Minimum age of a record before it can be compacted.
     pub min_compaction_lag_ms: u64,
-    /// Age at which a dirty record triggers cleaning, regardless of the dirty ratio.
+    /// `max.compaction.lag.ms`: the age at which an uncompacted record triggers compaction, even if
+    /// `min.cleanable.dirty.ratio` has not been reached.
     pub max_compaction_lag_ms: u64,
     /// Time for which a tombstone stays readable after the first cleaning pass that sees it.
     pub delete_retention_ms: u64,

@@ -77,9 +77,11 @@ impl EpochCache {
         Some(self.entries[at.checked_sub(1)?].0)
     }
 
-    /// Records that leader epoch `epoch` starts at offset `start`. First removes every entry with an equal or higher
-    /// epoch, or an equal or higher start offset. Does nothing if `epoch` is negative, or if it is already the latest
-    /// epoch and begins at or before `start`.
+    /// Records that leader epoch `epoch` starts at offset `start`. Existing entries are removed unless both their epoch
+    /// and their start offset are lower.
+    ///
+    /// Does nothing if `epoch` is negative. Also does nothing if `epoch` is already the latest epoch and starts at or
+    /// before `start`.
     pub(super) fn assign(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         if epoch < 0 || self.entries.last().is_some_and(|&(last, from)| last == epoch && start >= from) {
             return Ok(());
@@ -90,8 +92,9 @@ impl EpochCache {
         self.store(disk, entries)
     }
 
-    /// Records that a new leader's `epoch` starts at offset `start`, before the leader appends any records. Unlike
-    /// [`Self::assign`], it defers the file write if the disk is full, because the leader must still serve reads.
+    /// Records that a newly elected leader's `epoch` starts at offset `start`. Unlike [`Self::assign`], this succeeds
+    /// on a full disk, because the leader must still serve reads. The checkpoint file is then written before the next
+    /// append.
     pub(super) fn announce(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         self.change_or_defer(|epochs| epochs.assign(disk, epoch, start))
     }
@@ -102,11 +105,12 @@ impl EpochCache {
         if self.deferred { self.store(disk, self.entries.clone()) } else { Ok(()) }
     }
 
-    /// Runs `change`, which updates the epoch cache and writes its checkpoint file. If the write fails with a transient
-    /// error, such as a full disk, runs `change` again in memory only. The file is then written before the next append.
+    /// Runs `change`, an update of the epoch cache, and tolerates a transient disk error such as a full disk. After
+    /// such an error, the update is repeated in memory only. The checkpoint file is then written before the next
+    /// append.
     ///
-    /// `change` must affect only the epochs at the log end. The outdated file is then harmless after a crash, because
-    /// recovery drops epochs that begin at or after the log end offset.
+    /// `change` must affect only epochs at the log end. Recovery drops epochs that start at or after the log end
+    /// offset, so the outdated file is harmless after a crash.
     fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
         match change(self) {
             Err(error) if error.is_transient() => {
@@ -119,9 +123,10 @@ impl EpochCache {
         }
     }
 
-    /// Makes the cache agree with a batch that log recovery found at `offset`, written in leader epoch `epoch`. If the
-    /// cache has a different epoch there, removes the conflicting entries and records `epoch`. The log takes precedence
-    /// because, after a crash, the checkpoint file can be older or newer than it.
+    /// Corrects the epoch cache during log recovery, so that it maps `offset` to `epoch`, the leader epoch of the batch
+    /// found there. Conflicting entries are removed.
+    ///
+    /// The log takes precedence, because a crash can leave the checkpoint file older or newer than the log.
     pub(super) fn correct(&mut self, disk: &mut dyn Disk, epoch: i32, offset: i64) -> DiskResult<()> {
         if epoch < 0 || self.epoch_at(offset) == Some(epoch) {
             return Ok(());
@@ -152,7 +157,7 @@ impl EpochCache {
         Some((if at == 0 { epoch } else { self.entries[at - 1].0 }, end))
     }
 
-    /// Removes the epochs that start at or after `end`, after the log is truncated there.
+    /// Removes the leader epochs that start at or after offset `end`. Call this after truncating the log to `end`.
     pub(super) fn truncate_from_end(&mut self, disk: &mut dyn Disk, end: i64) -> DiskResult<()> {
         if self.entries.last().is_none_or(|&(_, start)| start < end) {
             return Ok(());

@@ -78,8 +78,8 @@ impl AppendError {
     }
 }
 
-/// Returns the error message for a batch that was rejected because of invalid records. It lists the index and error of
-/// the first few (`LogValidator.processRecordErrors`).
+/// Returns the error message for a batch with invalid records. The message gives the index and error of the first few
+/// such records (`LogValidator.processRecordErrors`).
 fn describe(bad: &BadRecords) -> String {
     let named = bad.records.iter().take(MAX_RECORDS_IN_MESSAGE);
     let named: Vec<String> = named.map(|(index, why)| format!("record {index}: {why}")).collect();
@@ -123,8 +123,8 @@ impl ReadError {
 /// The reason that a lookup by timestamp failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LookupError {
-    /// A batch cannot be decoded. A stored batch can fail here because, as in Kafka, validation on append skips parts
-    /// of compressed records that a timestamp lookup reads.
+    /// A stored batch cannot be decoded. Such a batch can pass validation on append, which skips parts of compressed
+    /// records, as in Kafka. A lookup by timestamp reads those parts.
     #[error("unreadable batch: {0}")]
     Unreadable(#[from] BatchError),
     #[error(transparent)]

@@ -35,8 +35,8 @@ pub(super) fn remove_as(disk: &mut dyn Disk, dir: &str, base_offset: i64, suffix
     of_segment(dir, base_offset).try_for_each(|path| disk.remove(&format!("{path}{suffix}")))
 }
 
-/// Renames the files of the segment at `base_offset`, replacing the name suffix `from` with `to`, such as `.cleaned`
-/// with `.swap`. The log file is renamed first, and a missing transaction index is not an error.
+/// Changes the suffix of a segment's file names from `from` to `to`, for example from `.cleaned` to `.swap`. The log
+/// file is renamed first. A missing transaction index is not an error.
 pub(super) fn rename(disk: &mut dyn Disk, dir: &str, base_offset: i64, from: &str, to: &str) -> DiskResult<()> {
     of_segment(dir, base_offset).try_for_each(|path| {
         match disk.rename(&format!("{path}{from}"), &format!("{path}{to}")) {

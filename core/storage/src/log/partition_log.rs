@@ -23,7 +23,8 @@ pub struct Log {
     pub(super) segments: Vec<Segment>,
     pub(super) log_start_offset: i64,
     pub(super) recovery_point: i64,
-    /// The offset before which the log is compacted, with at most one value per key.
+    /// The offset up to which the log has been compacted, or `None` if it never was. Each key has at most one value
+    /// before this offset.
     pub(super) cleaned_to: Option<i64>,
     pub(super) epochs: EpochCache,
     pub(super) producers: ProducerStates,
@@ -38,8 +39,8 @@ pub struct Log {
     pub(super) has_files: bool,
 }
 
-/// The files to sync so that all offsets before `up_to` survive a power loss. Call [`Log::flushed`] once they are all
-/// synced.
+/// A pending flush of a log. Once the caller has synced all `targets`, the records before offset `up_to` survive a
+/// power loss. The caller then passes this value to [`Log::flushed`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Flush {
     pub up_to: i64,
@@ -143,8 +144,8 @@ impl Log {
         unstable.map_or(high_watermark, |first| first.max(self.log_start_offset).min(high_watermark))
     }
 
-    /// Tells the log that the high watermark has reached `high_watermark`. Completed transactions whose markers are
-    /// below it no longer hold back the last stable offset.
+    /// Notifies the log of a new high watermark. A completed transaction stops holding back the last stable offset once
+    /// its marker is below the high watermark.
     pub fn replicated_to(&mut self, high_watermark: i64) {
         self.producers.transactions.replicated_to(high_watermark);
     }
@@ -160,9 +161,9 @@ impl Log {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
 
-    /// Records that the broker is about to verify a transactional write, by asking the coordinator whether this
-    /// partition is in the producer's transaction (KIP-890). The caller sends that request. Returns a token to pass to
-    /// [`Self::is_verified`] before appending.
+    /// Registers a pending transaction verification (KIP-890), and returns a token to pass to [`Self::is_verified`]
+    /// before appending. The caller must then ask the coordinator whether this partition is in the producer's
+    /// transaction.
     ///
     /// `base_sequence` is the batch's first sequence number. `epoch_bump` says whether the producer bumps its epoch for
     /// each transaction.
@@ -176,8 +177,10 @@ impl Log {
         self.producers.transactions.verify(producer_id, producer_epoch, base_sequence, epoch_bump)
     }
 
-    /// Whether a transactional batch may be appended: its transaction is already open in this partition, or `guard` is
-    /// still valid. `guard` is the token from `verify_transaction`, which becomes invalid once the transaction ends.
+    /// Whether this partition is known to be in the transaction of `batch`, so that the batch may be appended. That is
+    /// true if the transaction is already open here, or if `guard` is still valid.
+    ///
+    /// `guard` is the token that `verify_transaction` returned. It becomes invalid once the transaction ends.
     pub fn is_verified(&self, batch: &BatchHeader, guard: Option<u64>) -> bool {
         self.has_ongoing_transaction(batch.producer_id, batch.producer_epoch)
             || (guard.is_some()

@@ -76,9 +76,10 @@ impl Log {
         (is_due || cleanable.dirty_ratio() > self.config.min_cleanable_dirty_ratio).then_some(cleanable)
     }
 
-    /// Returns the base offset of the first segment that compaction must leave alone. That is the earliest of the
-    /// active segment, the segment with the last stable offset, and the first dirty segment younger than
-    /// `min.compaction.lag.ms`.
+    /// Returns the base offset of the first segment that must not be compacted.
+    ///
+    /// Three segments can set this limit, and the earliest applies. One is the active segment, and another contains the
+    /// last stable offset. The third is the first uncompacted segment younger than `min.compaction.lag.ms`.
     fn first_uncleanable(&self, disk: &dyn Disk, first_dirty_offset: i64, last_stable_offset: i64, now_ms: i64) -> i64 {
         let active = self.active().base_offset;
         let lag_ms = i64::try_from(self.config.min_compaction_lag_ms).unwrap_or(i64::MAX);

@@ -26,9 +26,9 @@ pub(super) struct SegmentCopy {
     at: usize,
     position: u64,
     into: Segment,
-    /// Maps each producer id to a pair: the last offset of the producer's last data batch, if it has one, and its
-    /// producer epoch. The values are from when this segment copy began. They identify each producer's last batch,
-    /// whose header compaction must retain.
+    /// Identifies each producer's last batch, whose header compaction must keep. Maps a producer id to (last offset of
+    /// its last data batch, producer epoch), as of the start of this segment copy. The offset is `None` if no data
+    /// batch is known for the producer.
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
@@ -48,11 +48,11 @@ impl SegmentCopy {
         })
     }
 
-    /// Reads the next batches of the segments being compacted. Returns each with two decisions: whether to drop all its
-    /// records, and whether to keep its header even if no record remains. Returns `None` once all segments are read.
+    /// Reads the next batches of the segments being compacted, and classifies each for the filter job. Returns `None`
+    /// once all segments are read.
     ///
-    /// `transactions` tracks the transactions open at the read position, and is updated. `cleaned_to` is the end offset
-    /// of the range being cleaned. `now_ms` is the current time, used to expire transaction markers.
+    /// Updates `transactions`, which tracks the transactions open at the read position. `cleaned_to` is the end offset
+    /// of the range being compacted. `now_ms` decides which transaction markers have expired.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
@@ -80,9 +80,11 @@ impl SegmentCopy {
         Ok(None)
     }
 
-    /// Processes `batch` if it is a transaction marker. Returns `Some(true)` if its transaction has no records left,
-    /// `Some(false)` if it has, and `None` for a data batch. An aborted transaction that still has records is added to
-    /// the new segment's transaction index.
+    /// If `batch` is a transaction marker, returns whether compaction has already removed all records of its
+    /// transaction. Returns `None` for a data batch.
+    ///
+    /// If the marker aborts a transaction that still has records, also adds that transaction to the new segment's
+    /// transaction index.
     fn check_control_batch(
         &mut self,
         disk: &mut dyn Disk,

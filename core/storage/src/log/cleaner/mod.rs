@@ -82,7 +82,7 @@ pub struct Cleaning {
     now_ms: i64,
     map: Arc<OffsetMap>,
     transactions: CleanedTransactions,
-    /// Segments whose keys are not in the offset map yet.
+    /// The dirty (not yet compacted) segments whose keys the cleaner has yet to add to its key-to-offset map.
     unread: VecDeque<Source>,
     /// The byte position of the next batch to read in the first segment of `unread`.
     position: u64,
@@ -176,8 +176,8 @@ impl Cleaning {
         }
     }
 
-    /// Adds the keys that a job `found` in the dirty batches to the key-to-offset map. If the map fills up, stops
-    /// reading further segments, and the remaining records stay dirty.
+    /// Adds the key hashes and offsets in `found` to the cleaner's key-to-offset map. If the map fills up, the scan for
+    /// keys ends. The remaining records are then left for a later compaction pass.
     fn add_keys(&mut self, found: &[Keys]) {
         let map = Arc::make_mut(&mut self.map);
         for batch in found {
@@ -236,9 +236,11 @@ impl Cleaning {
     }
 }
 
-/// Reads the next batches of segment `source` and returns a job that hashes their keys, or `None` at the end of the
-/// segment. Reading starts at the byte `position`, which is advanced. The job skips transaction markers, aborted
-/// batches, and records before `from`, the first dirty offset.
+/// Reads the next batches of the segment `source`, and returns a job that hashes their keys. Returns `None` at the end
+/// of the segment.
+///
+/// Reading starts at byte `position`, which this function advances. The job skips transaction markers, aborted batches,
+/// and records before offset `from`.
 fn read_keys(
     source: &Source,
     position: &mut u64,

@@ -24,8 +24,8 @@ pub(super) const CLEANED: &str = ".cleaned";
 /// File suffix of a complete cleaned segment that has not replaced the old segments yet.
 const SWAP: &str = ".swap";
 
-/// A segment that the log cleaner reads from, as it was when the cleaner selected it. The recorded file and size show
-/// whether it has changed since.
+/// A segment that the log cleaner reads from. It stores the segment's file and size at the time of selection, so that
+/// the cleaner can detect a later change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Source {
     pub base_offset: i64,
@@ -52,9 +52,11 @@ impl Log {
         self.between(from, to).iter().map(Source::of).collect()
     }
 
-    /// Returns the segments that start before offset `to`, split into groups of consecutive segments. Each group is
-    /// small enough to be compacted into one segment (`Cleaner.groupSegmentsBySize`). `first_uncleanable_offset` serves
-    /// as the last segment's end offset, when checking that a group's offsets fit in one index.
+    /// Splits the segments that start before offset `to` into groups of consecutive segments
+    /// (`Cleaner.groupSegmentsBySize`). Each returned group is small enough to be compacted into one segment.
+    ///
+    /// A group's offset range must also fit in one index. For that check, the last segment is taken to end at
+    /// `first_uncleanable_offset`.
     pub(super) fn groups(&self, to: i64, first_uncleanable_offset: i64) -> VecDeque<Vec<Source>> {
         let sources = self.sources(0, to);
         let mut groups: VecDeque<Vec<Source>> = VecDeque::new();

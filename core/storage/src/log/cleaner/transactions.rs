@@ -10,13 +10,13 @@ use crate::log::aborted::AbortedTxn;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct CleanedTransactions {
-    /// Aborted transactions that start after the scan position.
+    /// The aborted transactions that the log cleaner's scan has not reached yet, ordered by first offset.
     ahead: VecDeque<AbortedTxn>,
     /// The aborted transactions that are open at the cleaner's scan position. Maps each producer id to (the
     /// transaction, whether the scan has seen one of its batches).
     aborted: BTreeMap<i64, (AbortedTxn, bool)>,
-    /// The ids of the producers whose transaction is open at the cleaner's scan position, is not aborted, and still has
-    /// records. Their commit markers must be retained.
+    /// The ids of the producers whose next commit marker the cleaner must keep. An id is added when the scan finds a
+    /// batch of a transaction that was not aborted. It is removed at that transaction's commit marker.
     committed: BTreeSet<i64>,
 }
 
@@ -43,9 +43,10 @@ impl CleanedTransactions {
         self.aborted.contains_key(&header.producer_id)
     }
 
-    /// Processes a transaction marker during the cleaner's scan. The first value returned says whether the marker may
-    /// be discarded, because its transaction has no records left. The second is the entry for the cleaned segment's
-    /// transaction index, if the marker aborts a transaction that still has records.
+    /// Processes a transaction marker during the log cleaner's scan, and returns `(discardable, aborted)`.
+    ///
+    /// `discardable` is true if the marker's transaction has no records left. `aborted` is the entry to add to the
+    /// cleaned segment's transaction index. It is set only for an aborted transaction that still has records.
     pub fn handle_control_batch(&mut self, header: &BatchHeader, records: &Bytes) -> (bool, Option<AbortedTxn>) {
         self.advance_to(header.last_offset());
         if header.record_count == 0 {

@@ -15,9 +15,10 @@ use super::offset_map::{KeyHash, OffsetMap};
 /// superseded records.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Work {
-    /// Hashes the keys of the records at or after offset `from`, for the cleaner's key-to-offset map. `batches` holds
-    /// (last offset, batch) pairs. The batch is `None` if its keys must be ignored, as for a transaction marker or an
-    /// aborted batch.
+    /// A job that hashes record keys for the cleaner's key-to-offset map, skipping records before offset `from`.
+    ///
+    /// Each entry of `batches` is (last offset of the batch, batch). The batch is `None` if its keys must be ignored,
+    /// as for a transaction marker or aborted data.
     FindKeys { batches: Vec<(i64, Option<Batch>)>, from: i64 },
     /// Removes the records that compaction discards from a chunk of batches.
     FilterRecords(Filter),
@@ -71,8 +72,8 @@ fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, B
     batches.iter().map(found).collect()
 }
 
-/// A batch read by the log cleaner, with the decisions on what to keep that can be made without looking at its records
-/// (`RecordFilter.checkBatchRetention`).
+/// A batch read by the log cleaner, with flags that tell the filter job which parts to keep. The flags apply to the
+/// batch as a whole (`RecordFilter.checkBatchRetention`).
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClassifiedBatch {
     pub batch: Batch,
@@ -87,8 +88,8 @@ pub struct ClassifiedBatch {
     pub ends_nothing: bool,
 }
 
-/// The input of the compaction job that removes superseded records: the batches to filter, the latest offset of each
-/// key (`map`), and the times that decide when tombstones expire.
+/// The input of the compaction job that removes superseded records from `batches`. `map` gives the latest offset of
+/// each key. `now_ms` and `delete_retention_ms` decide when tombstones expire.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Filter {
     pub batches: Vec<ClassifiedBatch>,
@@ -119,8 +120,8 @@ impl Filter {
         Ok(Filtered { bytes: out.into(), ..filtered })
     }
 
-    /// Removes the records that compaction discards from one batch (`MemoryRecords.filterTo`). Returns (the encoded
-    /// batch, or `None` if it is dropped entirely; the number of records kept).
+    /// Compacts one batch by removing its obsolete records (`MemoryRecords.filterTo`). Returns the resulting encoded
+    /// batch and the number of records kept. The batch is `None` if not even its header is kept.
     fn filter_batch(&self, judged: &ClassifiedBatch) -> Result<(Option<Bytes>, u64), BatchError> {
         let ClassifiedBatch { batch, is_void, is_last, ends_nothing } = judged;
         let header = &batch.header;
