@@ -73,12 +73,11 @@ impl ProducerEntry {
         self.batches.back().map_or(NO_SEQUENCE, |batch| batch.last_sequence)
     }
 
-    /// Checks that the transaction marker in `header` and `records` may be appended for this producer
-    /// (`ProducerAppendInfo.appendEndTxnMarker`). Fails if the marker's producer epoch or coordinator epoch is stale.
+    /// Checks that a transaction marker may be appended for this producer (`ProducerAppendInfo.appendEndTxnMarker`).
+    /// Fails if the marker's producer epoch or coordinator epoch is stale.
     ///
-    /// `origin` gives the marker's transaction version. From version 2, the marker's producer epoch must be higher than
-    /// the current one. An equal epoch is accepted only if no transaction is open, as with a retried marker, or if it
-    /// is `i16::MAX`.
+    /// From transaction version 2, which `origin` specifies, the marker must also bump the producer epoch. There are
+    /// two exceptions: no transaction is open (as with a retried marker), or the epoch is already `i16::MAX`.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
@@ -110,8 +109,8 @@ pub struct ProducerStates {
     pub(super) transactions: Transactions,
 }
 
-/// Compares only the producer entries. Open transactions are derived from them, and the other transaction state is
-/// transient.
+/// Two values are equal if their per-producer entries are equal. The `transactions` field is ignored, because its
+/// contents are either derived from those entries or transient.
 impl PartialEq for ProducerStates {
     fn eq(&self, other: &Self) -> bool {
         self.entries == other.entries
@@ -184,12 +183,13 @@ impl ProducerStates {
         }
     }
 
-    /// Checks a client batch's sequence number against the producer's pending verification, the check with the
-    /// coordinator that this partition is in its transaction (`ProducerAppendInfo.checkSequence`). Succeeds if none is
-    /// pending. `last` is the producer's last sequence number in this partition, or `NO_SEQUENCE`.
+    /// Checks the sequence number of a client batch during a transaction verification
+    /// (`ProducerAppendInfo.checkSequence`). A verification asks the coordinator whether this partition is in the
+    /// producer's transaction. The check succeeds if none is pending.
     ///
-    /// Fails as out of order if a batch with a lower sequence arrived during the verification. If the producer bumps
-    /// its epoch per transaction and has no earlier sequence here, the batch must also start at sequence 0.
+    /// Fails as out of order if a batch with a lower sequence number arrived during the verification. A producer that
+    /// bumps its epoch per transaction must also start at sequence 0 if `last` is `NO_SEQUENCE`. `last` is the
+    /// producer's last sequence number in this partition.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {
@@ -288,8 +288,8 @@ impl ProducerStates {
         Self::decode(&disk.read(&snapshot_path(dir, offset)).ok()?)
     }
 
-    /// Returns the content of a `.snapshot` file for this producer state, in Kafka's `ProducerSnapshot` schema, version
-    /// 1. The layout is the version, a CRC-32C of the remaining bytes, and the array of producer entries.
+    /// Encodes this producer state as a `.snapshot` file, in version 1 of Kafka's `ProducerSnapshot` schema. The file
+    /// holds the version, a CRC-32C of the remaining bytes, and the array of producer entries.
     fn encode(&self) -> Vec<u8> {
         let mut body = (self.entries.len() as i32).to_be_bytes().to_vec();
         for (producer_id, entry) in &self.entries {

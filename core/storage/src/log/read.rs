@@ -42,12 +42,12 @@ pub enum Backlog {
 }
 
 impl Log {
-    /// Returns how much data a delayed fetch could read from `offset` up to the exclusive offset `end`, without reading
-    /// records (`DelayedFetch.tryComplete`). The result is a byte count, or `SpansSegments` if `end` lies in a later
-    /// segment than the fetch.
+    /// Returns how many bytes a delayed fetch could read in the offset range `offset..end`
+    /// (`DelayedFetch.tryComplete`). Returns `SpansSegments` instead if `end` lies in a later segment than the fetch.
+    /// No records are read.
     ///
-    /// `was_at_end` says whether the fetch was at the log end when it began to wait. Such a fetch still belongs to the
-    /// old segment if the log has since rolled at `offset`.
+    /// `was_at_end` says whether the fetch was at the log end when it began to wait. If the log has since rolled at
+    /// `offset`, such a fetch counts as being in the older segment.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));
@@ -181,9 +181,11 @@ impl Log {
         Ok(None)
     }
 
-    /// Returns the first record with the largest timestamp (`MAX_TIMESTAMP`, KIP-734), or `None` if the log is empty.
-    /// As in Kafka, the lookup uses each segment's maximum, so it can return a record before the log start offset until
-    /// that segment is deleted (`UnifiedLog.fetchOffsetByTimestamp`).
+    /// Returns the first record with the log's largest timestamp, or `None` if the log is empty (`MAX_TIMESTAMP`,
+    /// KIP-734).
+    ///
+    /// The lookup covers whole segments, as in Kafka's `UnifiedLog.fetchOffsetByTimestamp`. It can therefore return a
+    /// record before the log start offset, until that record's segment is deleted.
     pub fn offset_of_max_timestamp(&self, disk: &dyn Disk) -> Result<Option<TimestampOffset>, LookupError> {
         let Some(newest) = self.segments.iter().map(|segment| segment.max_timestamp).max() else { return Ok(None) };
         let segment = self
@@ -238,9 +240,11 @@ impl Log {
 /// after the matching one.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DecodeMode {
-    /// Decodes every record of the batch, even after a match is found, like Kafka's `DefaultRecordBatch.iterator`.
+    /// A lookup by timestamp decodes the whole batch, even after it has found its record. Kafka's
+    /// `DefaultRecordBatch.iterator` does the same.
     All,
-    /// Decodes the batch only up to the first matching record, like Kafka's `DefaultRecordBatch.streamingIterator`.
+    /// A lookup by timestamp stops decoding the batch as soon as it has found its record. Kafka's
+    /// `DefaultRecordBatch.streamingIterator` does the same.
     UpToIt,
 }
 

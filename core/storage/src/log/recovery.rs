@@ -105,8 +105,8 @@ impl Log {
     /// Opens the log's segments in order, and returns a summary of the recovery. `bases` lists each segment as (base
     /// offset, whether its index files exist).
     ///
-    /// A segment is read and validated in full, unless its indexes are valid and the checkpoints in `from` show that it
-    /// is durable. The log is truncated at the first invalid batch, and later segments are deleted.
+    /// A segment with valid indexes is trusted if the checkpointed state `from` shows it to be durable. Every other
+    /// segment is validated in full. At the first invalid batch, the log is truncated and later segments are deleted.
     fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
         // Set once a segment is truncated, because later segments no longer continue it.
@@ -160,11 +160,11 @@ impl Log {
     }
 }
 
-/// Loads `segment` from its indexes, without validating every batch. Returns `true` on success, or `false` if the
-/// segment is inconsistent and needs full recovery. Use it only for a segment that is known to be durable.
+/// Loads a segment that is known to be durable, trusting its indexes instead of validating every batch. Returns `false`
+/// if the segment is inconsistent and needs full recovery.
 ///
-/// `active` says whether this is the log's last segment. `end` is the next segment's base offset, if there is one.
-/// `clean` says whether the last shutdown was clean.
+/// `active` is true for the log's last segment. `end` is the next segment's base offset, if any. `clean` is true after
+/// a clean shutdown.
 fn load(segment: &mut Segment, disk: &mut dyn Disk, active: bool, end: Option<i64>, clean: bool) -> DiskResult<bool> {
     let last_fits = segment.offsets.last().is_none_or(|last| u64::from(last.position) < segment.size);
     let times_there = segment.size == 0 || active || segment.times.last().is_some() || clean;

@@ -20,9 +20,8 @@ pub struct Rejection {
     pub message: String,
     /// The index in the batch and the error message of each invalid record.
     pub records: Vec<(i32, String)>,
-    /// Whether the Produce response includes the log start offset along with this error. As in Kafka, it does only for
-    /// errors raised by the log append, with exceptions such as a corrupt or oversized batch
-    /// (`ReplicaManager.appendRecordsToLeader`).
+    /// Whether the Produce response includes the log start offset with this error. Kafka includes it for most errors
+    /// that the log append raises, but not for a corrupt or oversized batch (`ReplicaManager.appendRecordsToLeader`).
     #[serde(default)]
     pub by_log: bool,
     /// Whether the whole Produce request failed rather than just this partition. If so, the response includes an error
@@ -42,9 +41,9 @@ impl Rejection {
         Self::new(ErrorCode::UnknownServerError, message)
     }
 
-    /// Returns this rejection marked as raised by the log append, which makes the Produce response include the log
-    /// start offset. The mark is not set for error codes that Kafka returns without that offset, such as
-    /// `CORRUPT_MESSAGE` and `MESSAGE_TOO_LARGE`.
+    /// Marks this rejection as an error from the log append, so that the Produce response includes the log start
+    /// offset. Errors that Kafka returns without that offset, such as `CORRUPT_MESSAGE` and `MESSAGE_TOO_LARGE`, stay
+    /// unmarked.
     #[must_use]
     pub fn by_log(self) -> Self {
         let without = [

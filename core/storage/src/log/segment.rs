@@ -40,8 +40,8 @@ pub(super) struct Segment {
     bytes_since_index: u64,
     /// Whether the file was preallocated, and so may extend past the last batch.
     is_preallocated: bool,
-    /// Whether the log directory has been synced since this segment was created or truncated. If not, a power loss may
-    /// undo the creation of its file, or bring back later segments that the truncation deleted.
+    /// Whether the log directory has been synced since this segment was created or truncated. Until then, a power loss
+    /// can remove the new segment file, or restore segments that the truncation deleted.
     pub(super) name_synced: bool,
     /// Whether the final contents of this segment's offset and time indexes are durable, so that later flushes can skip
     /// them.
@@ -201,8 +201,10 @@ impl Segment {
         Ok(())
     }
 
-    /// Updates the segment's state for the batch at `position`. If `index_interval` is given, also adds an index entry
-    /// once more than that many bytes have been written since the last one, as `LogSegment.append` does.
+    /// Updates the segment's end offset and timestamps for the batch stored at byte `position`.
+    ///
+    /// `index_interval` is `index.interval.bytes`, or `None` to leave the indexes unchanged. As in `LogSegment.append`,
+    /// the batch is indexed if more than that many bytes were written since the last index entry.
     fn track_batch(&mut self, disk: &mut dyn Disk, header: &BatchHeader, position: u64, index_interval: Option<u32>) {
         let entry = OffsetEntry { last_offset: self.relative(header.last_offset()), position: position as u32 };
         self.first_timestamp.get_or_insert(header.max_timestamp);
@@ -240,9 +242,10 @@ impl Segment {
         self.aborted.write(disk)
     }
 
-    /// Restores the segment's in-memory state, such as its end offset and largest timestamp, from its files. Trusts the
-    /// indexes, and scans only the batch headers from the last offset index entry on. Fails if one of those headers is
-    /// invalid or out of order; checksums are not verified.
+    /// Restores the segment's in-memory state, such as its end offset and largest timestamp, from its files.
+    ///
+    /// The indexes are trusted, so the scan of batch headers starts at the last indexed batch. Fails if a scanned
+    /// header is invalid or out of order. Checksums are not verified.
     pub(super) fn load(&mut self, disk: &mut dyn Disk) -> Result<(), ScanError> {
         if let Some(last) = self.times.last() {
             self.max_timestamp = last.timestamp;
@@ -334,20 +337,19 @@ impl Segment {
         Ok(None)
     }
 
-    /// Returns an upper bound for the offsets stored before byte `position` of the segment file
-    /// (`OffsetIndex.fetchUpperBoundOffset`). The bound is the offset of the first index entry at or after that
-    /// position, or `None` if there is no such entry.
+    /// Returns the offset of the first offset index entry at or after byte `position`, or `None` if there is no such
+    /// entry. All records stored before `position` have lower offsets (`OffsetIndex.fetchUpperBoundOffset`).
     pub(super) fn offset_at(&self, disk: &dyn Disk, position: u64) -> DiskResult<Option<i64>> {
         let before = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         let entry = (before < self.offsets.len()).then(|| self.offsets.get(disk, before)).transpose()?;
         Ok(entry.map(|entry| self.base_offset + i64::from(entry.last_offset)))
     }
 
-    /// Finds where the last complete batch ends within the byte range `from..limit` of the segment file. A batch must
-    /// start at `from`.
+    /// Finds the end of the last batch that fits entirely in the byte range `from..limit` of the segment file. `from`
+    /// must be the start of a batch.
     ///
-    /// Returns that byte position, and the offset from which the next read should continue. If not even one batch fits,
-    /// the position is `from` and the offset is meaningless.
+    /// Returns (byte position of that end, next offset to read). If no batch fits, the position is `from` and the
+    /// offset is meaningless.
     pub(super) fn boundary_before(&self, disk: &dyn Disk, from: u64, limit: u64) -> DiskResult<(u64, i64)> {
         if limit >= self.size {
             return Ok((self.size, self.next_offset));

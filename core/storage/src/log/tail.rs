@@ -45,9 +45,10 @@ impl Tail {
         (at > 0 || position == 0).then_some(position.into())
     }
 
-    /// Looks up the cached batch that contains byte position `limit`, which must be before the end of the segment.
-    /// Returns the byte position at which that batch starts, and the last offset of the preceding batch, relative to
-    /// the segment's base offset. Returns `None` unless both batches are cached.
+    /// Finds the last batch boundary at or before byte `limit`, which must be inside the segment. Returns (byte
+    /// position of the boundary, last offset before the boundary). The offset is relative to the segment's base offset.
+    ///
+    /// Returns `None` unless the batches on both sides of the boundary are cached.
     pub(super) fn boundary_before(&self, limit: u64) -> Option<(u64, u32)> {
         let at = self.count(|entry| u64::from(entry.position) <= limit);
         // `at - 1` is the batch that begins at the boundary; the one before it ends there.
@@ -56,9 +57,10 @@ impl Tail {
         Some((u64::from(boundary.position), before.last_offset))
     }
 
-    /// Looks up the cached batch that begins at byte position `start`, or returns `None` if there is none. The first
-    /// value returned is the byte position after the batch, or `None` if it is the segment's last batch. The second is
-    /// its last offset, relative to the segment's base offset.
+    /// Returns (end position in bytes, last offset) of the batch that begins at byte `start`, or `None` if no such
+    /// batch is cached.
+    ///
+    /// The end position is `None` for the segment's last batch. The offset is relative to the segment's base offset.
     pub(super) fn end_of_batch(&self, start: u64) -> Option<(Option<u64>, u32)> {
         let at = self.count(|entry| u64::from(entry.position) < start);
         let batch = self.get(at).filter(|entry| u64::from(entry.position) == start)?;

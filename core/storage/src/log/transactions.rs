@@ -26,8 +26,8 @@ pub(super) struct Verification {
     /// Whether the producer bumps its epoch for each transaction (transaction version 2). If so, each of its
     /// transactions starts at sequence number 0.
     pub epoch_bump: bool,
-    /// Whether this verification is marked for expiry. Each periodic expiry check removes the marked verifications and
-    /// marks the rest; a new request from the producer clears the mark.
+    /// Whether the next periodic expiry check will remove this transaction verification. Each check sets the flag, and
+    /// each new request from the producer clears it.
     is_old: bool,
 }
 
@@ -101,12 +101,12 @@ impl Transactions {
         self.verifications.get(&producer_id)
     }
 
-    /// Removes the producer's pending verification (the check that this partition is in its transaction) after one of
-    /// its batches was appended (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch if the
-    /// batch is a transaction marker, and `None` otherwise.
+    /// Removes a producer's pending transaction verification after one of its batches was appended
+    /// (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch if the batch is a transaction
+    /// marker, and `None` otherwise.
     ///
-    /// The verification is kept if the producer bumps its epoch per transaction and the verification's epoch equals
-    /// `marker_epoch`. It then belongs to the transaction after the one that the marker ends.
+    /// There is one exception, for a producer that bumps its epoch per transaction. A verification whose epoch equals
+    /// `marker_epoch` belongs to the next transaction, so it is kept.
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {
@@ -119,9 +119,9 @@ impl Transactions {
 mod tests {
     use super::*;
 
-    /// Tests that an append clears a pending transaction verification, unless it is the previous transaction's marker.
-    /// This matches the bytecode of Kafka 4.3.1. A producer whose verification was cleared receives
-    /// `INVALID_TXN_STATE`.
+    /// Tests that an append clears a pending transaction verification, unless the appended batch is the previous
+    /// transaction's marker. The rule comes from the bytecode of Kafka 4.3.1. A producer whose verification was cleared
+    /// receives `INVALID_TXN_STATE`.
     #[test]
     fn only_the_marker_of_the_transaction_before_leaves_a_guard_alone() {
         for (epoch_bump, marker_epoch, stays) in

@@ -51,10 +51,11 @@ impl Log {
         if bug!(TruncatedBatchesRemembered) { Ok(()) } else { self.rebuild_producers(disk, end) }
     }
 
-    /// Removes the leader epochs that start at or after the log end offset, and so have no records. A power loss can
-    /// leave such epochs behind.
+    /// Removes the leader epochs that start at or after the log end offset. A power loss can leave such epochs behind
+    /// without their records.
     ///
-    /// Do not call it on a log that uses `assign_epoch`: there, a new leader's epoch validly has no records yet.
+    /// Do not call this on a log that uses `assign_epoch`, which deliberately records a new leader's epoch before its
+    /// first record.
     pub fn forget_epochs_without_records(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         self.epochs.truncate_from_end(disk, self.log_end_offset())
     }
@@ -81,9 +82,10 @@ impl Log {
         Ok(())
     }
 
-    /// Rebuilds the producer state by loading the latest valid snapshot at or before offset `trusted`, and replaying
-    /// the later batches. Without such a snapshot, replays from the log start offset. Also deletes the snapshots after
-    /// `trusted`, and rebuilds the transaction indexes for the replayed range.
+    /// Rebuilds the producer state from the latest valid snapshot at or before offset `trusted`, by replaying the
+    /// batches after that snapshot. Without a usable snapshot, replays from the log start offset.
+    ///
+    /// Also deletes the snapshots after `trusted`, and rebuilds the transaction indexes for the replayed range.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.log_start_offset;
