@@ -82,12 +82,11 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Finds the point at which the quiz question's correct answer reaches its final value, by running the question's
-    /// script on a copy of the simulation.
+    /// Runs the quiz question's script on a copy of the simulation, to find when the correct answer stops changing.
     ///
-    /// Returns `(count, events)`: `events` are all events of that run, and the answer is final after the first `count`
-    /// of them. Returns `None` if the script fails, if the answer never changes, or if a script action rather than an
-    /// event decides it.
+    /// Returns `(count, events)`, where `events` holds all events of the run. The answer is final after the first
+    /// `count` events. Returns `None` if the script fails, the answer never changes, or a script action decides the
+    /// answer directly.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();
@@ -126,9 +125,10 @@ impl Fork<'_> {
         Some((world, evidence))
     }
 
-    /// Returns the current values of the expressions that decide the question's correct answer, evaluated on the
-    /// observations in `evidence`. The value of the question's `answer` expression comes first. Then follows each
-    /// option's `holds` condition, which says whether that option is correct. A failed evaluation yields `Value::None`.
+    /// Evaluates the quiz question's correct answer on the observations in `evidence`.
+    ///
+    /// Returns the value of the question's `answer` expression, followed by each option's `holds` condition (whether
+    /// that option is correct). An expression that fails yields `Value::None`.
     fn answer(&self, evidence: &Evidence) -> Vec<Value> {
         let scope = self.variables.scope(evidence);
         let holds = self.template.options.iter().filter_map(|option| option.holds.as_ref());
@@ -136,11 +136,12 @@ impl Fork<'_> {
     }
 }
 
-/// Picks the options for the question "Which event decided the outcome?". Returns the deciding event, and nearby events
-/// of other kinds as wrong options. Returns `None` if there is no deciding event or fewer than two wrong options.
+/// Picks the options for the follow-up question "Which event decided the outcome?". Returns (deciding event, wrong
+/// options), where the wrong options are nearby events of other kinds. Returns `None` if no event was decisive or there
+/// are fewer than two wrong options.
 ///
-/// The original quiz question's answer became final after the first `at` of the `events`. `words` is that question's
-/// text: an event on a partition that it names is preferred as the deciding one.
+/// `at` is the number of `events` after which the original question's answer was final. `words` is the text of that
+/// question. Events on a partition named in the text are preferred as the deciding event.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
     // Offer cluster state changes, not the messages or metadata records that caused them.
     let is_told = |event: &Event| {

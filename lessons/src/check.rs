@@ -52,9 +52,11 @@ pub struct Report {
 pub struct Effort {
     /// The number of seeds to run, starting at 1.
     pub seeds: u64,
-    /// The number of random simulation states sampled from each script's run, at which the lesson's questions are
-    /// tested. Questions are also tested at the start, at the end and, unless this is 0, after each completed lesson
-    /// step.
+    /// The number of simulation states to sample at random from each script run. The lesson's quiz questions are tested
+    /// in the sampled states.
+    ///
+    /// Questions are always tested at the lesson's start or end. Unless this value is 0, the state after each completed
+    /// step is collected too.
     pub moments: usize,
 }
 
@@ -113,25 +115,23 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     report
 }
 
-/// The minimum number of seeds that the lesson checker tries in order to reproduce a question's pinned case. A pinned
-/// case is a cluster state for which Apache Kafka's own answer is recorded, to compare with the simulator's. The value
-/// equals the number of seeds that `lesson check` runs.
+/// The minimum number of seeds on which the lesson checker looks for a question's pinned case: the cluster state for
+/// which Apache Kafka's answer was recorded. The value matches the default of `lesson check --seeds`.
 const PINNED_SEEDS: u64 = 20;
 
 /// The state of validating one lesson: the problems and statistics found on one seed, or merged over all seeds.
 struct Check<'a> {
     lesson: &'a Lesson,
     moments: usize,
-    /// The problems found in the lesson, keyed by lesson section and by problem text without its digits. A problem that
-    /// recurs with different numbers is therefore reported only once.
+    /// The problems found in the lesson. Each key is (lesson section, problem text with its digits removed). Removing
+    /// the digits merges problems that differ only in their numbers.
     found: BTreeMap<(String, String), Diagnostic>,
-    /// For each quiz question, by index, how many times the simulator's answer was compared with the recorded answer of
-    /// Apache Kafka. That is possible only in the cluster state for which the answer was recorded, called the pinned
-    /// case.
+    /// For each quiz question, by index, the number of times that its pinned case occurred. The pinned case is the
+    /// cluster state in which the simulator's answer can be compared with Apache Kafka's recorded answer.
     pinned: Vec<u64>,
     asked: usize,
-    /// The names of the quiz questions whose follow-up differed from the question in text, options or answer on at
-    /// least one seed. A follow-up is the same question, asked again in a practice interview with one setting changed.
+    /// The names of the quiz questions that have a useful follow-up. A follow-up repeats the question with one setting
+    /// changed. It is useful if that changed the text, options or answer on at least one seed.
     anew: BTreeSet<String>,
     unsaid: UnshownSentences,
 }

@@ -38,8 +38,8 @@ struct Course {
     paths: Vec<PathLessons>,
 }
 
-/// The name and lessons of a learning path, parsed from a `[[path]]` table in `course.toml`. Used only to check that
-/// each of these lessons belongs to a module, when a course is read from disk.
+/// A learning path as parsed from a `[[path]]` table in `course.toml`. It is used only to validate a course that is
+/// read from disk: every lesson on the path must belong to a module.
 #[derive(Deserialize)]
 struct PathLessons {
     name: String,

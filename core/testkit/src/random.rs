@@ -76,9 +76,10 @@ impl Generator<'_> {
         self.value(field.kind, flexible, field.nullable.contains(version), null, default, out);
     }
 
-    /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding. `nullable` says
-    /// whether the field allows null, and `null` writes null instead of a value. `not` is a value to avoid, as text;
-    /// callers pass the field's default to get a non-default value.
+    /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding.
+    ///
+    /// `nullable` says whether the field allows null. If `null` is true, a null is written instead of a value. To get a
+    /// non-default value, pass the field's default as text in `not`.
     fn value(&mut self, kind: &Kind, flexible: bool, nullable: bool, null: bool, not: Option<&str>, out: &mut Vec<u8>) {
         let different = not.is_some();
         match kind {

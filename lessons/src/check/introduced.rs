@@ -72,11 +72,11 @@ impl Reading {
         said.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
-    /// Records the glossary terms that `text` uses before they are introduced. `key` names the lesson section that
-    /// contains the text.
+    /// Finds the glossary terms in `text` that no lesson has introduced yet, and adds them to `self.early`. `key` names
+    /// the lesson section that contains the text.
     ///
-    /// If `introduces` is true, a term in bold counts as introduced from here on. Callers set it only for lesson steps,
-    /// because the learner may skip other text.
+    /// If `introduces` is true, writing a term in bold introduces it. Callers set this only for lesson steps, because
+    /// the learner may skip other text.
     fn text(&mut self, key: &str, text: &str, introduces: bool) {
         // Variable names are not terms.
         for piece in inline(&Variables::default().fill(text)) {

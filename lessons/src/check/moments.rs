@@ -46,9 +46,10 @@ impl<'a> Moments<'a> {
         self.seen = 0;
     }
 
-    /// Saves a snapshot of `world` and its observations `evidence` if a lesson step has just completed. Any other state
-    /// is saved only by chance, as part of a uniform random sample of the script run (reservoir sampling). Saves
-    /// nothing if the sample size is 0.
+    /// Considers the current simulation state for a snapshot. The state is always saved if a lesson step has just
+    /// completed. Other states compete for a place in a uniform random sample (reservoir sampling).
+    ///
+    /// Saves nothing if the sample size is 0.
     pub fn observe(&mut self, world: &World, evidence: &Evidence) {
         if self.most == 0 {
             return;

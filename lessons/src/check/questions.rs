@@ -19,9 +19,9 @@ use crate::{
 impl Check<'_> {
     /// Checks that each quiz question of the lesson can be generated and graded on this `seed`.
     ///
-    /// A question is checked in the simulation state that a practice interview uses for it. That is the lesson's
-    /// initial state `begin` or, for a question marked `at_end`, the state `end` after a correct solution. It is also
-    /// checked in a random sample of the snapshots in `moments`.
+    /// Most questions are checked in `begin`, the lesson's initial state. Questions marked `at_end` are checked in
+    /// `end`, the state after a correct solution. Each question is also checked in a random sample of the snapshots in
+    /// `moments`.
     pub(super) fn questions(&mut self, begin: &Moment, end: Option<&Moment>, moments: &[Moment], seed: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             let Some(home) = (if template.at_end { end } else { Some(begin) }) else { continue };
@@ -32,11 +32,11 @@ impl Check<'_> {
         }
     }
 
-    /// Checks that each follow-up question of the lesson can be generated and graded on this `seed`. A follow-up is a
-    /// quiz question that a practice interview asks again with one cluster setting changed.
+    /// Checks that the lesson's follow-up questions can be generated and graded on this `seed`. A follow-up repeats a
+    /// quiz question with one cluster setting changed.
     ///
-    /// Also records which follow-ups differ from the original question. `first` is the lesson's initial state with
-    /// unchanged settings, from which the original is generated.
+    /// Also records which follow-ups differ from their original question. The originals are generated in `first`, the
+    /// lesson's initial state.
     pub(super) fn follow_ups(&mut self, first: &Moment, seed: u64) {
         let lesson = self.lesson;
         let mut options: Vec<&String> = lesson.quizzes.iter().filter_map(|template| template.follow.as_ref()).collect();
@@ -95,10 +95,10 @@ impl Check<'_> {
         }
     }
 
-    /// Tries one more `seed` for the questions whose simulated answer has not been compared with Apache Kafka's
-    /// recorded answer yet. The comparison needs a particular cluster state (the pinned case), which only some seeds
-    /// produce. Each such question is checked in the initial state of `scenario`; questions about the lesson's end
-    /// state are skipped.
+    /// Runs `scenario` with one more `seed`, to look for pinned cases that have not occurred yet. A question's pinned
+    /// case is the cluster state for which Apache Kafka's answer was recorded. Only some seeds produce that state.
+    ///
+    /// Only the lesson's initial state is searched, so questions about its end state are skipped.
     pub(super) fn search_pinned_cases(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
         let mut world = World::new(scenario, seed);
@@ -115,8 +115,10 @@ impl Check<'_> {
         }
     }
 
-    /// Checks the lesson's question number `i` in `home`, the state in which an interview asks it, and reports a
-    /// problem if it cannot be asked there. `cluster` describes the seed and settings for error messages.
+    /// Checks the quiz question `template` in the simulation snapshot `home`, where a practice interview would ask it.
+    /// Reports a problem if the question cannot be asked there.
+    ///
+    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages.
     fn check_available_in_interview(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
             let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
@@ -125,11 +127,12 @@ impl Check<'_> {
         }
     }
 
-    /// Generates the quiz question `template` in the simulation snapshot `moment`, and checks its grading and, where
-    /// one applies, Apache Kafka's recorded answer. Problems are added to the report rather than returned. Returns
-    /// `Err`, with the reason, only if the question cannot be asked in this snapshot.
+    /// Generates the quiz question `template` in the simulation snapshot `moment`, and checks its grading. Also
+    /// compares its answer with Apache Kafka's, if one was recorded for this state.
     ///
-    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages.
+    /// Problems are added to the report. `Err` only means that the question's precondition does not hold in this
+    /// snapshot. `i` is the question's index in the lesson. `cluster` describes the seed and settings for error
+    /// messages.
     fn question(
         &mut self,
         i: usize,
@@ -213,8 +216,8 @@ impl Check<'_> {
         self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
-    /// Whether every question that has a recorded answer from Apache Kafka has been compared with it at least once. The
-    /// comparison is possible only in the cluster state for which the answer was recorded, called the pinned case.
+    /// Whether the pinned case of every simulated question has occurred at least once. A pinned case is the cluster
+    /// state in which the simulator's answer can be compared with Apache Kafka's recorded answer.
     pub(super) fn all_pinned_cases_occurred(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))

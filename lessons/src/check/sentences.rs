@@ -21,9 +21,9 @@ impl UnshownSentences {
         Self(texts.collect())
     }
 
-    /// Removes from this list each sentence whose placeholders all have values now, so that it would be displayed.
-    /// `facts` holds the values that were fixed at the start of the lesson. The lesson's `[live]` variables are
-    /// computed from the observations in `evidence`.
+    /// Removes each sentence that can now be displayed, because all its placeholders have values. The values come from
+    /// `facts`, which were fixed at the lesson's start, and from the lesson's `[live]` expressions evaluated on
+    /// `evidence`.
     pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();
@@ -32,8 +32,8 @@ impl UnshownSentences {
         }
     }
 
-    /// Keeps only the sentences that are also in `other`, the result for another seed. A sentence therefore remains
-    /// only if it could be shown on neither seed.
+    /// Merges in `other`, the undisplayed sentences from another seed. A sentence remains in this list only if neither
+    /// seed displayed it.
     pub fn intersect(&mut self, other: &Self) {
         self.0.retain(|sentence| other.0.contains(sentence));
     }

@@ -44,8 +44,7 @@ impl RecordRules {
         }
     }
 
-    /// Whether validating the batch requires compression or decompression, and so costs more than one pass over its
-    /// bytes.
+    /// Whether validating `batch` is expensive, because its records must be decompressed or compressed.
     pub fn is_long_work(&self, batch: &[u8]) -> bool {
         let packed = BatchHeader::decode(batch).is_ok_and(|header| header.is_compressed());
         packed || self.compression.is_some_and(|compression| compression.codec != Codec::None)
@@ -80,10 +79,11 @@ impl ValidBatch {
         Ok(Self { header: batch.header, records: batch.records_bytes(), origin })
     }
 
-    /// Applies the topic's `message.timestamp.type` to a batch that this broker created, such as a transaction marker.
-    /// With `LogAppendTime`, returns the batch stamped with the broker's current time. Otherwise, and for client
-    /// batches, returns it unchanged. Kafka does this in `LogValidator`, but here the broker's own batches skip
-    /// [`validate`].
+    /// Stamps a batch that this broker created with the current time, if the topic uses `LogAppendTime`. Returns any
+    /// other batch unchanged.
+    ///
+    /// Kafka does this in `LogValidator`. Here it is a separate step, because the broker's own batches, such as
+    /// transaction markers, skip [`validate`].
     pub fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
         if rules.log_append_time && self.origin != Origin::Client {
             self.header.set_max_timestamp(true, rules.now_ms, &self.records);
