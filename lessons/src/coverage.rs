@@ -20,8 +20,10 @@ pub struct InterviewQuestion {
 }
 
 impl InterviewQuestion {
-    /// Returns the first quiz question in the course that covers this interview question, as `LESSON/NAME`, or `None`
-    /// if there is none. Incident lessons (troubleshooting exercises) are skipped. No lesson files need to be loaded.
+    /// Returns the course's first quiz question that tests the whole subject of this interview question, or `None` if
+    /// there is none. The result has the form `LESSON/QUESTION`.
+    ///
+    /// Troubleshooting lessons (incidents) are skipped. No lesson files need to be loaded.
     pub fn first_covered_by(&self) -> Option<&'static str> {
         crate::library::COVERED.iter().find(|(id, _)| *id == self.id).map(|(_, question)| *question)
     }
@@ -91,8 +93,8 @@ impl Counts {
 pub struct Coverage {
     #[serde(flatten)]
     pub asked: InterviewQuestion,
-    /// The quiz questions that test the whole subject of this interview question, each as the lesson's name and the
-    /// question's name: `LESSON/NAME`. They do not affect `status`, which depends only on the key points.
+    /// The quiz questions that test the whole subject of this interview question, each written as `LESSON/QUESTION`.
+    /// This list does not affect `status`, which depends only on the answer's key points.
     pub covered_by: Vec<String>,
     pub touched_by: Vec<String>,
     pub status: Status,

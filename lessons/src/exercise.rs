@@ -197,8 +197,10 @@ impl Step {
     }
 }
 
-/// Whether `output` contains `pattern` as whole words, so `Isr: 1,2` is not found in `Isr: 1,2,3`. All runs of white space
-/// are equal. `#` matches a digit, and `*` any text within a line.
+/// Whether `output` contains `pattern` as whole words. For example, `Isr: 1,2` does not match `Isr: 1,2,3`.
+///
+/// Differences in white space are ignored. In the pattern, `#` matches one digit and `*` matches any text within a
+/// line.
 pub fn contains(output: &str, pattern: &str) -> bool {
     let squeeze = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let lines: Vec<String> = output.lines().map(squeeze).filter(|line| !line.is_empty()).collect();

@@ -29,8 +29,9 @@ impl Variables {
         expr.eval(&self.scope(evidence)).is_ok_and(|value| value.is_true())
     }
 
-    /// Evaluates the goal expression `expr` on `evidence`, and fails only if that exceeds the evaluator's limit on work
-    /// per expression. Use it to report such an expression, which [`Self::holds`] would silently treat as false.
+    /// Fails if evaluating the goal expression `expr` on `evidence` exceeds the evaluator's work limit. All other
+    /// evaluation errors are ignored. [`Self::holds`] silently treats such an expensive expression as false, so use
+    /// this method to report it.
     pub fn check_work(&self, expr: &Expr, evidence: &Evidence) -> Result<(), GoalError> {
         expr.eval(&self.scope(evidence)).err().filter(GoalError::is_too_much_work).map_or(Ok(()), Err)
     }

@@ -7,21 +7,23 @@ use crate::{
     line::{self, Line},
 };
 
-/// The [`Action`]s that a quiz question's script performed on a copy of the simulation, recorded so that the learner
-/// can watch them being replayed. Each entry of `actions` is (milliseconds to wait first, action). `then_ms` is the
-/// wait after the last action.
+/// A recording of the [`Action`]s that a quiz question's script performed, which is replayed to show the learner the
+/// answer.
+///
+/// Each entry of `actions` is (delay in milliseconds before the action, action). `then_ms` is the delay after the last
+/// action.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
-    /// The position of the script's `mark premise` line, or `None` if it has none. The actions before that line are the
-    /// setup, which the question's text describes as having already happened. The value is (number of setup actions,
-    /// milliseconds from the last of them to the mark).
+    /// The point in the recording at which the quiz question's setup ends, as (number of setup actions, milliseconds
+    /// after the last of them). The setup is the part of the script before the line `mark premise`. `None` if the
+    /// script has no such line.
     premise: Option<(usize, u64)>,
 }
 
-/// The name in the script line `mark premise`. That line ends a quiz question's setup: the commands that the question's
-/// text describes as having already happened.
+/// The argument in the script line `mark premise`, which ends a quiz question's setup. The question's text presents the
+/// commands before that line as having already happened.
 pub(crate) const PREMISE_MARK: &str = "premise";
 
 impl Reveal {
@@ -31,8 +33,8 @@ impl Reveal {
         }
     }
 
-    /// Removes and returns the question's setup: the recorded actions before the script line `mark premise`, which the
-    /// question describes as already done. Returns `None` if the script has no such line.
+    /// Splits off and returns the recorded actions that set up the quiz question: those before the script line `mark
+    /// premise`. The later actions remain in `self`. Returns `None` if the script has no such line.
     pub fn take_premise(&mut self) -> Option<Self> {
         let (count, then_ms) = self.premise.take()?;
         let actions = self.actions.drain(..count).collect();
@@ -73,11 +75,11 @@ pub(crate) fn copy(world: &World) -> (World, Evidence) {
     (world, evidence)
 }
 
-/// Runs the script `lines` on the simulation `world`, filling placeholders from `variables`.
+/// Runs the script `lines` on the simulation `world`, filling placeholders from `variables`. Adds observations to
+/// `evidence`, and records actions in `reveal` for replay. Calls `look` after each line and periodically during waits.
 ///
-/// Observations are added to `evidence`, and actions are recorded in `reveal` for replay. The callback `look` is called
-/// after each line and periodically during waits. Fails if a line is invalid, cannot be performed or times out. An
-/// `answer` line also fails, because only the lesson checker can answer questions.
+/// Fails if a line is invalid, cannot be performed or times out. Lines of the form `answer QUIZ right` or `answer QUIZ
+/// wrong` also fail, because only the lesson checker runs them.
 pub(crate) fn run(
     lines: &[String],
     variables: &Variables,

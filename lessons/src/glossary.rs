@@ -23,8 +23,8 @@ pub struct Word {
 /// they are used. Terms below it may be used anywhere.
 const FURTHER_TERMS: &str = "\n---\n";
 
-/// Glossary aliases that only name a symbol drawn in the cluster diagram. They are not Kafka terms, so they are not
-/// listed as synonyms.
+/// The glossary aliases that name symbols in the cluster diagram rather than Kafka concepts. They are omitted when a
+/// term's synonyms are displayed.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
 
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
@@ -46,8 +46,8 @@ pub fn word(form: &str) -> Option<&'static Word> {
 }
 
 impl Word {
-    /// Whether lesson number `lesson` may use the term: either the term needs no introduction, or this lesson or an
-    /// earlier one introduces it.
+    /// Whether this glossary term may be used in the lesson with the number `lesson`. A term that needs an introduction
+    /// must be introduced by that lesson or an earlier one.
     pub fn is_known_in(&self, lesson: u32) -> bool {
         let mut explained =
             crate::LIST.iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
@@ -91,9 +91,10 @@ pub enum Piece<'a> {
     Word(&'a str, &'static Word),
 }
 
-/// Splits `text` into plain spans and glossary terms. Only the first occurrence of a term is marked, and only if it is
-/// not in `known`, the names of terms already seen; it is then added to `known`. If several spellings match, the
-/// longest is used.
+/// Splits `text` into plain spans and glossary terms, preferring the longest match.
+///
+/// `known` holds the names of the terms already seen, which stay plain text. Each new term is added to `known`, so only
+/// its first occurrence is marked.
 pub fn find<'a>(text: &'a str, known: &mut Vec<&'static str>) -> Vec<Piece<'a>> {
     let (mut pieces, mut from, mut at) = (Vec::new(), 0, 0);
     while at < text.len() {

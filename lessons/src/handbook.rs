@@ -38,8 +38,7 @@ pub struct Setting {
 /// A table that compares alternatives.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// The identifier of this comparison table in the web page's URL. It is `NAME` in `#handbook=SLUG/NAME`, where
-    /// `SLUG` identifies the course module.
+    /// The name that identifies this comparison table in the web page's URL, as in `#handbook=MODULE/NAME`.
     pub name: String,
     pub title: String,
     /// Paragraphs that precede the table.

@@ -99,10 +99,10 @@ pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round
     select(lessons, &[], wish).into_iter().filter_map(round).collect()
 }
 
-/// Whether the web page should show the cluster diagram while the learner answers the quiz question `template`.
+/// Whether the web page should show the cluster diagram with the quiz question `template`.
 ///
-/// Returns `false` if the question is answered from a cited source, shows a Kafka tool's output, creates its own topic,
-/// or does not depend on the cluster's current state.
+/// The diagram is hidden if the question does not depend on the cluster's current state. It is also hidden if the
+/// question cites a source for its answer, shows a Kafka tool's output, or creates its own topic.
 pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
     if matches!(template.answered_by, AnsweredBy::Source(_))
         || template.output.is_some()
@@ -122,10 +122,11 @@ pub fn own_topic(template: &Template) -> Option<&str> {
     template.lines.first()?.strip_prefix("create-topic ")?.split(' ').next()
 }
 
-/// Returns the kind of diagram to show with the quiz question `template`.
+/// Returns the kind of diagram to show with the quiz question `template`: that of the lesson step that asks the
+/// question.
 ///
-/// This is the diagram of the lesson step that asks the question. If no step asks it, the first step's diagram is used,
-/// or the last step's for a question about the lesson's final state. The default is the replication diagram.
+/// If no step asks the question, the first step is used. A question about the lesson's end state uses the last step
+/// instead. If the step has no diagram, returns the replication diagram.
 pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
     let asking = lesson.steps.iter().find(|step| step.kind == StepKind::Predict(template.name.clone()));
     let step = asking.or(if template.at_end { lesson.steps.last() } else { lesson.steps.first() });
@@ -177,10 +178,10 @@ pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }
 
-/// Runs the simulation up to the point at which the interview question `asked` is put to the learner.
+/// Simulates the cluster for the interview question `asked`, up to the moment at which the learner is asked.
 ///
-/// Returns a `Session` that replays the run, and a `Progress` that holds the lesson's variables and the observations of
-/// the run. Fails if the question's scenario is invalid or the lesson's solution script cannot be run.
+/// The returned `Session` replays that run. The `Progress` holds the lesson's variables and the run's observations.
+/// Fails if the question's scenario is invalid or the lesson's solution script cannot be run.
 pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), String> {
     let mut world = World::new(Scenario::parse(&asked.scenario)?, asked.seed);
     world.set_checking(false);

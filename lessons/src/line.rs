@@ -14,8 +14,8 @@ pub enum Line {
     Wait(u64),
     /// Advances time until the condition holds, for at most a minute.
     Until(Expr),
-    /// The script command `step N`, which records that the learner has stepped through `N` events one at a time. It
-    /// only increases a counter that goals can test, and does not advance the simulation.
+    /// The script command `step N`, which imitates a learner who single-steps through `N` events. It only adds `N` to a
+    /// counter that lesson goals can test. The simulation does not advance.
     Step(i64),
     /// Saves a snapshot of the cluster's state under this name, so that later expressions can refer to it.
     Mark(String),

@@ -65,8 +65,8 @@ pub struct Step {
     pub name: String,
     pub kind: StepKind,
     pub done: Option<Expr>,
-    /// The script commands that the learner can run in this step, one per button. The button labels are list items in
-    /// the section `step.NAME` of the lesson's text file, `en.md`.
+    /// The script commands behind this step's buttons, one entry per button. The labels are in the lesson's text file,
+    /// `en.md`, as list items of the section `step.NAME`.
     pub offer: Vec<String>,
     /// The name of the partition that the step's diagram focuses on. It may contain placeholders for lesson variables,
     /// as in `orders-{home}`.
@@ -114,8 +114,8 @@ pub struct Template {
     pub concept: String,
     pub level: String,
     pub at_end: bool,
-    /// The IDs of the interview questions in `asked.md` whose whole subject this quiz question tests. `touches` lists
-    /// those whose subject it tests only in part.
+    /// The IDs of the interview questions in `asked.md` that this quiz question tests in full. The field `touches`
+    /// lists those that it tests only in part.
     pub covers: Vec<String>,
     pub touches: Vec<String>,
     /// The condition that the cluster must meet for the question to be asked. The section `quiz.NAME.when` of `en.md`
@@ -127,8 +127,8 @@ pub struct Template {
     /// A scenario setting, such as `rf=2`, with which an interview asks this question again as a follow-up.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
-    /// An expression for the answer that the question's written explanation assumes. If the simulation computes a
-    /// different answer, the question is not asked, because the explanation would not fit.
+    /// An expression for the answer that the question's author expects, and that the written explanation assumes. If
+    /// the simulation computes a different answer, generating the question fails.
     pub expects: Option<Expr>,
     pub kind: Kind,
     pub among: Option<Expr>,
@@ -144,8 +144,8 @@ pub struct Choice {
     pub value: Option<Expr>,
     pub holds: Option<Expr>,
     pub at: Option<Expr>,
-    /// A condition that checks what this answer option's text asserts about the cluster, such as that a partition is
-    /// the emptiest. If it is false, the option is not shown.
+    /// A condition that must hold for this answer option to be shown. It verifies a claim in the option's text, for
+    /// example that a partition is the emptiest.
     pub claims: Option<Expr>,
     pub because: String,
 }
@@ -153,8 +153,8 @@ pub struct Choice {
 /// The origin of a question's correct answer: the simulator, or a cited source.
 #[derive(Clone, Debug)]
 pub enum AnsweredBy {
-    /// The simulator computes the answer. `Pinned` holds a reference case with the answer that Apache Kafka gave,
-    /// against which the simulator's answer is checked.
+    /// The simulator computes the answer. `Pinned` holds the answer that Apache Kafka gave in one reference case, so
+    /// that the lesson checker can compare the two.
     Kafka(Pinned),
     /// The answer is taken from a reference, such as a KIP, because running a cluster cannot determine it. The string
     /// names that reference.

@@ -44,8 +44,9 @@ impl<'a> Candidate<'a> {
         matches!(self, Self::Open(_))
     }
 
-    /// Returns this question's selection weight, which is higher for subjects that come up more often in job
-    /// interviews. It is the highest weight among the model `answers` on the same subject, or 1 if there is none.
+    /// Returns how strongly this question is favoured when an interview's questions are selected. The result is the
+    /// highest weight among the entries of `answers` on the same subject, or 1 if there is none. Subjects that are
+    /// common in job interviews have higher weights.
     fn weight(self, answers: &[Answer]) -> u32 {
         let related = answers.iter().filter(|answer| self.overlaps(Candidate::Open(answer)));
         related.map(|answer| answer.weight).max().unwrap_or(1)
@@ -120,15 +121,15 @@ fn pool<'a>(
     pool
 }
 
-/// One question, expressed in the unit of the per-module quotas: thousandths of a question. A quota says how many of an
-/// interview's questions should come from that course module.
+/// The fixed-point value of one question in a module's quota, which is counted in thousandths of a question. The quota
+/// is the number of interview questions that should come from that course module.
 const ONE_QUESTION: i64 = 1000;
 
-/// Returns how many of an interview's `count` questions each course module in `pool` should get, in thousandths of a
-/// question.
+/// Divides an interview's `count` questions among the course modules in `pool`. Returns a map from module name to
+/// quota, in thousandths of a question.
 ///
-/// A module's quota is proportional to the total weight of its model `answers`. A random fraction of one question is
-/// added, so that small modules are sometimes selected too.
+/// A quota is proportional to the total weight of the module's entries in `answers`. A random fraction of one question
+/// is added, so that small modules are sometimes selected too.
 fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
     let weight = |module: &str| {
         let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);

@@ -9,8 +9,8 @@ use crate::raw::RawFormer;
 /// that release. Each field is `None` if that part is unchanged.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Former {
-    /// For each step that the lesson had in release 0.2.0, by index, the index of the current step at which a learner
-    /// who stopped there resumes. `None` if the steps are unchanged.
+    /// Maps each step index of release 0.2.0 to the index of the current step at which to resume. `None` if the
+    /// lesson's steps have not changed since that release.
     steps: Option<Vec<usize>>,
     scenario: Option<String>,
     seed: Option<u64>,
@@ -40,16 +40,18 @@ impl Reader<'_> {
 }
 
 impl Lesson {
-    /// Whether a learner's saved session, which ran `scenario` with `seed`, can be resumed in this lesson. Both must
-    /// match the lesson's current values, or those that it had in release 0.2.0. The seed is ignored for an incident (a
-    /// module's final challenge), which uses a new seed on every attempt.
+    /// Whether a saved session with this `scenario` and `seed` can be resumed in this lesson. The pair must match
+    /// either the current lesson or its version in release 0.2.0.
+    ///
+    /// The seed is ignored for an incident (a module's final challenge), because every attempt uses a new seed.
     pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
         let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
         [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
     }
 
-    /// Returns the index of the step at which to resume, given the step `index` and `name` that were saved. Release
-    /// 0.2.0 saved no name, so its index is translated to the current steps.
+    /// Returns the index of the step at which a learner resumes, given the saved step's `index` and `name`. The step is
+    /// looked up by name if possible. Release 0.2.0 saved no name, so its index is mapped to the corresponding current
+    /// step.
     pub fn resumed_step(&self, index: usize, name: Option<&str>) -> usize {
         let found = match name {
             Some(name) => self.steps.iter().position(|step| step.name == name),
