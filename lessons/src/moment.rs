@@ -9,8 +9,8 @@ use crate::{
 };
 
 impl Lesson {
-    /// Returns a replayable session that stands at the start of the step named `step`, as if a learner had performed
-    /// all earlier steps.
+    /// Simulates this lesson up to the start of the step named `step`, as if a learner had performed all earlier steps.
+    /// Returns a session that replays the run.
     ///
     /// # Errors
     /// Fails if there is no such step, or if a command of an earlier step cannot be performed.

@@ -49,11 +49,11 @@ impl Progress {
         Self { evidence, facts, step: 0, hints: 0, passed: false }
     }
 
-    /// Records the cluster's latest state (`view`) and its new `events`. Marks the lesson as passed if all its goals
+    /// Records the cluster's latest state, `view`, and its new `events`. Marks the lesson as passed if all its goals
     /// are now met.
     ///
-    /// `events` must continue from the last event recorded, so its first index is the count that [`Evidence::seen`]
-    /// returns.
+    /// Pass only the events that have not been recorded yet. [`Evidence::seen`] returns the index of the first such
+    /// event.
     pub fn observe<'a>(&mut self, lesson: &Lesson, view: &ClusterView, events: impl IntoIterator<Item = &'a Event>) {
         self.evidence.observe(view, events);
         self.passed |= self.goals(lesson).iter().all(|goal| goal.met);
@@ -102,10 +102,10 @@ impl Progress {
             .collect()
     }
 
-    /// Returns the script commands that achieve the first unmet goal, for a learner who has used all three hints.
+    /// Returns the script commands that solve the first unmet goal, once the learner has used all three hints.
     ///
-    /// Returns `None` before then, if the goal defines no such commands, or if one of their placeholders has no value
-    /// yet. Returns `Some(Err(..))` if the commands cannot be parsed.
+    /// Returns `None` if hints remain, the goal has no such commands, or a placeholder in them has no value yet.
+    /// Returns `Some(Err(..))` if the commands cannot be parsed.
     pub fn help(&self, lesson: &Lesson) -> Option<Result<Vec<line::Line>, String>> {
         let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
         let text = lesson.goals.iter().find(|goal| goal.name == failing)?.offer.as_ref()?;
@@ -120,8 +120,8 @@ impl Progress {
         variables
     }
 
-    /// Returns the names of the web page's panels that the lesson lists under `show`, at its start and in the steps up
-    /// to the current one. For a lesson that uses scenes (a diagram per step), returns all panels.
+    /// Returns the names of the web page's panels that the lesson has revealed so far. The lesson and each of its steps
+    /// reveal the panels in their `show` lists. A lesson with a diagram per step reveals all panels from the start.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
         if lesson.has_scenes() {
             return crate::REGIONS.to_vec();
@@ -145,7 +145,8 @@ impl Progress {
         labels.iter().zip(&step.offer).filter(known).map(offer).collect()
     }
 
-    /// Returns the partition that the current step refers to, once it is known.
+    /// Returns the partition that the current lesson step focuses on. Returns `None` if there is none, or if its name
+    /// uses a variable that has no value yet.
     pub fn about(&self, lesson: &Lesson) -> Option<TopicPartition> {
         // A scene keeps its partition until a later step names another.
         let first = if lesson.has_scenes() { 0 } else { self.step };

@@ -44,8 +44,8 @@ pub struct AnswerOption {
     /// The misconception that would lead a learner to choose this option, as a short description or an ID from the
     /// catalogue of misconceptions. May be empty.
     pub because: String,
-    /// The number that this option stands for, depending on the answer format: the number to type, the ID of a node to
-    /// select, or the time of an event to put in order.
+    /// The numeric value of this answer option, if it has one. Its meaning depends on the answer format: a number to
+    /// type, the ID of a node to select, or an event's time in an ordering question.
     pub number: Option<i64>,
 }
 
@@ -146,11 +146,11 @@ pub(crate) fn ask_with_variables(
     Ok((question, variables))
 }
 
-/// Returns all variables that the quiz question `template` can use: the lesson's (`facts`) and its own.
+/// Returns the lesson's variables, `facts`, extended with those of the quiz question `template`.
 ///
-/// Each variable in the question's `draw` table gets a random element of its list. The expressions in its `let` table
-/// are then evaluated on `before`, the observations of the cluster so far. Fails if an expression fails or a list is
-/// empty.
+/// First, each variable in the question's `draw` table gets a random element of its list. Then the question's `let`
+/// expressions are evaluated. Both use `before`, the cluster observations so far. Fails if an expression fails or a
+/// list is empty.
 pub(crate) fn generate_variables(
     template: &Template,
     facts: &Variables,

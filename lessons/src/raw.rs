@@ -96,13 +96,13 @@ pub(crate) struct RawStep {
     pub scene: Option<Text>,
     #[serde(default)]
     pub highlight: Vec<Text>,
-    /// The script commands that perform the step, such as `kill {leader}`. A button runs them in an `observe` step; the
-    /// learner performs them in an `act` step.
+    /// The script commands that perform this lesson step, such as `kill {leader}`. If the step's kind is `observe`, one
+    /// button runs them all. If it is `act`, the learner performs them.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     pub speed: Option<u32>,
-    /// The name of the Java snippet, from the lesson's `[code]` table, that this step shows. It requires `line`, a
-    /// piece of text that occurs only on the snippet line to highlight.
+    /// The name of the Java snippet that this step shows, from the lesson's `[code]` table. If it is set, `line` must
+    /// quote text that occurs on exactly one line of the snippet. That line is highlighted.
     pub code: Option<Text>,
     pub line: Option<Text>,
 }
@@ -179,8 +179,8 @@ pub(crate) struct RawQuiz {
     /// The point in the lesson at which the question is asked: `start` (the default) or `end`.
     #[serde(default)]
     pub at: Option<Text>,
-    /// The IDs of the interview questions in `asked.md` whose whole subject this quiz question tests. `touches` lists
-    /// those whose subject it tests only in part.
+    /// The IDs of the interview questions in `asked.md` that this quiz question tests in full. The field `touches`
+    /// lists those that it tests only in part.
     #[serde(default)]
     pub covers: Vec<Text>,
     #[serde(default)]
@@ -192,8 +192,8 @@ pub(crate) struct RawQuiz {
     /// Variables that are picked randomly from lists each time the question is asked.
     #[serde(default)]
     pub draw: BTreeMap<String, Text>,
-    /// The question's `let` table, which maps variable names to expressions. They are evaluated before the question's
-    /// script runs, and may use the cluster's state and the random variables from `draw`.
+    /// The question's `let` table, which maps variable names to expressions. The expressions are evaluated before the
+    /// question's script runs. They may use the cluster's state and the question's random variables (`draw`).
     #[serde(default, rename = "let")]
     pub lets: BTreeMap<String, Text>,
     /// The script commands that are run on a copy of the simulation to find the answer.
@@ -202,8 +202,10 @@ pub(crate) struct RawQuiz {
     /// The scenario setting that changes for the follow-up question in an interview. The section `quiz.NAME.follow`
     /// describes the change.
     pub follow: Option<Text>,
-    /// An expression for the correct answer, evaluated after the question's script has run. If it is absent, each
-    /// option defines its own correctness, with a `holds` condition or, in an ordering question, an `at` time.
+    /// An expression for the correct answer, evaluated after the question's script has run.
+    ///
+    /// Without this expression, the options determine the answer. Each then needs a `holds` condition, or an `at` time
+    /// in an ordering question.
     pub answer: Option<Text>,
     pub expects: Option<Text>,
     /// The answer format, as a name from `Kind`. Defaults to single choice.
@@ -223,8 +225,8 @@ pub(crate) struct RawQuiz {
     pub options: Vec<RawOption>,
     /// The source of an answer that no cluster can compute, such as history, products or application code.
     pub source: Option<String>,
-    /// One case of this question that was also run on Apache Kafka, with Kafka's answer, against which the simulator's
-    /// is checked. A question has either this or `source`.
+    /// The answer that Apache Kafka gave in one reference case of this question. The lesson checker compares the
+    /// simulator's answer with it. A question must set exactly one of `pinned` and `source`.
     pub pinned: Option<RawPinned>,
 }
 
@@ -232,8 +234,8 @@ pub(crate) struct RawQuiz {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawOption {
     pub name: Text,
-    /// An expression that computes this wrong option's value: the answer that a learner with a certain misconception
-    /// would give. It is evaluated before the question's script runs.
+    /// An expression for the wrong answer that this option offers, which typically follows from a misconception. The
+    /// expression is evaluated before the question's script runs.
     pub value: Option<Text>,
     /// A condition that makes this option correct, evaluated after the question's script has run.
     pub holds: Option<Text>,
@@ -258,11 +260,11 @@ pub(crate) struct RawPinned {
     pub is_where: Text,
     /// The names of the answer options that were correct when this case was run on Apache Kafka.
     pub right: Vec<Text>,
-    /// The text that the correct option must have in the case that was run on Apache Kafka. It verifies an answer whose
-    /// text contains a computed value.
+    /// The expected text of the correct option, according to the reference run on Apache Kafka. Use it to verify a
+    /// computed value that appears in that text.
     pub text: Option<String>,
-    /// A description of the experiment that was run on Apache Kafka to confirm the question's answer. The field `said`
-    /// records the result.
+    /// A description of the experiment on Apache Kafka that confirmed this quiz question's answer. Kafka's result is in
+    /// the field `said`.
     pub asked: String,
     pub said: String,
 }

@@ -109,9 +109,10 @@ impl Question {
         }
     }
 
-    /// Checks that this generated question can be shown and graded, and returns the reason if not. It needs one correct
-    /// option (or several, if its format allows) and a wrong one. An ordering question instead needs at least three
-    /// events at distinct times. Every placeholder in its texts must have a value.
+    /// Checks that this generated question can be shown and graded, and returns the reason if not.
+    ///
+    /// An ordering question needs at least three events at distinct times. Any other question needs a wrong option and
+    /// one correct option, or several if its format allows. All placeholders in the texts must have values.
     pub(crate) fn is_clear(&self) -> Result<(), String> {
         let names = |wanted: bool| {
             let named = self.options.iter().filter(|offer| offer.right == wanted).map(|offer| offer.name.as_str());

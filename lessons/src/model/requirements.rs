@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
 
-/// The keys of the `en.md` sections that are shown as notes below a lesson's summary. `simplified` is required, except
-/// in an incident (a module's final challenge).
+/// The keys of the two notes shown below a lesson's summary, which are sections of its text file, `en.md`. Every lesson
+/// needs the `simplified` note, except a module's final challenge (an incident).
 const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
@@ -15,8 +15,8 @@ impl Reader<'_> {
     /// Validates the section `key` of the lesson's text file, `en.md`. The section must exist, stay within the word
     /// limit, and use only the variables in `names` as placeholders.
     ///
-    /// `of` is the TOML value in the file `source` that requires the section. A missing section is reported at its
-    /// line.
+    /// A missing section is reported at the TOML value that refers to it. Pass that value as `of`, and its file as
+    /// `source`.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
@@ -47,12 +47,12 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports the sections of the lesson's text file, `en.md`, that are missing or that nothing uses. An unused
-    /// section is usually misspelled.
+    /// Reports unused or missing sections in the lesson's text file, `en.md`. An unused section usually has a
+    /// misspelled key.
     ///
-    /// A section counts as used if it belongs to one of the `steps`, `goals` or question `templates`, is a note, or has
-    /// its key in `sections`. The first key in `sections` must be present. So must the `simplified` note, unless `boss`
-    /// is true, which marks a module's final troubleshooting challenge.
+    /// The sections in use are the notes, the keys in `sections`, and those of `steps`, `goals` and the quiz
+    /// `templates`. The first key in `sections` is required. The `simplified` note is also required, unless `boss`
+    /// marks the lesson as a module's final challenge.
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],
@@ -91,9 +91,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports each minimum requirement that the lesson misses. A lesson needs a source, a duration of 1 to 10
-    /// `minutes`, two correct solution scripts and two deliberately wrong ones. `has_questions` says whether it has
-    /// enough quiz questions.
+    /// Reports a problem for each kind of required content that the lesson lacks. A lesson needs a cited source, two
+    /// correct solution scripts and two deliberately wrong ones. Its duration, `minutes`, must be from 1 to 10.
+    /// `has_questions` says whether the lesson has enough quiz questions.
     pub(super) fn check_minimum_content(
         &mut self,
         sources: &[String],

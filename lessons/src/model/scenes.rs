@@ -147,9 +147,10 @@ impl Reader<'_> {
         SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
-    /// Validates the text of one lesson step in `en.md`. Each list item must start with a known label, such as
-    /// `instruction:`, and the labels that this kind of step requires must be present. Each link must refer to a kind
-    /// of element in the step's diagram, `scene`.
+    /// Validates a lesson step's text in `en.md`, and reports any problems.
+    ///
+    /// Each list item must start with a known label, such as `instruction:`. The labels that this kind of step requires
+    /// must be present. Links may refer only to elements that the diagram `scene` can show.
     fn step_words(&mut self, step: &RawStep, scene: Scene) {
         let key = format!("step.{}", step.name.get_ref());
         let required: &[&str] = match step.kind.get_ref().as_str() {
@@ -166,8 +167,8 @@ impl Reader<'_> {
         self.report_words(&key, found);
     }
 
-    /// Validates the list items, written `- label: text`, in section `key` of `en.md`. Returns a (problem, fix hint)
-    /// pair for each item whose label is not in `known`, and for each label in `required` that no item has.
+    /// Checks the labels of the `- label: text` items in section `key` of `en.md`. Every label must be in `known`, and
+    /// every label in `required` must occur. Returns one (problem, fix hint) pair per violation.
     fn label_mistakes(&self, key: &str, known: &[&str], required: &[&str]) -> Vec<(String, String)> {
         let has_label = |item: &&String| item.split_once(": ").is_some_and(|(label, _)| known.contains(&label));
         let unknown = self.words.items(key).iter().filter(|item| !has_label(item));
@@ -206,8 +207,9 @@ impl Reader<'_> {
         Some(WhatIf { runs, figures })
     }
 
-    /// Reads one of the two simulated runs that a lesson's summary compares. The run executes its own script commands
-    /// first, then the `shared` ones. `names` are the variables that the commands may use.
+    /// Validates one of the two simulation runs that a lesson's summary compares, and converts it to a `Run`. The
+    /// commands in `shared`, which both runs execute, are appended to the run's own commands. `names` lists the
+    /// variables that the commands may use.
     fn run(&mut self, run: &RawRun, shared: &[Text], scenario: &str, names: &[String]) -> Run {
         if let Some(setting) = &run.setting
             && let Err(error) = Scenario::parse(&format!("{scenario},{}", setting.get_ref()))

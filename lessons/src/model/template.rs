@@ -184,12 +184,12 @@ impl Reader<'_> {
         kind
     }
 
-    /// Reports a problem if the answer `option` in `quiz.toml` does not define its correctness with exactly one
-    /// suitable key.
+    /// Reports a problem unless this answer option in `quiz.toml` sets exactly one of the keys `at`, `holds` and
+    /// `value`, as its question requires.
     ///
-    /// An option of an ordering question needs `at`, the time of its event. Any other option needs `holds`, the
-    /// condition under which it is correct. If the question has an `answer` expression (`has_answer`), a wrong option
-    /// may give its `value` instead.
+    /// An ordering question requires `at`, the time of the option's event. Other questions require `holds`, the
+    /// condition under which the option is correct. If `has_answer` is true, the question computes its correct answer,
+    /// so an option may give a wrong `value` instead.
     fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {
