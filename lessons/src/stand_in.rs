@@ -17,8 +17,8 @@ use crate::{
 /// up to the lesson's start.
 const SEEDS: u64 = 12;
 
-/// A simulated cluster that stands in for the learner's real one when a quiz question is asked. Computing an answer
-/// requires running actions on a copy of the cluster, and a real cluster cannot be copied.
+/// A simulated substitute for the learner's real cluster, used to compute quiz answers. Computing an answer runs
+/// actions on a copy of the cluster, and a real cluster cannot be copied.
 #[derive(Clone, Debug)]
 pub struct StandIn {
     /// The scenario, seed and actions of the simulated cluster. They are enough to rebuild the simulation or to create
@@ -91,8 +91,8 @@ impl StandIn {
         )
     }
 
-    /// Returns a replayable session that demonstrates the answer to `question`: this simulated cluster's history,
-    /// followed by the question's actions.
+    /// Returns a session that the learner can replay to see the answer to `question`. It contains this simulated
+    /// cluster's actions so far, followed by the actions of the question's script.
     pub fn answer(&self, question: &Question) -> Session {
         let Reveal { actions, .. } = &question.reveal;
         let mut session = self.session.clone();

@@ -36,8 +36,8 @@ pub struct Figure {
     pub(crate) is_peak: bool,
     pub(crate) is_duration: bool,
     pub(crate) better: Option<Better>,
-    /// The index (0 or 1) of the run in which this metric is better, according to the lesson's text. `lesson check`
-    /// verifies this. `None` if the lesson makes no such claim.
+    /// The index (0 or 1) of the compared run that should win on this metric, or `None` if the lesson makes no claim.
+    /// `lesson check` verifies the claim.
     pub(crate) favours: Option<usize>,
 }
 
@@ -50,7 +50,7 @@ pub(crate) enum Better {
 /// The result of simulating one of the two runs that a lesson's summary compares.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measured {
-    /// The value of each compared metric, in the order of the table's rows.
+    /// This run's column in the lesson's comparison table: one value per metric, in row order.
     pub cells: Vec<Cell>,
     /// The session that replays this run, with the playback position at its end.
     pub session: Session,

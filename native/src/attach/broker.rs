@@ -28,14 +28,14 @@ const NO_SESSION: i32 = -1;
 /// The maximum number of a replica's newest records that are kept for display on the web page.
 const TAIL: i64 = 64;
 const TAIL_BYTES: i32 = 64 << 10;
-/// The maximum number of replicas per broker whose newest records are fetched for display on the web page. For the
-/// remaining replicas, only the offsets are shown.
+/// The maximum number of replicas per broker for which the web page shows recent records. Further replicas show only
+/// their offsets.
 const TAILS: usize = 60;
 
-/// Returns the offsets and newest records of each replica on `broker`, queried over the connection `client`.
+/// Queries `broker` over the connection `client`, and returns the offsets and newest records of each of its replicas.
 ///
-/// `hosted` lists the partitions that have a replica on this broker. `before` is the previous poll's result, whose
-/// records are reused instead of being fetched again.
+/// `hosted` lists the partitions with a replica on this broker. `before` is the previous poll's result. Records already
+/// in that result are not fetched again.
 pub(super) fn replicas(
     client: &mut Client,
     broker: NodeId,
@@ -87,9 +87,9 @@ fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<
     Ok(ends)
 }
 
-/// Sends one Fetch request to the broker behind `client`, and updates each of its replicas in `views` with the high
-/// watermark, last stable offset, log start offset and new records. Replicas whose log end offset is unknown are
-/// skipped.
+/// Updates the replicas in `views` by sending one Fetch request to their broker over `client`. Each replica gets its
+/// high watermark, last stable offset, log start offset and new records. A replica is skipped if its log end offset is
+/// unknown.
 fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     let mut topics: BTreeMap<String, Vec<FetchPartition>> = BTreeMap::new();
     for (number, view) in views.iter_mut().enumerate().filter(|(_, view)| view.log_end_offset >= 0) {
@@ -142,9 +142,11 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     Ok(())
 }
 
-/// Adds the records in `data`, one partition of a Fetch response, to the replica's displayed records (`view.tail`), and
-/// keeps only the newest `TAIL`. Then recomputes the displayed leader epochs (`view.epochs`) from those records. An
-/// epoch's start offset is -1 if it may lie before them.
+/// Appends the fetched records in `data` to `view.tail`, the replica's recent records, and keeps only the newest `TAIL`
+/// of them.
+///
+/// Also rebuilds the leader epoch list, `view.epochs`, from the kept records. The oldest epoch gets the start offset -1
+/// if it may have begun before those records.
 fn append_records(view: &mut ReplicaView, data: &PartitionData) {
     let next = view.tail.last().map_or(0, |record| record.offset + 1);
     for batch in batch::batches(&data.records.bytes()).flatten() {

@@ -30,8 +30,8 @@ use observer::Observer;
 /// The interval between polls of the cluster.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A Kafka cluster that this program did not start, polled so that its state and events can be sent to the browsers
-/// that view it.
+/// The poller behind `kafka-lab attach`. It polls an externally managed Kafka cluster, and publishes the cluster's
+/// state and events to the connected browsers.
 pub struct Attached {
     bootstrap: String,
     observer: Observer,
@@ -61,8 +61,8 @@ impl Attached {
         Ok((Self { bootstrap: bootstrap.into(), observer, inbox, view, events }, handle))
     }
 
-    /// Polls the cluster for the connected browsers, and performs the actions that they request. Returns once every
-    /// `Handle` to this poller has been dropped.
+    /// Polls the cluster while browsers are connected, and performs the actions that the browsers request. Returns once
+    /// every `Handle` to this poller has been dropped.
     pub async fn run(self) -> Outcome {
         let Self { bootstrap, observer, mut inbox, view, events } = self;
         let (watchers, watched) = watch::channel(0);
@@ -86,8 +86,8 @@ impl Attached {
     }
 }
 
-/// Polls the cluster, and publishes its state to `view` and the inferred changes to `events`. Polling pauses while
-/// `watched`, the number of connected browsers, is zero.
+/// Polls the cluster in a loop. Each poll's state is sent to the `view` channel, and the changes since the previous
+/// poll to the `events` channel. Polling pauses while the number of connected browsers, read from `watched`, is zero.
 async fn poll_cluster(
     mut observer: Observer,
     mut watched: watch::Receiver<i32>,
@@ -139,8 +139,8 @@ fn perform(bootstrap: &str, action: Action) -> Outcome {
 const FAULTS: &str = "kafka-lab attach does not manage this cluster's processes; stop, kill or start them \
     on the hosts where they run";
 
-/// Returns the web page's features, such as rewinding or fault injection, that do not work on a cluster viewed with
-/// `kafka-lab attach`. Each comes with the reason to show to the user.
+/// Returns the web page features that are unavailable under `kafka-lab attach`, such as rewinding and fault injection.
+/// Each entry includes a reason to show to the user.
 fn unsupported_features() -> Vec<UnsupportedFeature> {
     let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
     vec![

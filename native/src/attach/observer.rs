@@ -32,8 +32,8 @@ use crate::{
 const RETRY_BACKOFF: Duration = Duration::from_secs(5);
 /// A broker that takes longer than this to respond is considered unresponsive.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
-/// The time by which a KRaft voter's last fetch may trail the newest voter's before it is shown as down. The quorum's
-/// own limit is `controller.quorum.fetch.timeout.ms`, 2 s by default (KIP-595).
+/// The fetch lag in milliseconds above which a KRaft voter is shown as down. The lag is measured from the most recent
+/// fetch of any voter. The quorum's own limit is `controller.quorum.fetch.timeout.ms`, 2 s by default (KIP-595).
 const VOTER_SILENT_MS: i64 = 5_000;
 /// The refresh interval for topic configs, which seldom change.
 const CONFIG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
@@ -290,10 +290,10 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds a controller view to `nodes` for each KRaft voter in `quorum`, a DescribeQuorum result. `active` holds the
-/// cluster's broker and partition metadata, and is attached to the view of the quorum leader.
+/// Adds each KRaft voter in `quorum`, a DescribeQuorum result, to `nodes` as a controller. The quorum leader also gets
+/// `active`, the cluster's broker and partition metadata.
 ///
-/// If `quorum` is `None`, the controllers are unknown. Node 0 is then shown as a placeholder controller with that
+/// If `quorum` is `None`, the controllers are unknown. Node 0 then serves as a placeholder controller that holds the
 /// metadata.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,

@@ -115,8 +115,8 @@ fn describe(bootstrap: &str, resource: &Resource, all: bool, as_json: bool) -> O
     Ok(())
 }
 
-/// Prepares the connections for reading or changing the configuration of `resource`. If the resource is a single
-/// broker, fails unless the cluster's metadata lists that broker.
+/// Returns the cluster connections to use for reading or changing the configuration of `resource`. Fails if `resource`
+/// names a broker that the cluster's metadata does not list.
 fn connect_for(bootstrap: &str, resource: &Resource) -> Outcome<Connections> {
     let mut cluster = Connections::new(bootstrap);
     if let Some(id) = resource.broker {

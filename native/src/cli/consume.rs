@@ -37,7 +37,8 @@ use crate::{
 
 /// The time for which `consume` retries after an error. If the error persists and no record arrives, the command fails.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
-/// The time that a pending write to standard output may still take after a termination signal such as Ctrl-C.
+/// The maximum time that `consume` waits for a pending write to standard output after a termination signal, such as
+/// Ctrl-C.
 const FINISH_WRITE_WITHIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
@@ -146,7 +147,8 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
     })
 }
 
-/// Copies records to standard output. On return, the consumer's position is the first record that was not written.
+/// Writes the consumer's records to standard output, until the command should end. Before returning, rewinds the
+/// consumer to the first unwritten record, so that no offset commit skips a record.
 async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Signals) -> Outcome {
     let mut closed = std::pin::pin!(output::closed());
     let to_terminal = std::io::stdout().is_terminal();
