@@ -26,8 +26,8 @@ use crate::failure::{Failure, Outcome};
 /// The time limit for reducing a failing simulation to a smaller one that violates the same invariant.
 const SHRINK_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The minimum number of seeds at which missing coverage makes `fuzz --reach` fail. Coverage is missing if an expected
-/// event, error or branch of an invariant check never occurred. With fewer seeds, it is only reported.
+/// The number of seeds from which `fuzz --reach` fails on incomplete coverage. Shorter runs only report the gaps. A gap
+/// is an expected event, error or invariant branch that never occurred.
 const ENOUGH_SEEDS: u64 = 1000;
 
 #[derive(Debug, Args)]

@@ -132,9 +132,10 @@ fn list(json: bool) -> Outcome {
 
 /// Reads and validates a lesson's `exercise.toml`, which lists commands to try on a real cluster.
 ///
-/// `name` is the command-line argument. If it names a directory, the file is read from there; otherwise the built-in
-/// exercise is used. Returns `Ok(None)` if the lesson has no exercise and needs none, and `Err` with one message per
-/// problem.
+/// `name` is the lesson argument of `lesson check`. If that is a directory, the file is read from there. Otherwise the
+/// built-in exercise is used.
+///
+/// Returns `Ok(None)` if the lesson has no exercise and needs none. An error holds one message per problem.
 fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>, Vec<String>> {
     let text = match name.filter(|name| FOLDERS.iter().all(|folder| folder.name != *name)) {
         None => exercise::text(&lesson.name).map(String::from),
@@ -158,9 +159,8 @@ struct NativeReport {
     commands: usize,
 }
 
-/// Tests a lesson on real clusters instead of in the simulator: runs its solution scripts and its hands-on exercise.
-/// Prints the results unless `--json` is set, and returns them. Returns `None` if the lesson has neither scripts nor an
-/// exercise to run on a real cluster.
+/// Runs a lesson's solution scripts and hands-on exercise on real clusters, and returns the results. Also prints the
+/// results, unless `--json` is set. Returns `None` if the lesson has nothing to run on a real cluster.
 fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<NativeReport>> {
     let exercise = read_exercise(args.name.as_deref(), lesson);
     let has_scripts = lesson.native && !args.exercises;

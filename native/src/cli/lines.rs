@@ -11,7 +11,8 @@ use tokio::sync::mpsc;
 
 const CHUNK_BYTES: usize = 64 << 10;
 
-/// Reads standard input on a thread, which stays at most two chunks ahead. The channel closes at the end of the input.
+/// Starts a thread that reads standard input, and returns a channel of the chunks read. The thread reads at most two
+/// chunks ahead of the receiver. The channel closes at the end of the input.
 pub(super) fn read_stdin() -> mpsc::Receiver<io::Result<Bytes>> {
     let (sender, receiver) = mpsc::channel(1);
     std::thread::spawn(move || {

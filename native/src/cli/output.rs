@@ -47,8 +47,10 @@ impl Lines {
         Writing { written: written.clone(), task: spawn_blocking(move || self.write_all(&written)) }
     }
 
-    /// Writes all lines to standard output, and keeps the count of complete lines in `written`. Each write ends at a
-    /// line boundary, so that an exit during a blocked write leaves no partial line in a pipe.
+    /// Writes all lines to standard output, and stores the number of fully written lines in `written` as it goes.
+    ///
+    /// Each write ends at a line boundary. If the process exits during a blocked write, a pipe is therefore left
+    /// without a partial line.
     fn write_all(&self, written: &AtomicUsize) -> io::Result<()> {
         let lines_before = |position: usize| self.ends.partition_point(|end| *end <= position);
         let mut position = 0;
@@ -72,8 +74,8 @@ pub(super) struct Writing {
 }
 
 impl Writing {
-    /// Waits until all lines are written or the write fails. The future may be dropped and the method called again, but
-    /// not after it has returned a result.
+    /// Waits until all lines are written or the write fails. This method is cancel safe. Do not call it again after it
+    /// has returned a result.
     pub(super) async fn finished(&mut self) -> io::Result<()> {
         (&mut self.task).await?
     }

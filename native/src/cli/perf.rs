@@ -26,8 +26,8 @@ const PROGRESS: Duration = Duration::from_secs(1);
 /// The number of records that the benchmark sends before it yields, so that the network tasks on the same thread can
 /// run.
 const RECORDS_PER_YIELD: u64 = 256;
-/// The time that `perf consume` and `perf e2e` wait for a record before they fail. It also limits the initial lookup of
-/// end offsets in `perf e2e`.
+/// The maximum time that `perf consume` and `perf e2e` wait for a record before failing. `perf e2e` applies the same
+/// limit to its initial lookup of end offsets.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug, Subcommand)]

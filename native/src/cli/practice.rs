@@ -20,14 +20,14 @@ use crate::{
 };
 
 /// The subcommands that select their cluster with `--dir`: `status` and the fault injection commands. `kafka-lab
-/// practice` adds that option when it runs one of them.
+/// practice` passes them the practice cluster's directory in that option.
 const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "resume", "cut", "slow", "heal"];
 /// The subcommands that are Kafka clients and select their cluster with `--bootstrap`. `kafka-lab practice` adds that
 /// option when it runs one of them.
 const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];
 const UNTIL_TIMEOUT: Duration = Duration::from_secs(90);
-/// The time limit for each run of a command that `--until` repeats. A client that picked a dead broker can block for a
-/// minute, whereas a new client finds a live one.
+/// The time limit for one attempt of a command under `practice --until`. A client that picked a dead broker can block
+/// for a minute, so it is faster to retry with a new client.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(5);
 const REPEAT_AFTER: Duration = Duration::from_millis(500);
 
@@ -113,11 +113,11 @@ fn status(dir: &Path) -> Outcome<Status> {
     faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
 }
 
-/// Builds the command line that runs a subcommand against the practice cluster in `dir`. `words` holds the subcommand
-/// and its arguments, to which `--bootstrap` or `--dir` is added. For `log`, the process changes its working directory
-/// to `dir` instead.
+/// Returns `words`, a subcommand with its arguments, extended to run against the practice cluster in `dir`.
 ///
-/// If `broker` is set, a client bootstraps from only the broker with that ID.
+/// Client subcommands get `--bootstrap`, restricted to the broker with ID `broker` if that is set. Most other
+/// subcommands get `--dir`. For the `log` subcommand, this function instead changes the process's working directory to
+/// `dir`.
 fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
     let name = words[0].to_string_lossy();
     let mut line = words.to_vec();
