@@ -32,8 +32,8 @@ use crate::{
     node::random_u64,
 };
 
-/// The longest time that a client's `wait_for_activity` method waits if nothing happens. Callers therefore check the
-/// client for results at least this often.
+/// The timeout of a client's `wait_for_activity` method. A caller that waits in a loop therefore checks for results at
+/// least this often.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The time limit for closing a consumer cleanly, which includes committing its offsets and leaving its group.
@@ -48,10 +48,11 @@ pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     result
 }
 
-/// A handle to a client state machine that runs on real sockets. Dropping the handle kills the client.
+/// A handle to a client state machine that runs on real sockets. Dropping the handle kills the client and its
+/// background tasks.
 ///
-/// Without that, the client's background tasks would keep running. A dropped transactional producer would then continue
-/// its transaction and fence the producer that replaced it.
+/// If those tasks kept running, a dropped transactional producer would continue its transaction and fence its
+/// replacement.
 pub(crate) struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
 
 impl<M: Machine + 'static> Deref for Running<M> {
@@ -293,8 +294,8 @@ impl RunningConsumer {
         self.0.with(|consumer, _| consumer.disable_auto_commit());
     }
 
-    /// Rewinds the consumer to the first of `records` in each partition, so that no offset commit includes them.
-    /// `records` are those of the last poll that were not processed.
+    /// Rewinds the consumer so that no offset commit includes `records`, the unprocessed records of the last poll. In
+    /// each partition, the consumer seeks to the first of those records.
     pub(crate) fn put_back(&self, records: &[FetchedRecord]) {
         // A poll returns the records of each partition together and in order.
         for first in records.chunk_by(|a, b| a.partition == b.partition).map(|run| &run[0]) {
@@ -349,16 +350,16 @@ impl RunningConsumer {
     }
 }
 
-/// A Kafka client defined by a simulator scenario (a producer, consumer or application), running against a real
-/// cluster. It includes the simulated application code that drives the client, such as a consumer's poll loop.
+/// A producer, consumer or application from a simulator scenario, running against a real cluster. Besides the Kafka
+/// client, it runs the scenario's application logic, such as a consumer's poll loop.
 pub struct RunningClient(Running<Process>);
 
 impl RunningClient {
     /// Starts a client with tracing enabled. [`Self::take_events`] returns its trace events, whose timestamps come from
     /// `clock`.
     ///
-    /// `numbering` holds the counters from which event IDs are allocated. When restarting a client, pass the value that
-    /// `kill` returned, so that no ID is reused.
+    /// The client allocates event IDs starting from the counters in `numbering`. To restart a client without reusing
+    /// IDs, pass the value that `kill` returned.
     pub fn traced(bootstrap: &str, mut config: ClientConfig, clock: Clock, numbering: Numbering) -> Outcome<Self> {
         config.set_bootstrap(admin::endpoints(bootstrap)?);
         let (id, program) = (config.id(), Program::from(config.with_seed(random_u64())));
@@ -382,7 +383,7 @@ impl RunningClient {
         self.0.with(|process, _| _ = process.take_results());
     }
 
-    /// Sends a consumer command to the simulated application code that drives this client.
+    /// Sends `command` to this client's application logic, such as a consumer's poll loop.
     pub fn send_command(&self, command: ConsumerCommand) {
         self.0.step(Input::Command(Command::Consumer(command)));
     }
@@ -397,9 +398,8 @@ impl RunningClient {
         self.0.has_exited()
     }
 
-    /// Stops the client as SIGKILL would: its sockets close, and it does not leave its consumer group. Returns the
-    /// counters from which it allocated event IDs. Pass them to `traced` when restarting the client, so that no ID is
-    /// reused.
+    /// Stops the client as SIGKILL would: it closes its sockets without leaving its consumer group. Returns the
+    /// client's event ID counters. Pass them to `traced` on a restart, so that no ID is reused.
     pub fn kill(self) -> Numbering {
         self.0.numbering()
     }

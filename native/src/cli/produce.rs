@@ -112,14 +112,12 @@ struct Session<'a> {
     lines: u64,
     /// Numbers of the skipped lines, in ascending order.
     skipped: Vec<u64>,
-    /// The line number of the first blank input line, if `--key-separator` is set and the line lacks the separator. The
-    /// error for that line is deferred: it is reported only if a non-blank line follows, so that blank lines at the end
-    /// of the input are ignored.
+    /// The number of the first input line that is blank and so lacks the `--key-separator`. The error for that line is
+    /// reported only if more input follows that is not blank. Trailing blank lines are therefore ignored.
     blank_line: Option<u64>,
     stored: u64,
     failed: u64,
-    /// The earliest record that could not be delivered, as its 0-based position among the records sent, and its error
-    /// message.
+    /// The earliest record that could not be delivered, as (0-based index in send order, error message).
     first_failure: Option<(u64, String)>,
     output_error: Option<std::io::Error>,
 }
@@ -153,10 +151,10 @@ impl<'a> Session<'a> {
         })
     }
 
-    /// Sends each line of standard input as a record, or just the `--value` argument if it is given.
+    /// Sends each line of standard input as a record. If `--value` is given, sends only that value.
     ///
-    /// Stops when the input ends or a record cannot be delivered. Also stops shortly after a termination signal, which
-    /// the caller stores in `interrupt`. Returns an error only for invalid or unreadable input.
+    /// Stops at the end of the input or at the first delivery failure. Also stops shortly after the caller stores a
+    /// termination signal in `interrupt`. Returns an error only for invalid or unreadable input.
     async fn send_input(&mut self, interrupt: &Cell<Option<Interrupt>>) -> Outcome {
         if let Some(value) = &self.args.value {
             let record = record(self.args, bytes(value)).doing(|| "--value".into())?;
@@ -216,8 +214,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Returns the failure for an invalid input line, given its line `number` and the `error` message. If an earlier
-    /// blank line lacked the key separator, the failure names that line instead, because it was the first invalid one.
+    /// Returns the failure to report for the invalid input line `number`, with the message `error`. If an earlier blank
+    /// line lacked the key separator, reports that line instead.
     fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
         let cause = match self.blank_line {
             Some(blank) => format!("line {blank}: {BLANK_LINE}"),
@@ -276,10 +274,10 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Prints how many records were stored, and returns the result of the whole `produce` command.
+    /// Prints the number of stored records, and returns the final result of the `produce` command.
     ///
-    /// `read` is the result of reading the input, and `flushed` that of waiting for the acknowledgements. If both
-    /// reading and delivery failed, the delivery error is returned and the input error is only printed.
+    /// `read` is the result of reading the input. `flushed` is the result of waiting for the acknowledgements. If both
+    /// failed, the delivery error is returned and the input error is only printed.
     fn conclude(&mut self, read: Outcome, flushed: Outcome) -> Outcome {
         let sent = self.delivery_outcome(flushed);
         if !self.args.json || read.is_err() || sent.is_err() {

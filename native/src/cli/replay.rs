@@ -72,10 +72,10 @@ fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
     Ok(hash)
 }
 
-/// Returns the CLI failure to report when replaying a node's `recording` ended with `error`.
+/// Converts an `error` from replaying a node's `recording` into a CLI failure.
 ///
-/// If the replay diverged from the recording, the message also gives the total number of recorded inputs, or says that
-/// a later part of the file is damaged. If `as_json` is set, the details of a divergence are also printed as JSON.
+/// If the replay diverged, the message adds the total number of recorded inputs. If file damage prevents counting them,
+/// it describes the damage instead. With `as_json`, a divergence is also printed as JSON.
 fn stopped(recording: &Recording, error: &ReplayError, as_json: bool) -> Failure {
     let ReplayError::Differs { input, inputs, made_by, .. } = error else { return Failure::new(error.to_string()) };
     let recorded = recording.count_inputs();

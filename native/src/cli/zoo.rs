@@ -11,8 +11,9 @@ use lab_core::{
 
 use crate::failure::{Failure, Outcome};
 
-/// The simulator scenarios that mutation testing tries, in order, until one detects the injected bug. They are randomly
-/// generated clusters (which detect most bugs), the default sandbox cluster, and a consumer group.
+/// The simulator scenarios that mutation testing tries, in order, until one detects the injected bug. The first
+/// generates random clusters, and detects most bugs. The others are the default sandbox cluster and a cluster with a
+/// consumer group.
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 
@@ -31,9 +32,11 @@ pub(super) struct ZooArgs {
     start: u64,
 }
 
-/// Runs the mutation testing command. Without `--seeds`, prints the name, component and description of each injectable
-/// bug, separated by tabs. With `--seeds`, prints the first seed that detects the enabled bug, if any, with its
-/// scenario and the violated invariant.
+/// Runs the mutation testing command.
+///
+/// Without `--seeds`, lists each injectable bug as a tab-separated name, component and description. With `--seeds`,
+/// searches for a seed that detects the enabled bug. If one is found, prints the seed, its scenario and the violated
+/// invariant.
 pub(super) fn run(args: &ZooArgs) -> Outcome {
     let Some(seeds) = args.seeds else {
         BUGS.iter().for_each(|(bug, of, what)| println!("{bug:?}\t{of}\t{}", what.trim()));

@@ -29,11 +29,10 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
-    /// Returns the addresses that the tool bootstraps from. These are the addresses in `named`, which come from the
-    /// tool's own arguments. If `named` is empty, they are the addresses of the cluster that `kafka-lab` selects.
+    /// Returns the tool's bootstrap addresses. `named` holds the addresses from the tool's own arguments, which are
+    /// used if there are any. Otherwise the result is the bootstrap list of the cluster that `kafka-lab` selects.
     ///
-    /// Fails if `--bootstrap` or `--dir` was also passed to `kafka-lab`, and an address in `named` is not in that
-    /// cluster's bootstrap list.
+    /// Fails if an address in `named` conflicts with the cluster selected by an explicit `--bootstrap` or `--dir`.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());

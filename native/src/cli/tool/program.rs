@@ -50,7 +50,8 @@ struct Program {
     tool: Running<Tool>,
     reading: Option<JoinHandle<io::Result<Vec<u8>>>>,
     writing: Option<JoinHandle<io::Result<()>>>,
-    /// The stream (standard output or error) that was written to last, and the time at which that write started.
+    /// The target stream (standard output or error) and start time of the most recent write. The time is used to
+    /// abandon a blocked write after a termination signal.
     last_write: (Stream, Instant),
     /// The output streams (standard output or error) that can no longer be written, for example after a broken pipe.
     /// Output to them is discarded.
@@ -61,8 +62,8 @@ struct Program {
     /// The exit status (128 plus the signal number) of the first termination signal received, and the time it arrived.
     signal: Option<(u8, Instant)>,
     failed: bool,
-    /// Set while the tool is retrying after an error: the time at which the retries began, and whether a warning about
-    /// them has been issued.
+    /// The tool's current period of retries, as (start time, whether the user has been warned). `None` while the tool
+    /// is not retrying after an error.
     trouble: Option<(Instant, bool)>,
 }
 
@@ -104,8 +105,8 @@ pub(super) async fn run(words: &[String], host: &dyn Host) -> Outcome<u8> {
 }
 
 impl Program {
-    /// Starts writing the tool's pending output and reading standard input, unless these are already in progress.
-    /// Returns `false` once the tool has exited and all its output is written.
+    /// Starts a write of the tool's pending output, and a read of standard input if the tool wants input. At most one
+    /// write and one read run at a time. Returns `false` once the tool has exited and all its output is written.
     fn start_io(&mut self) -> bool {
         while self.writing.is_none() {
             let note = (!self.notes.is_empty()).then(|| (Stream::Stderr, std::mem::take(&mut self.notes).into_bytes()));
