@@ -34,8 +34,10 @@ pub struct FileDisk {
     free: Vec<usize>,
     /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
     by_path: BTreeMap<String, usize>,
-    /// The LRU cache of open file descriptors. It maps each file's `last_used` value to its index in `files`, so the
-    /// first entry is the next to be closed. Deleted files are excluded, because they could not be reopened by name.
+    /// The files that hold an open descriptor, least recently used first. Maps each file's `last_used` value to its
+    /// index in `files`. The first entry is the next to be closed.
+    ///
+    /// Deleted files are excluded, because they could not be reopened by name.
     idle: RefCell<BTreeMap<u64, usize>>,
     /// The capacity of the LRU cache of file descriptors. When it is exceeded, the least recently used file is closed,
     /// and later reopened on demand.
@@ -49,8 +51,8 @@ struct OpenFile {
     /// Whether `path` no longer refers to this file. An unlinked file must not be reopened by name.
     unlinked: bool,
     file: RefCell<Option<Arc<File>>>,
-    /// The logical time at which this file was last used, from a counter that increases on every file access. It is the
-    /// file's key in the LRU cache of descriptors, `FileDisk::idle`.
+    /// The value of the disk's access counter when this file was last used. It orders the files in `FileDisk::idle`,
+    /// the LRU cache of descriptors.
     last_used: Cell<u64>,
     /// The file's length, cached so that an append needs no system call besides the write.
     len: u64,
@@ -134,8 +136,8 @@ impl FileDisk {
         Ok(image)
     }
 
-    /// Prepares an fsync of `target` without performing it. Run the returned handle on another thread, because it
-    /// blocks. This implements a state machine's [`lab_core::seam::Output::Sync`] request.
+    /// Returns a handle that fsyncs `target` when it is run. The fsync blocks, so run the handle on another thread. The
+    /// driver uses this to perform a state machine's [`lab_core::seam::Output::Sync`] request.
     pub fn sync_handle(&self, target: &SyncTarget) -> SyncHandle {
         let work = match target {
             SyncTarget::File(id) => self.opened(*id).map(|(_, file)| SyncWork::File(file)),
@@ -213,8 +215,8 @@ impl FileDisk {
         }
     }
 
-    /// Calls `open` and returns its result. If the process is out of file descriptors, permanently halves the
-    /// descriptor cache and retries. Sockets count against the same limit.
+    /// Calls `open`, retrying if the process is out of file descriptors, and returns its result. Before each retry,
+    /// permanently halves the cache of open files to free descriptors. Sockets count against the same process limit.
     fn with_descriptor_retry<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             let opened = open();
@@ -524,7 +526,7 @@ fn write_all(file: &File, position: u64, parts: &[&[u8]]) -> io::Result<u64> {
     Ok(written)
 }
 
-/// Makes the entry of `path` in its directory durable.
+/// Fsyncs the parent directory of `path`, so that the file's creation, renaming or removal is durable.
 fn sync_directory(path: &Path) -> io::Result<()> {
     match open_with_retry(path.parent().unwrap_or(Path::new("."))) {
         Ok(dir) => dir.sync_all(),

@@ -37,7 +37,8 @@ impl Failure {
         Self { code, ..self }
     }
 
-    /// Escapes control characters, including line breaks, for messages that quote names or a broker's text.
+    /// Returns this failure with control characters, including line breaks, escaped in its messages. Use it when a
+    /// message quotes untrusted text, such as a name or a broker's error.
     #[must_use]
     pub fn escaped(self) -> Self {
         let escape = |text: String| printable(&text).into_owned();

@@ -44,7 +44,7 @@ const PIECES: usize = 32;
 /// An item in a connection's output queue: a frame's length prefix, bytes in memory, a file range or a delay.
 #[derive(Debug)]
 enum Piece {
-    /// A frame's length prefix, and the number of its bytes already written.
+    /// The 4-byte length prefix of a frame, and how many of those four bytes have been written to the socket.
     Length([u8; 4], u8),
     Bytes(Bytes),
     File(Arc<File>, FileSlice),
@@ -55,10 +55,10 @@ enum Piece {
 /// The state of a connection's output queue after an attempt to write it to the socket.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Flushed {
-    /// The queue is empty.
+    /// All queued output has been written to the socket.
     All,
-    /// Output remains and should be written later. The socket is full or not connected yet, or the connection is
-    /// yielding to others after a large write.
+    /// Output remains queued, so the caller must flush again later. This happens if the socket is full or not yet
+    /// connected. It also happens after a large write, to give other connections a turn.
     Later,
     /// The next frame is delayed until this time.
     Until(Instant),
@@ -116,12 +116,11 @@ impl Conn {
         }
     }
 
-    /// Builds the description of a frame on this connection that is passed to the callback that observes network
-    /// traffic (`Tap`).
+    /// Builds a `TappedFrame`, which describes one frame on this connection to the callback that observes network
+    /// traffic.
     ///
-    /// `sent` is false for a received frame, and `at` is the time of sending or receipt. `len` is the frame's full
-    /// length, and `head` is its first in-memory buffer. Calling `bytes(n)` returns up to the first `n` bytes of the
-    /// frame.
+    /// `sent` is true for an outgoing frame, and `at` is the time of sending or receipt. `len` is the frame's full
+    /// length, and `head` is its first in-memory buffer. `bytes(n)` returns at most the first `n` bytes of the frame.
     pub(super) fn passing<'a>(
         &'a self,
         sent: bool,
@@ -203,8 +202,8 @@ impl Conn {
         self.changed.notify_one();
     }
 
-    /// Records the ID of the node at the other end of this connection, or `None` if it is unknown. From now on, the
-    /// injected network faults that `links` has for that node apply to the connection.
+    /// Sets the ID of the node at the other end of this connection to `peer`, which is `None` if unknown. Also applies
+    /// that node's injected network faults from `links` to the connection.
     pub(super) fn identify(&self, peer: Option<NodeId>, links: &Links) {
         self.peer.set(peer);
         self.link.set(links.state(peer));
@@ -227,16 +226,16 @@ impl Conn {
         }
     }
 
-    /// Returns `true` if the output queue had grown too large and is now empty. It clears the congestion flag, so it
-    /// returns `true` only once each time.
+    /// Whether the output queue has drained after being congested. Returns `true` only once per period of congestion,
+    /// because it clears the congestion flag.
     pub(super) fn take_congestion_cleared(&self) -> bool {
         !self.has_output() && self.congested.replace(false)
     }
 
-    /// Writes queued output to the socket without blocking, and returns whether output remains and why.
+    /// Writes as much queued output to the socket as possible without blocking. The result says whether the queue is
+    /// now empty, or why writing stopped.
     ///
-    /// Fails if the write fails, or if a file whose bytes are queued has been truncated. `files` is the disk on which
-    /// truncation is checked.
+    /// Fails on a socket error, or if a file with queued bytes has since been truncated on the disk `files`.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();

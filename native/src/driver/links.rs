@@ -8,8 +8,8 @@ use std::{collections::BTreeMap, time::Duration};
 use lab_core::id::{Endpoint, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The table of injected network faults (cut or delayed links) that is given to a node. `endpoints` maps addresses to
-/// node IDs, so that the node can tell which faults apply to a connection that it opens.
+/// The injected network faults (cut or delayed links) that a node must apply. `endpoints` maps addresses to node IDs.
+/// The node uses it to find the faults for its outbound connections.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTable {
     pub faults: Vec<LinkFault>,

@@ -133,8 +133,8 @@ pub struct TappedFrame<'a> {
     pub sent: bool,
     pub at: Time,
     pub len: usize,
-    /// The start of the frame, without its length prefix, as far as it is available in one memory buffer. A sent frame
-    /// may continue in further buffers or file ranges.
+    /// The first in-memory buffer of the frame, without the length prefix. A sent frame may continue in further buffers
+    /// or file ranges.
     pub head: &'a [u8],
     /// A function that returns the first `n` bytes of the frame, or the whole frame if it is shorter. It may read
     /// files, so request only as many bytes as will be shown.
@@ -248,8 +248,9 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         Ok(driver)
     }
 
-    /// Accepts connections on the bound socket `port` once the state machine is ready to listen. `kind` tells the state
-    /// machine which listener a connection arrived on.
+    /// Registers the bound socket `port` as a server socket. The driver accepts connections on it once the state
+    /// machine asks to listen. `kind` is the Kafka listener that is reported to the state machine for each such
+    /// connection.
     pub fn serve(&self, port: TcpSocket, kind: Listener) {
         self.serve_as(port, Acceptor::Default(kind));
     }
@@ -322,8 +323,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow_mut().conns.clear();
     }
 
-    /// Returns the counters from which the state machine allocates event IDs, connection IDs and tokens. A restarted
-    /// state machine continues from them, so that it does not reuse an ID.
+    /// Returns the state machine's counters for event IDs, connection IDs and request tokens. Start its replacement
+    /// from these counters, so that no ID is reused after a restart.
     pub fn numbering(&self) -> Numbering {
         self.0.state.borrow().outbox.numbering()
     }
@@ -572,11 +573,10 @@ fn with(conns: &HashMap<ConnId, Rc<Conn>>, conn: ConnId, change: impl FnOnce(&Co
     }
 }
 
-/// A guard that stops the driver if the state machine panics while handling an input. Without it, tokio would keep
+/// A drop guard that stops the driver if the state machine panics while handling an input. Otherwise tokio would keep
 /// running the driver's other tasks.
 ///
-/// Dropping the guard signals the panic, so the caller must pass it to `mem::forget` when the input was handled
-/// normally.
+/// Any drop counts as a panic. After an input is handled normally, pass the guard to `mem::forget`.
 struct OnPanic<'a>(&'a Notify, &'a Cell<bool>);
 
 impl Drop for OnPanic<'_> {

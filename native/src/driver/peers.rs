@@ -15,13 +15,13 @@ use super::{
     throttle::{self, Category},
 };
 
-/// The period after a node starts during which its peers may not have opened their ports yet. In this period, a refused
-/// connection is logged only once the peer has been unreachable for [`STARTUP_GRACE`].
+/// The time after this node starts in which its peers may still be starting too. During this time, refused connections
+/// are logged only after the peer has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// The minimum wait for a closed outbound connection to count as timed out. If the state machine closes a connection
-/// after waiting this long to connect or for a response, the peer is considered unreachable. An earlier close may only
-/// mean that the connection is no longer needed.
+/// The shortest wait that counts as a timeout when the state machine closes an outbound connection. After waiting this
+/// long to connect or for a response, the peer is considered unreachable. An earlier close may only mean that the
+/// connection is no longer needed.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -39,7 +39,7 @@ pub(super) struct Peers {
 struct Peer {
     address: String,
     failing_since: Option<Instant>,
-    /// Whether a warning was logged and no recovery has been logged since.
+    /// Whether this peer has been logged as unreachable, and not yet as reachable again.
     warned: bool,
     recovered_at: Option<Instant>,
 }
@@ -78,9 +78,9 @@ impl Peers {
         }
     }
 
-    /// Handles an outbound connection that broke for the reason `why`. Marks the peer as unreachable if the connection
-    /// was still waiting for its first response. A peer that has already responded is marked only if a later connection
-    /// fails too.
+    /// Handles an outbound connection that broke for the reason `why`. Marks the peer as unreachable only if the
+    /// connection was still waiting for its first response. Otherwise the next connection attempt will show whether the
+    /// peer is down.
     pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
         if !conn.responded.get() && conn.waiting_since.get().is_some() {
             self.failed(conn, &format!("the connection ended before the first response: {why}"), true);

@@ -204,10 +204,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Reads once from the socket into `buffer`, and passes complete frames to the state machine.
+    /// Reads once from the socket into `buffer`, and passes any complete frames to the state machine.
     ///
-    /// Returns `Break` if more data may be waiting, so the caller should yield and call again. Returns `Continue` if
-    /// the socket has no data, and `Err` if the connection has ended.
+    /// `Break` means that more data may be waiting, so the caller should yield and call again. `Continue` means that
+    /// the socket has no data. `Err` means that the connection has ended.
     fn receive(&self, conn: &Conn, buffer: &mut FrameBuffer) -> Result<ControlFlow<()>, End> {
         let stream = conn.stream.get().expect("connected");
         match stream.try_read_buf(buffer.read_buffer()) {

@@ -61,8 +61,10 @@ fn throttle() -> MutexGuard<'static, Throttle> {
     THROTTLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The rate limiter for warnings. For each category, it maps a warning's key to the number of repeats in the current
-/// time window. Once a category has [`PROBLEMS_MAX`] keys, all further warnings share the key `None`.
+/// The rate limiter for warnings. Within each category, it maps a warning's key to that warning's repeats in the
+/// current time window.
+///
+/// A category tracks at most [`PROBLEMS_MAX`] keys. Warnings with further keys are counted together under `None`.
 #[derive(Debug, Default)]
 struct Throttle(BTreeMap<Category, BTreeMap<Option<String>, Repeats>>);
 
@@ -88,8 +90,8 @@ impl Throttle {
         is_first
     }
 
-    /// Returns a line with the repeat count of each warning whose 10-second window has elapsed, and starts its next
-    /// window. A warning that did not repeat in its window is no longer tracked.
+    /// Returns one summary line, with a repeat count, for each warning whose 10-second window has elapsed. Each such
+    /// warning then starts a new window. A warning that did not repeat gets no line and is no longer tracked.
     fn summaries(&mut self, now: Instant) -> Vec<String> {
         let mut lines = Vec::new();
         for problems in self.0.values_mut() {
