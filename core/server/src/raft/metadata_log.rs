@@ -31,9 +31,8 @@ const BACKLOG_MAX: usize = 200_000;
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// A snapshot file that has been written to disk, as (snapshot id, records). For a snapshot downloaded from the leader,
-/// the records are its decoded contents, which will replace this replica's state. For a snapshot taken locally, they
-/// are `None`.
+/// The id of a snapshot that was written to disk, and its decoded records if it was downloaded from the leader. Those
+/// records will replace this replica's state. A snapshot taken locally has `None`.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
@@ -47,8 +46,8 @@ pub(super) struct MetadataLog {
     /// The log flush in progress, with the tokens of its disk syncs that have not completed. Records appended meanwhile
     /// wait for the next flush.
     flush: Option<(Flush, BTreeSet<Token>)>,
-    /// The snapshots, oldest first, excluding the bootstrap checkpoint. The log starts at or below the end of the
-    /// newest.
+    /// The ids of the snapshots on disk, oldest first, excluding the bootstrap checkpoint. There is never a gap between
+    /// the newest snapshot and the start of the log.
     snapshots: Vec<SnapshotKey>,
     writing: BTreeMap<Token, Written>,
     written: Vec<Written>,
@@ -56,8 +55,8 @@ pub(super) struct MetadataLog {
 }
 
 impl MetadataLog {
-    /// Opens the log, and returns it with the newest snapshot, if there is one. Neither counts as durable yet, since
-    /// the process may have died between a write and its sync.
+    /// Opens the metadata log in `dir`, and returns it with the newest snapshot, if any. Neither counts as durable yet,
+    /// because the process may have died between a write and its sync.
     pub(super) fn open(
         disk: &mut dyn Disk,
         dir: &str,
@@ -229,8 +228,8 @@ impl MetadataLog {
         self.writing.contains_key(&token) || self.flush.as_ref().is_some_and(|(_, tokens)| tokens.contains(&token))
     }
 
-    /// Handles the completion of one of this log's syncs. Returns a fatal error if syncing the log failed: the lost
-    /// data may still be readable from the cache, so durability can no longer be guaranteed.
+    /// Handles the result of the disk sync `token`, for the log or for a snapshot file. A failed log sync returns a
+    /// fatal error, because the cache may still serve data that never reached the disk.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>) -> Result<(), String> {
         if let Some(written) = self.writing.remove(&token) {
             // A lost checkpoint is harmless, since the log is still there.
@@ -266,11 +265,11 @@ impl MetadataLog {
         self.writing.values().chain(&self.written).any(|(_, install)| install.is_some())
     }
 
-    /// Writes a snapshot file and starts syncing it to disk. `key` identifies the snapshot, and `file` is its encoded
-    /// contents. [`Self::take_written`] returns the snapshot once it is durable.
+    /// Writes the encoded snapshot `file` with the id `key`, and starts syncing it. [`Self::take_written`] returns the
+    /// snapshot once it is durable.
     ///
-    /// For a snapshot downloaded from the leader, `install` holds its decoded records, which will replace this
-    /// replica's state. For one taken locally, it is `None`.
+    /// `install` holds the decoded records of a snapshot downloaded from the leader, and is `None` for one taken
+    /// locally.
     pub(super) fn write_snapshot(
         &mut self,
         disk: &mut dyn Disk,

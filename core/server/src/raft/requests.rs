@@ -41,8 +41,8 @@ pub(super) enum RequestKind {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     pub(super) ask: RequestKind,
-    /// The number of role transitions ([`Raft::round`]) when the request was sent. If that number has since changed,
-    /// the response is stale.
+    /// This node's count of role changes ([`Raft::round`]) when it sent the request. The response is stale if the count
+    /// has changed since.
     pub(super) round: u64,
 }
 

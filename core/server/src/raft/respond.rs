@@ -21,7 +21,7 @@ use lab_runtime::{
 
 use super::Raft;
 
-/// Name of the one partition that the quorum replicates (`Topic.CLUSTER_METADATA_TOPIC_NAME`, partition 0).
+/// The name of the metadata topic, whose only partition the quorum replicates (`Topic.CLUSTER_METADATA_TOPIC_NAME`).
 pub(super) const TOPIC: &str = "__cluster_metadata";
 
 /// The listener name that voters advertise.

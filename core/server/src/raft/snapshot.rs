@@ -143,9 +143,9 @@ impl Raft {
         let _ = self.log.write_snapshot(ctx.disk, ctx.out, key, &file, None);
     }
 
-    /// Validates a snapshot that has been fully downloaded from the leader, and starts writing it to disk. `file` is
-    /// its contents, and `from` is the leader's id. The snapshot replaces the log later, once it is durable. If it is
-    /// corrupt or cannot be written, this replica backs off before its next request to the leader.
+    /// Validates the snapshot `file` downloaded from the leader `from`, and starts writing it to disk. The snapshot
+    /// replaces the log once it is durable. If it is corrupt or cannot be written, the next request to the leader is
+    /// delayed.
     pub(super) fn install_snapshot(&mut self, ctx: &mut Ctx<'_>, from: NodeId, key: SnapshotKey, file: &[u8]) {
         let file = Bytes::copy_from_slice(file);
         let taken = decode(&file)

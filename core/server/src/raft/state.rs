@@ -211,8 +211,8 @@ impl Raft {
         Role::Candidate { ballots: self.own_ballot(), deadline: self.election_deadline() }
     }
 
-    /// Switches to `role` and to the epoch, leader and vote in `election`, which is persisted if it has changed. Emits
-    /// the resulting leadership events. Every change of epoch, leader, vote or role goes through this method.
+    /// Switches to a new role and election state (epoch, leader and vote). Persists the election state if it changed,
+    /// and emits the resulting leadership events. Every such transition must go through this method.
     pub(super) fn transition_to(&mut self, ctx: &mut Ctx<'_>, election: ElectionState, role: Role) {
         let before = self.election;
         assert!(election.epoch >= before.epoch, "an epoch never goes back");
@@ -310,9 +310,9 @@ impl Raft {
         self.transition_to(ctx, self.election, Role::Resigned { deadline, successors, unacked });
     }
 
-    /// Updates this replica's role from the `epoch` and `leader` that another replica reported in a message. A newer
-    /// epoch is always adopted. This replica starts following the reported leader if the epoch is newer, or if it knew
-    /// no leader in the current epoch (`maybeHandleCommonResponse`, `maybeTransition`).
+    /// Updates this replica's role after another replica reported `epoch` and `leader` (`maybeHandleCommonResponse`,
+    /// `maybeTransition`). A newer epoch is always adopted, with its leader if one is given. In the current epoch, the
+    /// leader is adopted only if none was known.
     pub(super) fn maybe_transition(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: Option<NodeId>) {
         // Ignore a leader that is not a peer: a non-voter is unreachable, and this node already knows whether it leads.
         let leader = leader.filter(|id| self.peers.contains_key(id));

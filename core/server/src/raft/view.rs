@@ -12,8 +12,8 @@ use lab_storage::disk::Disk;
 use super::{Raft, RaftEvent, Role};
 use crate::metadata::record::MetadataRecord;
 
-/// The approximate limit on the bytes of committed records that are read and emitted as events at one time, so that
-/// replaying a long log does not stall the node.
+/// The approximate maximum number of bytes of committed records to emit as events in one step. The limit keeps the
+/// replay of a long log from stalling the node.
 const DELIVER_BYTES: usize = 1 << 20;
 
 /// The quorum state that is shown in a `ControllerView`.

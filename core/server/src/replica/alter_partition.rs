@@ -32,7 +32,8 @@ const RETRY_MS: u64 = 50;
 pub struct AlterPartitionManager {
     /// Partitions with an ISR change that has not been sent yet.
     waiting: BTreeSet<PartitionKey>,
-    /// The proposals in the request in flight, if any.
+    /// The ISR change proposed for each partition in the AlterPartition request in flight. `None` if no request is in
+    /// flight.
     asked: Option<BTreeMap<PartitionKey, IsrProposal>>,
     /// The earliest time at which the next AlterPartition request may be sent, if backing off after an error.
     not_before: Option<Time>,
@@ -170,12 +171,11 @@ impl ReplicaManager {
         })
     }
 
-    /// Handles the controller's verdict on one partition's proposed ISR change (`Partition.handleAlterPartitionUpdate`,
-    /// `handleAlterPartitionError`). `asked` is the proposal, and `answer` is the partition's entry in the
-    /// AlterPartition response.
+    /// Handles the controller's result (`answer`) for one partition's proposed ISR change (`asked`), unless the
+    /// proposal is no longer pending (`Partition.handleAlterPartitionUpdate`, `handleAlterPartitionError`).
     ///
-    /// On success, adopts the new ISR. Depending on the error, it otherwise drops the proposal, waits for newer
-    /// metadata, or retries. Does nothing if the proposal is no longer pending.
+    /// On success, adopts the new ISR. On an error, it drops the proposal, waits for newer metadata or retries,
+    /// depending on the error code.
     fn handle_alter_partition_result(
         &mut self,
         ctx: &mut Ctx,

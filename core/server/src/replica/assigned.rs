@@ -19,9 +19,8 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// The queue of partitions whose metadata changes have yet to be applied to this broker's replicas. Each value is the
-/// trace event that caused the change. Deleted partitions sort first, because a new replica may need the same directory
-/// name.
+/// The partitions whose metadata changes this broker has yet to apply, each with the trace event that caused the
+/// change. Deleted partitions sort first, because a new replica may need the same directory name.
 pub(super) type PendingChanges = BTreeMap<(ChangeKind, PartitionKey), Option<EventId>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -56,8 +56,8 @@ pub fn node_endpoints(
     leader_endpoints(image, leaders, LISTENER)
 }
 
-/// Returns (id, host, port, rack) on `listener` for each distinct broker in `leaders`. Responses include these so that
-/// clients can find a partition's new leader (KIP-951).
+/// Returns the id, host, port and rack of each distinct broker in `leaders`, using its address on `listener`. Responses
+/// include these so that clients can find a partition's new leader (KIP-951).
 fn leader_endpoints<'a>(
     image: &'a MetadataImage,
     mut leaders: Vec<NodeId>,
