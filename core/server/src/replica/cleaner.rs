@@ -32,11 +32,11 @@ pub(super) struct LogCleaner {
     /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
-    /// The partition that the cleaner chose to compact, but whose log must first be synced to disk. When that sync
-    /// completes, the cleaner immediately looks again for a log to compact.
+    /// The partition whose compaction is waiting for its log to be synced to disk. When the sync completes, the cleaner
+    /// immediately starts a new scan.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
-    /// The last value read for `log.cleaner.backoff.ms`.
+    /// The pause between the cleaner's scans: the current value of `log.cleaner.backoff.ms`.
     backoff_ms: u64,
     backoff_read_at: Option<i64>,
     is_closed: bool,
@@ -250,8 +250,8 @@ impl ReplicaManager {
         self.cleaner.walk.next = ctx.now.mono;
     }
 
-    /// Aborts a log compaction that failed with `error`, and removes its temporary files. The partition is taken
-    /// offline, unless the error is transient (such as a full disk) and the removal succeeds.
+    /// Aborts a log compaction that failed with `error`, and removes its temporary files. Takes the partition offline
+    /// if that cleanup fails, or if the error is not a transient one such as a full disk.
     fn cleaning_failed(&mut self, ctx: &mut Ctx, mut running: Running, error: &DiskError) {
         let partition = self.partitions.get(&running.key);
         let undone = partition.map_or(Ok(()), |partition| running.cleaning.abort(&partition.log, ctx.disk));
@@ -284,9 +284,8 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), false)
     }
 
-    /// Updates the bookkeeping after a partition's log was truncated. Marks the partition as changed and, if its log
-    /// has been compacted, rewrites `cleaner-offset-checkpoint`. The truncation may have lowered the offset up to which
-    /// the log is compacted (`maybeTruncateCheckpoint`).
+    /// Marks a partition as changed after its log was truncated. For a log that has been compacted, also rewrites
+    /// `cleaner-offset-checkpoint`, because truncation may have lowered its offset there (`maybeTruncateCheckpoint`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {

@@ -17,11 +17,11 @@ const STRAY_SUFFIX: &str = "-stray";
 /// The longest file name on common file systems.
 const NAME_MAX: usize = 255;
 
-/// The partition directories that were not opened at startup, because they may be copies or leftovers rather than this
-/// broker's replicas. Each is opened later only if the controller assigns its partition to this broker.
+/// The partition directories that were not opened at startup, because they may be copies or leftovers. Each is opened
+/// only if the controller assigns its partition to this broker.
 ///
-/// This applies to a directory that no checkpoint file lists, such as a replica created just before a crash. It also
-/// applies if two directories have the same topic id and partition, as after an operator made a copy.
+/// A directory is deferred if no checkpoint file lists it, as for a replica created just before a crash. It is also
+/// deferred if another directory has the same topic id and partition.
 #[derive(Clone, Debug)]
 pub(super) struct Deferred {
     pub dirs: BTreeMap<String, PartitionKey>,

@@ -51,12 +51,11 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// Monitors a full disk; does nothing while the disk is not full. Periodically tries a test write, and clears the
-    /// full state if it succeeds. Also marks this broker as ready to hand over its leaderships, once its in-sync
-    /// followers have caught up or the wait has timed out.
+    /// While the disk is full, periodically tries a test write and clears the full state on success. Also marks the
+    /// broker as ready to hand over its leaderships, once its in-sync followers have caught up or the wait has timed
+    /// out.
     ///
-    /// `metadata_is_full` reports that the metadata log, which shares the disk, has run out of space. That marks the
-    /// disk as full too.
+    /// If `metadata_is_full` is set, the metadata log has run out of space, so the disk counts as full.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);

@@ -44,9 +44,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes the checkpoint files of the recovery points and of the log start offsets. Normally skips them if no log
-    /// has changed, and writes only the recovery points durably. With `durable`, always writes both files, and both
-    /// durably.
+    /// Writes the checkpoint files for recovery points and log start offsets. Does nothing if no log has changed,
+    /// unless `durable` is set. Recovery points are always written durably, but log start offsets only if `durable` is
+    /// set.
     pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         if !self.logs_changed && !durable {
             return Ok(());
@@ -63,9 +63,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` returns the offset to
-    /// store for each partition that this broker hosts. `kept` holds the offsets read at startup for logs that the
-    /// metadata has not yet assigned to this broker. Those are written back unchanged.
+    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` supplies the offset of
+    /// each hosted partition. `kept` holds the offsets of logs that were found at startup but are not assigned to this
+    /// broker yet.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,

@@ -38,9 +38,9 @@ use crate::metadata::image::MetadataImage;
 /// The first Fetch version that carries the consumer's rack (KIP-392).
 const RACK_SINCE: i16 = 11;
 
-/// The longest time that a fetch is delayed if its offset is beyond the readable part of the log, as for a consumer
-/// ahead of the high watermark. Kafka responds to such a fetch immediately. The short wait is needed in the simulator:
-/// on a network without latency, the consumer would otherwise retry endlessly without time advancing.
+/// The maximum delay of a fetch whose offset is beyond the readable part of the log, such as above the high watermark.
+/// Kafka responds immediately instead. On a simulated network without latency, that would make the consumer retry
+/// forever without time advancing.
 const AHEAD_WAIT_MS: u64 = 10;
 
 /// A Fetch request that is ready to execute: its topics have been looked up, and its partitions merged with those of
@@ -89,7 +89,7 @@ pub struct PlannedPartition {
     /// The maximum size of the records to return for this partition, in bytes. A negative value makes reading records
     /// fail with UNKNOWN_SERVER_ERROR, as in Kafka.
     pub max_bytes: i32,
-    /// The partition's position in the session's response order.
+    /// The sort key that orders this partition within the responses of its fetch session.
     pub order: u64,
 }
 
@@ -119,8 +119,8 @@ struct PartitionRead {
     /// Whether the consumer or follower has caught up on this partition, so that its fetch session can skip the
     /// partition until it changes.
     is_level: bool,
-    /// Whether the fetch offset is below (`Less`), at (`Equal`) or beyond (`Greater`) the read limit, which for a
-    /// consumer is normally the high watermark. Always `Equal` if `urgent` is set.
+    /// The fetch offset compared with the end of the readable log, which for a consumer is normally the high watermark.
+    /// `Less` means that records are available. Always `Equal` after an error or a diverging epoch.
     position: Ordering,
 }
 
@@ -144,9 +144,8 @@ impl ReplicaManager {
         self.apply_caught_up_times();
     }
 
-    /// Notifies the fetch sessions that a partition's log, high watermark or metadata may have changed. A session skips
-    /// partitions that had nothing new, and now resumes reading this one. If the session has a delayed fetch, the
-    /// partition is added to that fetch.
+    /// Makes the fetch sessions that were skipping partition `key` as idle read it again, because it may have changed.
+    /// Also adds the partition to each such session's delayed fetch, if there is one.
     pub(super) fn wake(&mut self, key: PartitionKey) {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
@@ -213,9 +212,9 @@ impl ReplicaManager {
         planned.fetch_offset < end_for(partition, plan) && (plan.min_bytes <= 1 || self.has_enough(disk, image, plan))
     }
 
-    /// Whether a fetch has enough data to respond without waiting (`DelayedFetch.tryComplete`). True if `min_bytes` are
-    /// available, counting each partition only up to its own size limit. Also true if a partition cannot be read, or if
-    /// its unread data extends into a later segment.
+    /// Whether a fetch has `min_bytes` available, and so need not wait (`DelayedFetch.tryComplete`). Each partition
+    /// counts only up to its own size limit. Also true if a partition cannot be read, or if its unread data spans
+    /// segments.
     fn has_enough(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> bool {
         let mut accumulated = 0;
         for (at, planned) in plan.partitions.iter().enumerate() {
@@ -334,12 +333,11 @@ impl ReplicaManager {
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Whether a fetch session that has read all of `partition` may leave it out of later fetches until it changes.
-    /// `replica` is the fetching follower, or `None` for a consumer.
+    /// Whether a fetch session may skip a fully read partition until it changes. `replica` is the fetching follower, or
+    /// `None` for a consumer.
     ///
-    /// A consumer's session always may. A follower's session may only if the follower is in the ISR and at the log end,
-    /// and no DeleteRecords request is pending. Until then, the leader needs each fetch to track the follower's
-    /// progress.
+    /// Always true for a consumer. A follower must be in the ISR and at the log end, with no DeleteRecords request
+    /// pending. Otherwise the leader needs every fetch to track the follower's progress.
     fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();
@@ -467,10 +465,10 @@ fn end_for(partition: &Partition, plan: &FetchPlan) -> i64 {
 }
 
 /// Checks whether the log of the fetching follower or consumer has diverged from this replica's (KIP-595, KAFKA-9837).
+/// Returns `None` if the logs agree or the request has no last fetched epoch.
 ///
-/// Returns `None` if the logs agree or the request has no last fetched epoch. Otherwise returns the largest local
-/// leader epoch not above the last fetched one, with its end offset. The result is `OFFSET_OUT_OF_RANGE` if that end
-/// offset is unknown.
+/// Otherwise returns the diverging epoch and its end offset in this log, or `OFFSET_OUT_OF_RANGE` if that offset is
+/// unknown.
 fn diverging(partition: &Partition, planned: &PlannedPartition) -> Option<Result<(i32, i64), ErrorCode>> {
     if bug!(DivergenceUnnoticed) {
         return None;

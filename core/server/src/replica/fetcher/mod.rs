@@ -72,7 +72,8 @@ pub(crate) enum FetcherRequest {
 struct Session {
     id: i32,
     epoch: i32,
-    /// The partition states last sent to the leader.
+    /// The offsets and epochs last sent to the leader for each partition in the session. An incremental Fetch omits the
+    /// partitions for which these are unchanged.
     told: BTreeMap<PartitionKey, SentState>,
 }
 

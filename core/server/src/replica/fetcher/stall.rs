@@ -51,9 +51,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Detects a follower that is stuck although its fetches succeed. Called after each successful fetch from
-    /// `fetch_offset`. If the log has not grown for `TRANSIENT_MAX_MS` although the leader has more records, logs a
-    /// failure and backs off. A shorter stall is tolerated, because the size limit can cut a batch short.
+    /// Checks that a successful fetch from `fetch_offset` made progress. If the log has not grown for
+    /// `TRANSIENT_MAX_MS` while the leader has more records, logs a failure and backs off. A shorter stall is
+    /// tolerated, because the size limit can cut a batch short.
     pub(super) fn check_progress(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, fetch_offset: i64) {
         let is_stuck = self.partitions.get(&key).is_some_and(|p| p.log.log_end_offset() == fetch_offset && p.lag() > 0);
         if !is_stuck {
