@@ -33,9 +33,8 @@ impl Follower {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
 
-    /// Whether the follower is caught up, so that the high watermark should wait for it even before it joins the ISR.
-    /// Always false if it was just removed from the ISR while its broker was active (for example because its disk is
-    /// full) and has not fetched since.
+    /// Whether the high watermark should wait for this follower before it joins the ISR, because it is caught up. False
+    /// if it was removed from the ISR while its broker was active and has not fetched since.
     pub(super) fn is_close(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
@@ -86,9 +85,9 @@ pub struct Leadership {
 pub type ActiveEpoch<'a> = &'a dyn Fn(NodeId) -> Option<i64>;
 
 impl Leadership {
-    /// Creates the leader's state for a new leader epoch (`Replica.resetReplicaState`). `local` is this broker's id,
-    /// and `leader_end` is its log end offset. If this broker already led the partition, `before` is the state from the
-    /// previous epoch, and the followers' known offsets carry over.
+    /// Creates the leader's state for a new leader epoch on the broker `local`, whose log ends at `leader_end`
+    /// (`Replica.resetReplicaState`). If this broker also led the previous epoch, the followers' offsets carry over
+    /// from `before`.
     pub fn begin(
         before: Option<Self>,
         local: NodeId,
@@ -135,9 +134,9 @@ impl Leadership {
         }
     }
 
-    /// Makes the high watermark ignore the follower with this `id` until its next fetch. Called when the follower has
-    /// just been removed from the ISR. It would otherwise still look caught up and about to rejoin, and could hold back
-    /// the high watermark for up to `replica.lag.time.max.ms`.
+    /// Makes the high watermark ignore a follower that was just removed from the ISR, until its next fetch. Otherwise
+    /// the follower would look about to rejoin, and could hold back the high watermark for up to
+    /// `replica.lag.time.max.ms`.
     pub(super) fn withdraw(&mut self, id: NodeId) {
         if let Some(follower) = self.followers.get_mut(&id) {
             follower.withdrawn = true;
@@ -192,9 +191,8 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether the follower with this `id` is in the ISR and has fetched up to `leader_end`, the leader's log end
-    /// offset. Also returns false if `broker_epoch`, taken from its current request, differs from the one recorded for
-    /// it. A `broker_epoch` of -1 skips that check.
+    /// Whether the follower is in the ISR and has fetched up to the leader's log end offset, `leader_end`. Its recorded
+    /// broker epoch must also equal `broker_epoch`, unless that is -1.
     pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -202,9 +200,8 @@ impl Leadership {
             })
     }
 
-    /// Records that the follower with this `id` kept fetching and was caught up through the time `until`. This accounts
-    /// for fetches that did not update its state, because its fetch session skipped this partition while it had no new
-    /// records.
+    /// Records that the follower was caught up until the time `until`. This credits the fetches in which its session
+    /// skipped this partition for lack of new records.
     pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
@@ -215,9 +212,8 @@ impl Leadership {
     /// Returns the offset to which the high watermark may advance, or `None` while the ISR is smaller than `min_isr`
     /// (`Partition.maybeIncrementLeaderHW`, KIP-966).
     ///
-    /// The result is the lowest log end offset among the leader, the ISR members and the followers that are about to
-    /// join the ISR. `leader_end` is the leader's log end offset. A follower is about to join if it was caught up
-    /// within the last `lag_max_ms` and its broker may be in an ISR, which the callback `active` determines.
+    /// This is the lowest log end offset of the leader (`leader_end`), the ISR members and the followers about to join.
+    /// A follower is about to join if it was caught up within `lag_max_ms` and `active` reports its broker as eligible.
     pub fn replicated_to(
         &self,
         leader_end: i64,

@@ -52,12 +52,11 @@ pub struct ReplicaManager {
     pub(super) local: NodeId,
     pub(super) config: Arc<NodeConfig>,
     pub(super) partitions: Partitions,
-    /// Metadata changes from the controller that have not been applied yet.
+    /// The queue of partition metadata changes that have not been applied to this broker's replicas yet.
     pub(super) told: PendingChanges,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
-    /// An index into `unclaimed`, the logs found at startup but not yet assigned to this broker. It maps each log's
-    /// directory name to its partition.
+    /// The partition of each log in `unclaimed` (found at startup but not yet assigned), keyed by directory name.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
     /// Partition directories that were not opened at startup, because they may be copies or leftovers rather than this
     /// broker's replicas. Each is opened only if the controller assigns its partition to this broker.
@@ -315,8 +314,8 @@ impl ReplicaManager {
         self.changed(key);
     }
 
-    /// Records that a partition's log or high watermark has changed. The checkpoint files will be rewritten at their
-    /// next interval, and replica fetchers and fetch sessions will check the partition for updates to send.
+    /// Records that a partition's log or high watermark has changed. Marks the checkpoint files as out of date, and
+    /// notifies the replica fetchers and fetch sessions.
     pub(super) fn changed(&mut self, key: PartitionKey) {
         #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.partitions.get(&key).into_iter().for_each(Partition::assert_invariants));

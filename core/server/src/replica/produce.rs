@@ -90,7 +90,7 @@ pub enum ProduceOutcome {
     /// The request has acks=all and is waiting for replication. `ReplicaManager::take_responses` returns its response
     /// later.
     Parked,
-    /// The request has acks=0, so no response is sent. The flag is set if any partition failed.
+    /// The request has acks=0, so no response is sent. The `bool` is true if the write to any partition failed.
     Silent(Reply, bool),
 }
 
@@ -254,12 +254,11 @@ impl ReplicaManager {
         partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
-    /// Starts verifying that partition `key` is in the producer's transaction. `epoch_bump` is set if the producer uses
-    /// transaction version 2, which bumps its epoch for each transaction.
+    /// Starts verifying that partition `key` is in the producer's transaction. `epoch_bump` is true for transaction
+    /// version 2, which bumps the producer epoch for each transaction.
     ///
-    /// Returns the verification guard to pass to the later append, and the partition's name for the request to the
-    /// coordinator. Returns `None` if the transaction is already ongoing in this partition, or if this broker is not
-    /// the leader.
+    /// Returns the verification guard (a token for the later append) and the partition's name. Returns `None` if the
+    /// transaction is already ongoing in this partition, or this broker is not the leader.
     pub fn verify_transaction(
         &mut self,
         key: PartitionKey,
@@ -283,9 +282,9 @@ impl ReplicaManager {
         Ok(partition)
     }
 
-    /// Builds the Produce response entry for partition `index`, whose records were rejected with the error `refusal`.
-    /// From request `version` 10, `NOT_LEADER_OR_FOLLOWER` includes the current leader, which saves the client a
-    /// Metadata request (KIP-951).
+    /// Builds the Produce response entry for a partition whose records were rejected. From version 10, a
+    /// `NOT_LEADER_OR_FOLLOWER` error also names the current leader, which saves the client a Metadata request
+    /// (KIP-951).
     fn reject(
         &self,
         image: &MetadataImage,
@@ -308,9 +307,9 @@ impl ReplicaManager {
         part
     }
 
-    /// Completes partition `key` in the delayed Produce requests whose records the high watermark now covers, or fails
-    /// it in all of them if this broker no longer leads it. Queues the response of each request that has no partition
-    /// left waiting (`DelayedProduce.tryComplete`).
+    /// Updates the delayed Produce requests that wait on partition `key`, and queues a response for each that is
+    /// complete (`DelayedProduce.tryComplete`). A request stops waiting on the partition once the high watermark covers
+    /// its records, or with an error if this broker lost leadership.
     pub(super) fn try_complete_produces(&mut self, ctx: &mut Ctx, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_produces(key) {
             return;
@@ -386,11 +385,10 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
     }
 }
 
-/// Checks that a transactional batch belongs to a verified transaction, and returns the batch if so (KIP-890,
-/// `UnifiedLog.batchMissingRequiredVerification`). Control batches and non-transactional batches always pass.
+/// Returns the batch if its transaction has been verified (KIP-890, `UnifiedLog.batchMissingRequiredVerification`).
+/// That requires a transaction already ongoing in this partition, or a valid verification token in `guard`.
 ///
-/// The producer epoch must not be stale. The transaction must also be ongoing in this partition, or `guard` must be the
-/// valid token from its verification with the coordinator.
+/// A stale producer epoch is rejected. Control batches and non-transactional batches always pass.
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Rejection> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();

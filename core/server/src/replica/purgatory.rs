@@ -86,8 +86,8 @@ pub struct Purgatory {
     deletions: BTreeMap<u64, ParkedDeletion>,
     deadlines: BTreeSet<(Time, u64)>,
     by_conn: BTreeMap<ConnId, u64>,
-    /// An index of the delayed produces, as (partition, required high watermark, request id). The order lets an
-    /// advancing high watermark complete them in sequence.
+    /// The delayed Produce requests, sorted by (partition, required high watermark, request id). The order makes it
+    /// cheap to find those that a new high watermark completes.
     until_high_watermark: BTreeSet<(PartitionKey, i64, u64)>,
     /// An index of the delayed fetches. Maps (partition, request id) to that partition's position in the fetch's
     /// partition list.
@@ -139,8 +139,7 @@ impl Purgatory {
     }
 
     /// Returns the ids of the delayed Produce requests whose records in partition `key` are committed at
-    /// `high_watermark`. They are removed from that partition's index and will not be returned again, so the caller
-    /// must call `decide` for each.
+    /// `high_watermark`. The ids are not returned again for this partition, so the caller must call `decide` for each.
     pub fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
         let mut reached = Vec::new();
         while let Some(&(k, required, id)) = self.until_high_watermark.range((key, i64::MIN, 0)..).next() {
@@ -158,11 +157,11 @@ impl Purgatory {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
-    /// Completes partition `key` of the delayed Produce request `id`, if its required offset is at most `up_to`. If no
-    /// partition is left waiting, removes the request and returns it.
+    /// Ends the wait of the delayed Produce request `id` for partition `key`, if the high watermark that it needs is at
+    /// most `up_to`. The callback `decide` writes the partition's result into the response, and also receives the
+    /// request version.
     ///
-    /// The `decide` callback fills in the partition's result. It receives the partition, the request version and the
-    /// response.
+    /// Removes and returns the request if it waits for no other partition.
     pub fn decide(
         &mut self,
         id: u64,
@@ -186,10 +185,10 @@ impl Purgatory {
         !self.deletions.is_empty()
     }
 
-    /// Updates the delayed DeleteRecords requests, then removes and returns those that are complete.
+    /// Removes and returns the delayed DeleteRecords requests that are complete.
     ///
-    /// `decide` is called for each partition that a request waits for. If that partition is done, it must fill in the
-    /// response and return true.
+    /// The callback `decide` is called for each partition that a request waits for. If the wait is over, the callback
+    /// must write the result into the response and return true.
     pub fn decide_deletions(
         &mut self,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,
