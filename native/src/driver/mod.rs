@@ -323,8 +323,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow_mut().conns.clear();
     }
 
-    /// Returns the state machine's counters for event IDs, connection IDs and request tokens. Start its replacement
-    /// from these counters, so that no ID is reused after a restart.
+    /// Returns the state machine's counters for event IDs, connection IDs and the tokens of asynchronous operations.
+    /// Start a restarted state machine from these counters, so that it does not reuse an ID.
     pub fn numbering(&self) -> Numbering {
         self.0.state.borrow().outbox.numbering()
     }
