@@ -32,7 +32,8 @@ impl Host for System<'_> {
     /// Returns the tool's bootstrap addresses. `named` holds the addresses from the tool's own arguments, which are
     /// used if there are any. Otherwise the result is the bootstrap list of the cluster that `kafka-lab` selects.
     ///
-    /// Fails if an address in `named` conflicts with the cluster selected by an explicit `--bootstrap` or `--dir`.
+    /// If `--bootstrap` or `--dir` explicitly selects a cluster, fails unless every address in `named` is in its
+    /// bootstrap list.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());
