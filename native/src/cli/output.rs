@@ -49,8 +49,8 @@ impl Lines {
 
     /// Writes all lines to standard output, and stores the number of fully written lines in `written` as it goes.
     ///
-    /// Each write ends at a line boundary. If the process exits during a blocked write, a pipe is therefore left
-    /// without a partial line.
+    /// Each write ends at a line boundary. Exiting during a blocked write therefore does not leave a partial line in a
+    /// pipe.
     fn write_all(&self, written: &AtomicUsize) -> io::Result<()> {
         let lines_before = |position: usize| self.ends.partition_point(|end| *end <= position);
         let mut position = 0;
