@@ -173,9 +173,8 @@ impl BatchHeader {
         if computed == self.crc { Ok(()) } else { Err(BatchError::Crc { stored: self.crc, computed }) }
     }
 
-    /// Sets the batch's maximum timestamp, and its timestamp type to LogAppendTime or CreateTime
-    /// (`DefaultRecordBatch.setMaxTimestamp`). If either changes, clears undefined attribute bits and recomputes the
-    /// checksum. `records` is the batch's bytes after the header, which the checksum covers.
+    /// Sets the batch's maximum timestamp and timestamp type (`DefaultRecordBatch.setMaxTimestamp`). If either changes,
+    /// clears undefined attribute bits and recomputes the checksum, for which it needs the batch's encoded `records`.
     pub fn set_max_timestamp(&mut self, log_append_time: bool, max_timestamp: i64, records: &[u8]) {
         if self.is_log_append_time() == log_append_time && self.max_timestamp == max_timestamp {
             return;

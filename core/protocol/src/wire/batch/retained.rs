@@ -17,8 +17,8 @@ pub struct RetainedRecord<'a> {
     pub timestamp: i64,
 }
 
-/// Rebuilds the batch with this `header` after compaction, with only the records in `kept`, which must not be empty.
-/// `delete_horizon_ms`, if set, is stored in the batch as the time after which its tombstones may be removed (KIP-534).
+/// Returns the compacted batch: the original `header` with only the records in `kept`, which must not be empty.
+/// `delete_horizon_ms`, if set, is stored as the time after which the batch's tombstones may be removed (KIP-534).
 pub fn retained(
     header: &BatchHeader,
     kept: &[RetainedRecord<'_>],

@@ -56,8 +56,8 @@ impl<'a> RecordStream<'a> {
         Ok(Self { codec, source: Decoder::new(codec, packed)?, chunk, position: 0, filled: 0, left: limit, limit })
     }
 
-    /// Reads the next record and returns its timestamp delta, its offset delta and whether it has a key. The key, value
-    /// and headers are skipped, and the record's length prefix is not checked against its actual size.
+    /// Reads the next record, skipping its key, value and headers. Returns its timestamp delta, its offset delta and
+    /// whether it has a key. Does not verify the record's length prefix.
     pub fn next_partial(&mut self) -> Result<PartialRecord, BatchError> {
         self.partial().map_err(|fault| match fault {
             // This corresponds to a `BufferUnderflowException`, which Java's `readPartiallyFrom` catches.
@@ -107,8 +107,8 @@ impl<'a> RecordStream<'a> {
         BorrowedRecord::parse_body(body, body.len())
     }
 
-    /// Whether the decompressed stream has no bytes left; if it has, one is consumed. Call this after the last record
-    /// to detect trailing data (`ensureNoneRemaining`).
+    /// Whether the decompressed stream has ended. Call this after the last record to detect trailing data
+    /// (`ensureNoneRemaining`). Consumes one byte if the stream has not ended.
     pub fn is_at_end(&mut self) -> Result<bool, BatchError> {
         self.byte().map(|byte| byte.is_none()).map_err(|fault| self.error(fault))
     }

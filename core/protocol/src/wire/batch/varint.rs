@@ -42,9 +42,8 @@ fn read_raw(bytes: &mut &[u8], longest: usize) -> Result<u64, VarintError> {
     Err(if bytes.len() < longest { VarintError::Cut } else { VarintError::Endless })
 }
 
-/// Reads an unsigned varint of at most `longest` bytes from a stream, without zigzag decoding. `next` returns the
-/// stream's next byte, or `None` at its end. Returns `Ok(None)` if the varint is truncated or too long. Kafka does not
-/// distinguish these two cases either, because it reads the end of the stream as a byte of all ones.
+/// Reads an unsigned varint of at most `longest` bytes, calling `next` for each byte. Returns `Ok(None)` if the varint
+/// is too long or `next` runs out of bytes. Kafka does not distinguish these two cases either.
 pub(super) fn stream_varint<E>(
     longest: usize,
     mut next: impl FnMut() -> Result<Option<u8>, E>,

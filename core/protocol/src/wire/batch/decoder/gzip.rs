@@ -14,8 +14,8 @@ const DEFLATE: u8 = 8;
 const WINDOW_BITS: u8 = 15;
 /// The size of the inflater's input buffer.
 const CHUNK_BYTES: usize = 8192;
-/// The decoder looks for another concatenated gzip member only if more than this many bytes follow the current member's
-/// compressed data. The count includes the 8-byte trailer. Java's `GZIPInputStream` uses the same threshold.
+/// The size up to which the data after a gzip member is not searched for another member, as in Java's
+/// `GZIPInputStream`. The size is in bytes and includes the member's 8-byte trailer.
 const NO_ROOM_FOR_MEMBER: usize = 26;
 
 pub(in super::super) struct GzipDecoder<'a> {
@@ -23,8 +23,8 @@ pub(in super::super) struct GzipDecoder<'a> {
     inflate: Inflate,
     crc: Crc,
     done: bool,
-    /// The number of unread bytes in the current input chunk, which is at the start of `rest`. Input is passed to the
-    /// inflater in the same chunks as in Java, so that corrupt data fails in the same `read` call.
+    /// The number of bytes left in the current input chunk. The inflater gets the same chunks as in Java, so that
+    /// corrupt data fails in the same `read` call.
     chunk_left: usize,
 }
 
@@ -40,8 +40,8 @@ impl<'a> GzipDecoder<'a> {
         })
     }
 
-    /// Verifies the checksum and length at the end of the current gzip member (one of possibly several concatenated
-    /// gzip streams), and advances to the next. Returns `Ok(false)` if no other member follows.
+    /// Verifies the trailer of the current gzip member, and moves to the next concatenated member. Returns `Ok(false)`
+    /// if there is none.
     fn next_member(&mut self) -> io::Result<bool> {
         let behind = self.rest.len();
         let (trailer, rest) = self.rest.split_first_chunk::<8>().ok_or_else(|| invalid("the trailer is cut short"))?;
@@ -59,9 +59,8 @@ impl<'a> GzipDecoder<'a> {
 }
 
 impl GzipDecoder<'_> {
-    /// Decompresses the next bytes into `buf`. Returns the number of bytes written and the inflater's status, which
-    /// tells whether the gzip member has ended. Like Java's `Inflater.inflate`, it takes input one chunk at a time, and
-    /// an error discards any output of the same call.
+    /// Decompresses data into `buf`, and returns the number of bytes written and whether the gzip member has ended
+    /// (`Status::StreamEnd`). As with Java's `Inflater.inflate`, an error discards the output of the same call.
     fn inflate(&mut self, buf: &mut [u8]) -> io::Result<(usize, Status)> {
         let mut filled = 0;
         loop {

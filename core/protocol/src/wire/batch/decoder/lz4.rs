@@ -127,9 +127,9 @@ impl Read for Lz4Decoder<'_> {
     }
 }
 
-/// Decompresses an LZ4 block that `lz4_flex` rejects because it has a match with distance 0. Such a match produces
-/// zeros, as in liblz4, which Kafka uses (`LZ4_decompress_safe`). Returns `None` if the block is otherwise invalid or
-/// its output exceeds `room` bytes.
+/// Decompresses an LZ4 block, treating a match with distance 0 as a run of zeros. Kafka's liblz4 does this
+/// (`LZ4_decompress_safe`), but `lz4_flex` rejects such a block. Returns `None` if the block is invalid or its output
+/// exceeds `room` bytes.
 fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     let mut block = Vec::new();
     loop {
@@ -151,8 +151,8 @@ fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     }
 }
 
-/// Decodes an LZ4 literal or match length from `short`, its four bits in the token. If `short` is 15, extension bytes
-/// are consumed from `packed` and added. Returns `None` if the input ends first.
+/// Decodes an LZ4 literal or match length from its four-bit field in the token (`short`). The value 15 means that more
+/// length bytes follow, which are consumed from `packed`. Returns `None` if the input ends first.
 fn length(short: u8, packed: &mut &[u8]) -> Option<usize> {
     let mut len = usize::from(short);
     if short == 15 {

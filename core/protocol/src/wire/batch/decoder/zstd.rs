@@ -33,8 +33,7 @@ pub(in super::super) struct ZstdDecoder<'a> {
     frame: Option<Box<Frame<'a>>>,
     /// Whether at least one frame has been read to its end.
     some_finished: bool,
-    /// The pending error if the first zstd frame is truncated. It is returned only after the output of the frame's
-    /// complete blocks has been read.
+    /// The error for a truncated first frame, held back until the frame's complete blocks have been read.
     fault: Option<io::Error>,
     /// The most recently decompressed output, up to 16 KiB. Its first `given` bytes have already been returned to the
     /// reader.
@@ -115,9 +114,8 @@ impl<'a> ZstdDecoder<'a> {
     }
 }
 
-/// Returns a valid zstd frame made from `blocks`, the beginning of a frame up to the end of some block. That block,
-/// whose header is at position `last_header`, is marked as the last one, and the frame's checksum flag is cleared. This
-/// lets the decoder return the data that precedes a truncation or an invalid block.
+/// Turns the start of a damaged zstd frame into a valid frame, so that its good blocks can be decompressed. `blocks`
+/// runs from the frame header to the end of the last good block. `last_header` is the position of that block's header.
 fn finish(blocks: &[u8], last_header: usize) -> Vec<u8> {
     let mut frame = blocks.to_vec();
     frame[4] &= !CHECKSUM;
@@ -171,12 +169,12 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Handles an invalid zstd block so that the data before it can still be read, followed by the error `fault`. Fails
-    /// with `fault` immediately if no earlier block was valid.
+    /// Recovers from an invalid zstd block, so that reads return the data before it and then the error `fault`. Fails
+    /// immediately if no earlier block was valid. `filled` is the number of bytes that the current `read` call has
+    /// written.
     ///
-    /// The decoder holds back recent output until a frame ends, so this restarts it on a copy of the frame that ends at
-    /// the last valid block. It then skips the output already delivered, including the `filled` bytes that the current
-    /// `read` call has written.
+    /// The decoder holds back output until a frame ends, so it is restarted on a copy of the frame without the invalid
+    /// block.
     fn end_before(&mut self, fault: io::Error, filled: usize) -> io::Result<()> {
         let Some((header, end)) = self.last_block else { return Err(fault) };
         let whole = finish(&self.source.get_ref()[..end as usize], header as usize);
@@ -221,9 +219,8 @@ impl Read for ZstdDecoder<'_> {
 }
 
 enum FrameLen {
-    /// The frame is truncated or has an invalid block. `last_whole_block` is the start and end position, in bytes, of
-    /// the last usable block before that point, if any. The field `why` holds the error message for an invalid block,
-    /// and is `None` if the frame is only truncated.
+    /// The frame is truncated or has an invalid block. `last_whole_block` is the byte range of the last usable block,
+    /// if any. `why` describes the invalid block, and is `None` for a truncation.
     Cut {
         last_whole_block: Option<(usize, usize)>,
         why: Option<&'static str>,
@@ -237,8 +234,8 @@ enum FrameLen {
 
 const NO_BLOCK: FrameLen = FrameLen::Cut { last_whole_block: None, why: None };
 
-/// Measures the zstd frame at the start of `bytes` from its headers, without decompressing it (RFC 8878, section 3.1).
-/// The result says whether the frame is complete, skippable, or truncated or invalid.
+/// Returns the length of the zstd frame at the start of `bytes`, or the point at which it is truncated or invalid. Does
+/// not decompress the frame (RFC 8878, section 3.1).
 fn frame_len(bytes: &[u8]) -> io::Result<FrameLen> {
     let is_start_of = |magic: u32, mask: u32| {
         let mut filled = magic.to_le_bytes();
@@ -347,9 +344,8 @@ fn little_endian(bytes: &[u8], from: usize, len: usize) -> Option<u64> {
     Some(bytes.get(from..from + len)?.iter().rev().fold(0, |number, &byte| number << 8 | u64::from(byte)))
 }
 
-/// Whether a compressed zstd block is invalid because it sets the reserved bits of its `Symbol_Compression_Modes` byte
-/// (RFC 8878, 3.1.1.3.2.1). libzstd rejects such a block since 1.5.6 but `ruzstd` accepts it, so it is checked here.
-/// Returns `None` if the block is too short.
+/// Whether a compressed zstd block sets the reserved bits of `Symbol_Compression_Modes` (RFC 8878, 3.1.1.3.2.1), or
+/// `None` if it is too short. libzstd has rejected such blocks since 1.5.6, but `ruzstd` does not check this.
 fn has_reserved_mode(block: &[u8]) -> Option<bool> {
     let first = *block.first()?;
     let number = |len: usize| little_endian(block, 0, len);
