@@ -67,8 +67,8 @@ impl FindCoordinatorRequest {
 }
 
 impl FindCoordinatorResponse {
-    /// Returns the result of a lookup of one key: the coordinator's node ID and address, or an error code. Works for
-    /// both the unbatched and the batched (version 4 and later) layout of the response.
+    /// Returns the coordinator's node ID and address, or the error code, from the response to a single-key lookup.
+    /// Works for every response version, including the batched layout of version 4 and later.
     pub fn into_coordinator(self) -> Coordinator {
         let Self { error_code, error_message, node_id, host, port, coordinators, .. } = self;
         let unbatched = Coordinator { key: String::new(), node_id, host, port, error_code, error_message };

@@ -49,8 +49,8 @@ pub fn decode_body<M: Message>(version: i16, body: &Bytes) -> Result<M, DecodeEr
     M::decode(version, &mut Reader::new(body))
 }
 
-/// Encodes a request header and `request` as a frame without its length prefix, and returns the frame as pieces to send
-/// in order. Panics if the request cannot be encoded in `version`. Use `try_request_parts` to get an error instead.
+/// Encodes a request and its header as the parts of a frame, without the length prefix. Panics if the request cannot be
+/// encoded in `version`; `try_request_parts` returns an error instead.
 pub fn request_parts<R: Request>(version: i16, correlation_id: i32, client_id: &str, request: &R) -> Vec<Part> {
     let parts = try_request_parts(version, correlation_id, client_id, request);
     parts.unwrap_or_else(|error| panic!("version {version}: {error} in {request:?}"))
@@ -86,9 +86,8 @@ pub fn encode_error_text<R: Request>(version: i16, error: &EncodeError) -> Strin
     format!("cannot encode the {} request (version {version}): {cause}", R::KEY.name())
 }
 
-/// Encodes the response to a request of type `R` as pieces of a frame, to send in order. Fields that `version` does not
-/// have are omitted ([`Writer::lenient`]). Panics if the API has no such version, which cannot happen once the request
-/// has been decoded.
+/// Encodes a response and its header as the parts of a frame, omitting fields that `version` lacks
+/// ([`Writer::lenient`]). Panics if the API has no such version, which cannot happen for a request that was decoded.
 pub fn response_parts<R: Request>(version: i16, correlation_id: i32, response: &R::Response) -> Vec<Part> {
     let header = ResponseHeader { correlation_id };
     let parts = parts(Writer::lenient(), R::KEY.response_header_version(version), &header, version, response);

@@ -11,8 +11,8 @@ use super::schema::Schema;
 pub const SCHEMAS: &[&Schema] =
     &[OffsetCommitKey::SCHEMA, OffsetCommitValue::SCHEMA, GroupMetadataKey::SCHEMA, GroupMetadataValue::SCHEMA];
 
-/// The key of an offset commit record in `__consumer_offsets`. It is written with record type 1. Record type 0, which
-/// Kafka wrote until 0.9, is also accepted when reading.
+/// The key of an offset commit record in `__consumer_offsets` (record type 1). Keys of type 0, which Kafka wrote until
+/// 0.9, can also be read.
 #[derive(Clone, Debug, PartialEq, Message)]
 #[message(api_key = 1, versions = "0", flexible = "none")]
 pub struct OffsetCommitKey {
