@@ -35,10 +35,10 @@ impl Records {
         matches!(self, Self::Null)
     }
 
-    /// Returns the record data as one buffer, concatenating its pieces if needed. Returns an empty buffer for null.
+    /// Returns the record data as one buffer, which is empty for null.
     ///
-    /// All the data must be in memory: a piece that refers to a file (`Part::File`) panics in debug builds and is
-    /// skipped otherwise. Only outgoing messages contain such pieces.
+    /// The data must be in memory. A `Part::File`, which only outgoing messages contain, panics in debug builds and is
+    /// skipped in release builds.
     pub fn bytes(&self) -> Bytes {
         match self {
             Self::Null => Bytes::new(),

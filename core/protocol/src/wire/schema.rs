@@ -44,8 +44,8 @@ pub struct Field {
     /// The message versions in which this field is encoded as a tagged field (KIP-482). In the other versions that have
     /// the field, it is encoded as a regular field.
     pub tagged: Versions,
-    /// The versions in which this field uses the compact ("flexible") encoding, if they differ from those of the
-    /// message. `None` means that the field follows the message.
+    /// The versions in which this field uses the compact ("flexible") encoding. `None` means the same versions as its
+    /// message.
     pub flexible: Option<Versions>,
     /// The default as written in Kafka's schema. If absent, it is zero, empty or false.
     pub default: Option<&'static str>,

@@ -68,8 +68,8 @@ impl AdminCommand {
         }
     }
 
-    /// Parses a command from its tokens, such as `["grow", "orders", "6"]`. The error message has no subject, as in
-    /// `has "x" where a number is expected`, so the caller must prefix a description of the input.
+    /// Parses a command from its tokens, such as `["grow", "orders", "6"]`. An error is a sentence fragment, such as
+    /// `has "x" where a number is expected`. The caller must put the name of the input before it.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
             word.parse().map_err(|_| format!("has {word:?} where a number is expected"))
@@ -107,9 +107,9 @@ impl AdminCommand {
         self.send_with(FrameEncoder)
     }
 
-    /// Builds the Kafka request for this command, sends it through the given `AdminSender`, and returns that sender's
-    /// result. A [`Self::DeleteRecords`] request must go to the partition's leader. The others can go to any broker,
-    /// which forwards them to the controller.
+    /// Builds this command's Kafka request, passes it to `sender`, and returns the sender's result. The sender must
+    /// reach the partition's leader for [`Self::DeleteRecords`]. Any broker can forward the other commands to the
+    /// controller.
     pub fn send_with<A: AdminSender>(&self, sender: A) -> A::Answer {
         match self.clone() {
             Self::DeleteTopic { topic } => sender.ask(6, &delete_topic(topic), |response| {
@@ -194,9 +194,8 @@ pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeade
 pub trait AdminSender {
     type Answer;
 
-    /// Sends `request` in the given API `version`, and returns an implementation-defined result. The implementation can
-    /// call `result` on the response to get its error code (0 for success) and error message, or `None` if the response
-    /// has no entry for the operation.
+    /// Sends `request` in the given API `version`. The function `result` extracts the error code and message from the
+    /// response, or returns `None` if the response omits the operation. Each implementation chooses what to return.
     fn ask<R: Request>(
         self,
         version: i16,

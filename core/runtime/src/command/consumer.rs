@@ -42,8 +42,8 @@ impl ConsumerCommand {
         }
     }
 
-    /// Parses a command from its tokens, such as `["seek", "orders-0", "5"]`. The error message has no subject, as in
-    /// `has "x" where a partition is expected`, so the caller must prefix a description of the input.
+    /// Parses a command from its tokens, such as `["seek", "orders-0", "5"]`. An error is a sentence fragment, such as
+    /// `has "x" where a partition is expected`. The caller must put the name of the input before it.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         let partition = |text: &str| {
             let (topic, index) = text.rsplit_once('-').filter(|(topic, _)| !topic.is_empty())?;

@@ -16,8 +16,8 @@ pub use self::{
 pub enum Command {
     /// Producer: send one record. A missing `partition` is chosen by the partitioner.
     Produce { topic: String, partition: Option<i32>, key: Option<String>, value: String },
-    /// Makes a producer send a continuous load to `topic`: `records_per_second` records per second, of `size_bytes`
-    /// bytes each. `keys` is the number of distinct keys to use (`k0`, `k1`, ...), or 0 for records without a key.
+    /// Makes a producer send records of `size_bytes` bytes to `topic` at a steady rate. `keys` is the number of
+    /// distinct keys (`k0`, `k1`, ...), or 0 for records without a key.
     Load { topic: String, records_per_second: u32, size_bytes: u32, keys: u32 },
     /// Producer: send all buffered records now.
     Flush,

@@ -10,8 +10,8 @@ pub struct Reader<'a> {
     frame: &'a Bytes,
     /// The unread part of the frame, or of the current tagged field.
     left: &'a [u8],
-    /// The position in the frame at which the unread bytes (`left`) end: the end of the frame, or of the current tagged
-    /// field.
+    /// The position in the frame at which reading stops. It is the end of the current tagged field, or else of the
+    /// frame.
     end: usize,
 }
 
@@ -36,7 +36,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The next `len` bytes.
+    /// Consumes and returns the next `len` bytes. Fails if fewer are left.
     #[inline]
     pub fn take(&mut self, len: usize) -> Result<&'a [u8], DecodeError> {
         let (bytes, left) = self.left.split_at_checked(len).ok_or_else(|| self.short(len))?;
@@ -142,8 +142,8 @@ impl<'a> Reader<'a> {
         Ok(usize::try_from(self.i16()?).ok())
     }
 
-    /// Reads the header of a tagged field, and limits further reads to that field's content. Returns (tag number,
-    /// previous read limit). Pass the limit to [`Self::end_tag`] to continue after the field.
+    /// Starts reading a tagged field, and limits the reader to its content. Returns the tag number and the previous
+    /// read limit, which [`Self::end_tag`] needs to continue after the field.
     pub fn begin_tag(&mut self) -> Result<(u32, usize), DecodeError> {
         let tag = self.uvarint()?;
         let len = self.uvarint()? as usize;

@@ -10,8 +10,8 @@ use crate::wire::records::Records;
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     pub(super) buffer: Vec<u8>,
-    /// The record data, which is kept outside `buffer` to avoid copying it, as (position in `buffer` at which it
-    /// belongs, data).
+    /// The pieces of record data, each with the position in `buffer` at which it belongs. They are kept separate to
+    /// avoid copying them.
     parts: Vec<(usize, Part)>,
     pub(super) lenient: bool,
 }
@@ -25,9 +25,9 @@ impl Writer {
         Self { buffer: Vec::with_capacity(capacity), parts: Vec::new(), lenient: false }
     }
 
-    /// Creates a writer that drops data that a version cannot represent, instead of failing. It omits unsupported
-    /// fields, writes null in a non-nullable field as empty, and truncates strings to Kafka's limit. Used for
-    /// responses, because the client chooses the version and must not be able to crash a node.
+    /// Creates a writer that never fails on data that a version cannot represent. It omits unsupported fields, writes a
+    /// forbidden null as empty, and truncates long strings. Responses use it, so that a client cannot crash a node by
+    /// choosing an old version.
     pub fn lenient() -> Self {
         Self { lenient: true, ..Self::new() }
     }
@@ -59,7 +59,7 @@ impl Writer {
         all
     }
 
-    /// Returns the frame as one buffer. Copies only if it contains record data.
+    /// Returns the encoded frame as one buffer. This copies the frame only if it contains record data.
     pub fn into_bytes(self) -> Bytes {
         if self.parts.is_empty() { self.buffer.into() } else { Records::Parts(self.into_parts()).bytes() }
     }
