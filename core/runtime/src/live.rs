@@ -37,12 +37,12 @@ pub enum ServerMessage {
         cluster_id: String,
         /// The cluster's `bootstrap.servers` value for Kafka clients: a comma-separated list of `HOST:PORT` addresses.
         bootstrap: String,
-        /// The simulator's features that a real cluster does not support. For each, the web page shows the reason in
-        /// place of its button or control.
+        /// The simulator features that a real cluster lacks, each with a reason. The web page shows that reason in
+        /// place of the feature's control.
         cannot: Vec<UnsupportedFeature>,
     },
-    /// The parts of the displayed cluster state that changed since the previous update. All times in it use the clock
-    /// of the supervisor, the process that runs the nodes.
+    /// The changes to the cluster view since the previous update. Its times are on the clock of the supervisor process,
+    /// which runs the nodes.
     Update(Box<Update>),
     /// New trace events from the cluster, in the order in which the server received them. `dropped` counts earlier
     /// events that were discarded because they arrived too fast.

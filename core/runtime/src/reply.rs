@@ -29,8 +29,8 @@ pub struct Reply {
     pub principal: String,
     /// The listener that received the request. `None`: the default listener.
     pub listener: Option<Arc<str>>,
-    /// The trace event recorded as the cause of the response: the request's arrival, or the event that a delayed
-    /// request waited for.
+    /// The trace event to record as the cause of the response. It is the request's arrival, unless the request was
+    /// delayed until another event.
     pub cause: Option<EventId>,
     /// The correlation id of the Envelope request in which a broker forwarded this request (KIP-590). `None` if the
     /// client sent it directly.
@@ -65,9 +65,9 @@ impl Reply {
         }
     }
 
-    /// Encodes the response of a node that is not the active controller. A direct request gets `response`, as with
-    /// [`Self::frame`]. A forwarded request gets NOT_CONTROLLER on the envelope itself, so that the forwarding broker
-    /// retries with another controller (Kafka: `RequestChannel.Request`).
+    /// Encodes the response of a node that is not the active controller. A direct request gets `response`. A forwarded
+    /// request gets an Envelope response with NOT_CONTROLLER, so that the broker retries with another controller
+    /// (Kafka: `RequestChannel.Request`).
     pub fn frame_not_controller<R: Request>(&self, response: &R::Response) -> Vec<Part> {
         match self.envelope {
             None => self.frame::<R>(response),

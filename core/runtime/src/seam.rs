@@ -44,8 +44,8 @@ pub enum Input {
     Shutdown,
     /// Clients only: a command from the user or a script.
     Command(Command),
-    /// Brokers only: an inbound connection was accepted on the listener named `listener` (KIP-103). Unlike this
-    /// variant, `Opened` carries no listener name and implies `PLAINTEXT`.
+    /// Brokers only: the named `listener` accepted an inbound connection (KIP-103). A connection reported as `Opened`
+    /// has no listener name and counts as `PLAINTEXT`.
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
 }
 
@@ -153,9 +153,8 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Creates an empty outbox for `node`. It emits trace events if `tracing` is set. `salt` selects the range of its
-    /// event and connection ids, so that a broker and a controller in the same node never share one. Pass 0 for the
-    /// broker and 1 for the controller.
+    /// Creates an empty outbox for `node`, which emits trace events if `tracing` is set. Pass a `salt` of 0 for a
+    /// broker and 1 for a controller. It keeps their event and connection ids distinct when both run in one node.
     pub fn new(node: NodeId, salt: u8, tracing: bool) -> Self {
         let base = u64::from(salt) << 36;
         Self {
@@ -170,8 +169,8 @@ impl Outbox {
         }
     }
 
-    /// Creates an empty outbox, with tracing off, whose event ids, connection ids and tokens continue from the counters
-    /// that `numbering` saved from another outbox.
+    /// Creates an empty outbox that continues another outbox's sequences of event ids, connection ids and tokens.
+    /// Tracing is off.
     pub fn resume(node: NodeId, Numbering { event, conn, token }: Numbering) -> Self {
         Self { next_event: event, next_conn: conn, next_token: token, ..Self::new(node, 0, false) }
     }
@@ -180,7 +179,7 @@ impl Outbox {
         Numbering { event: self.next_event, conn: self.next_conn, token: self.next_token }
     }
 
-    /// Starts the handling of one input: `cause` becomes the trace event that caused the events and frames that follow.
+    /// Sets `cause` as the trace event behind the next input, so that the resulting events and frames link back to it.
     /// The driver calls this before each input.
     pub fn begin(&mut self, cause: Option<EventId>) {
         self.cause = cause;
@@ -240,9 +239,9 @@ impl Outbox {
         token
     }
 
-    /// Records a trace event and returns its id. The event's cause is the previous event recorded while handling the
-    /// current input, or else the event that caused the input. `kind` builds the event, and is called only if tracing
-    /// is on. An id is allocated either way, so ids are the same with tracing on or off.
+    /// Records a trace event and returns its id. The closure `kind` is called only if tracing is on, but the ids are
+    /// the same either way. The event's cause is the previous event or, for the first event of an input, that input's
+    /// cause.
     pub fn trace(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         let cause = self.cause;
         self.trace_because(cause, kind)

@@ -45,8 +45,8 @@ fn name(client: &ConnectedClient) -> String {
     if client.client_id.is_empty() { "unnamed".into() } else { client.client_id.clone() }
 }
 
-/// Returns the displayed state of the consumers that share the client id of `client`. `members` are the group members
-/// with that client id, and each yields one consumer. If there are none, returns a single consumer without a group.
+/// Builds one consumer view for each of `members`, the group members that use the client id of `client`. If `members`
+/// is empty, builds one view of a consumer without a group.
 fn consumers_of(
     view: &ClusterView,
     client: ConnectedClient,
@@ -82,12 +82,11 @@ fn consumers_of(
     }
 }
 
-/// Works out which group member owns each fetch connection of `client`. Returns (index into `members`, connection) for
-/// each connection that only one member can own.
+/// Matches the fetch connections of `client` to group members, and returns (index into `members`, connection) pairs.
+/// Ambiguous connections are left out.
 ///
-/// A member is a candidate if it is assigned every partition that the connection fetches. A member has at most one
-/// fetch connection per broker, so a match rules the member out for that broker's other connections. The most recently
-/// used connections are matched first, because an older one may have fetched a partition before a rebalance moved it.
+/// A connection can belong only to a member that is assigned all the partitions it fetches. Each member gets at most
+/// one connection per broker. Recently used connections are matched first, because older ones may predate a rebalance.
 fn match_connections<'a>(
     view: &'a ClusterView,
     client: &ConnectedClient,

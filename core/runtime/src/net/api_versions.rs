@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use lab_protocol::wire::{api::Request, api_versions::ApiVersionsResponse};
 
-/// Returns the latest version of request type `R` that this build supports. It is used on connections that skip
-/// ApiVersions negotiation, assuming that every node supports it too (Kafka: `NodeApiVersions.create`).
+/// Returns the version of request `R` to use on connections that skip ApiVersions: the latest that this build supports
+/// (Kafka: `NodeApiVersions.create`).
 ///
-/// In Apache Kafka, by contrast, followers derive the version from `metadata.version`, and the quorum and controller
+/// Apache Kafka differs: its followers derive the version from `metadata.version`, and its quorum and controller
 /// channels negotiate it.
 pub fn assumed_version<R: Request>() -> i16 {
     *R::versions().end()

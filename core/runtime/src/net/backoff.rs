@@ -1,8 +1,8 @@
 //! Exponential backoff for retries.
 
-/// Returns the delay before a retry. It starts at `initial_ms` when `failures` is 1, doubles with each failure up to
-/// `max_ms`, and has ±20% jitter. If `max_ms` does not exceed `initial_ms`, the delay is always `initial_ms`. Unlike
-/// this function, Kafka's `ExponentialBackoff` also caps the jittered value at `max_ms`.
+/// Returns the delay before a retry: `initial_ms` after the first failure, doubling with each further failure up to
+/// `max_ms`. Then applies ±20% jitter, so the delay may exceed `max_ms`, unlike in Kafka's `ExponentialBackoff`. If
+/// `max_ms` is at most `initial_ms`, returns exactly `initial_ms`.
 pub fn backoff_ms(initial_ms: u64, max_ms: u64, failures: u32, rng: &mut fastrand::Rng) -> u64 {
     if max_ms <= initial_ms {
         return initial_ms;

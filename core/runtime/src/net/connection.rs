@@ -39,8 +39,8 @@ pub(super) struct Connection<T> {
 pub(super) enum ConnectionState {
     Connecting,
     CheckingApiVersions,
-    /// Ready for requests, with the API versions that the node supports. `None` means that versions were not
-    /// negotiated, and the node is assumed to support every version that this program does.
+    /// The connection is ready for requests. Holds the node's API versions, or `None` if negotiation was skipped and
+    /// every version is assumed to work.
     Ready(Option<NodeApiVersions>),
 }
 
@@ -60,8 +60,8 @@ impl<T> Connection<T> {
         matches!(self.state, ConnectionState::Ready(_))
     }
 
-    /// Returns the time of the next timeout: that of the connection attempt while connecting, and afterwards the
-    /// earliest of the in-flight requests. Returns `Time::MAX` if nothing can time out.
+    /// Returns the time at which the connection attempt or the earliest in-flight request times out, or `Time::MAX` if
+    /// there is neither.
     pub(super) fn deadline(&self) -> Time {
         match self.state {
             ConnectionState::Connecting => self.setup_deadline,

@@ -28,8 +28,8 @@ pub struct Connections<C> {
     conns: BTreeMap<ConnId, Connection<C>>,
     /// The connections that have a queued request and none in progress, in the order in which they are served.
     ready: VecDeque<ConnId>,
-    /// The connections whose request started while the current input was being handled. `mute_busy` mutes those that
-    /// still await a response.
+    /// The connections on which a request has started since the last call to `mute_busy`. That call mutes them if the
+    /// request is still incomplete.
     begun: Vec<ConnId>,
     quotas: Quotas,
     /// New connections that the connection limits have not admitted yet, oldest first. Nothing is read from them while
@@ -110,8 +110,8 @@ impl<C: Default> Connections<C> {
         self.backlog.front().and_then(|_| self.quotas.next_admission())
     }
 
-    /// Replaces the connection limits. If more connections are open than the new `max.connections` allows, returns the
-    /// least recently used of them for the caller to close.
+    /// Replaces the connection limits, and returns the connections that the caller must close to stay within
+    /// `max.connections`. The least recently used are chosen.
     #[must_use]
     pub fn set_limits(&mut self, limits: Limits) -> Vec<ConnId> {
         self.quotas.limits = limits;
@@ -161,9 +161,8 @@ impl<C: Default> Connections<C> {
         self.conns.get(&conn)
     }
 
-    /// Queues a request frame received on `conn`; `cause` is the trace event that sent it. Returns `false` if the
-    /// connection's queue now exceeds `max_bytes` or `WAITING_MAX` frames, in which case the caller must close the
-    /// connection.
+    /// Queues a request frame received on `conn`. Returns `false` if the queue now exceeds `max_bytes` or `WAITING_MAX`
+    /// frames; the caller must then close the connection. `cause` is the trace event that sent the frame.
     #[must_use]
     pub fn received(
         &mut self,
@@ -183,8 +182,8 @@ impl<C: Default> Connections<C> {
         c.waiting.len() <= WAITING_MAX && c.waiting_bytes <= max_bytes
     }
 
-    /// Whether `next_frame` may have a request to return. It can be true although the connection in question has since
-    /// closed.
+    /// Whether `next_frame` may have a request to return. A connection that has closed since its request was queued can
+    /// cause a false positive.
     pub fn has_ready(&self) -> bool {
         !self.ready.is_empty()
     }
@@ -236,10 +235,10 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Sends an encoded response frame and marks the request as complete. Does nothing if the connection has closed.
+    /// Sends an encoded response and completes the request, unless the connection has closed.
     ///
-    /// It differs from `respond_with_frame` only in tracing: the response's cause is the current trace event, not the
-    /// one saved in `reply`. Use it when the current event has completed a delayed request.
+    /// The trace shows the current event as the response's cause, whereas `respond_with_frame` uses `reply.cause`. Use
+    /// this when the current event has completed a delayed request.
     pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);
@@ -280,8 +279,8 @@ impl<C: Default> Connections<C> {
         self.conns.iter().filter(|(_, c)| now.ms_since(c.last_active) >= idle_ms).map(|(&id, _)| id).collect()
     }
 
-    /// Returns the time of the next check for idle connections: `idle_ms` after the last traffic on the least recently
-    /// used connection, or `idle_ms` after `now` if there are no connections.
+    /// Returns the earliest time at which a connection can have been idle for `idle_ms`. With no connections, that is
+    /// `idle_ms` after `now`.
     pub fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
         self.conns.values().map(|c| c.last_active).min().unwrap_or(now).plus_ms(idle_ms.max(1))
     }

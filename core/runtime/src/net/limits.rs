@@ -40,8 +40,9 @@ impl Limits {
     }
 }
 
-/// Returns the lower-case name of the node's only listener of `kind` (broker or controller); `value` looks up a config
-/// key. Returns `None` unless there is exactly one, because a connection does not record which listener accepted it.
+/// Returns the lower-case name of the node's broker or controller listener, as selected by `kind`. Returns `None`
+/// unless there is exactly one, because connections are not counted by listener name. The closure `value` looks up a
+/// config key.
 fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let names = |key: &str| -> Vec<String> {
         let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();
@@ -94,9 +95,8 @@ pub(super) struct Quotas {
     pub(super) limits: Limits,
     total: u64,
     by_host: BTreeMap<String, u64>,
-    /// The state of the rate limiter for `max.connection.creation.rate`: the time at which the connections accepted so
-    /// far would be within the rate. Each new connection moves it later by `1 / rate` seconds. New connections wait
-    /// while it is more than `RATE_WINDOW_US` in the future.
+    /// The time up to which the `max.connection.creation.rate` allowance is used up. Each new connection adds `1 /
+    /// rate` seconds. Connections must wait while this time is more than `RATE_WINDOW_US` ahead.
     rate_spent_until: Time,
 }
 

@@ -23,9 +23,8 @@ use super::{
 };
 use crate::seam::{Ctx, Input, Part, Time};
 
-/// The client software version sent in ApiVersions requests. It changes only when the clients' requests change, not
-/// with every release. The reason is that it is part of the simulated traffic, whose hash is stored in shared links and
-/// recordings.
+/// The client software version sent in ApiVersions requests. It is updated only when the clients' requests change,
+/// because shared links and recordings store a hash of the simulated traffic.
 pub const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
 
 /// Network client settings, named after Kafka's config keys.
