@@ -59,7 +59,7 @@ pub enum EventKind {
         a: NodeId,
         b: NodeId,
     },
-    /// A user injected a full-disk fault on the node (`full` is true), or removed it (`full` is false).
+    /// A user filled the node's disk as an injected fault, or freed it again if `full` is false.
     DiskFull {
         full: bool,
     },
@@ -67,8 +67,8 @@ pub enum EventKind {
     Typed {
         line: String,
     },
-    /// A user sent an admin request to the node. `line` is the command as text, such as `config orders
-    /// min.insync.replicas 1`, which sets a config of the topic `orders`.
+    /// A user sent an admin request to the node. `line` is the command as text: `config orders min.insync.replicas 1`
+    /// sets a config of the topic `orders`.
     AdminAsked {
         line: String,
     },
@@ -119,7 +119,8 @@ pub enum EventKind {
     MetadataReplayed {
         offset: i64,
     },
-    /// The controller `by` rejected this node's request with the non-retriable Kafka error code `error`.
+    /// A controller rejected this node's request with a non-retriable error. `by` is the controller's ID, and `error`
+    /// is the Kafka error code.
     TurnedAway {
         by: NodeId,
         error: i16,
@@ -170,8 +171,8 @@ pub enum EventKind {
     PartitionChanged {
         partition: TopicPartition,
         leader: i32,
-        /// The event that triggered the leader election, and the reason why the new leader qualified. `None` if no new
-        /// leader was elected, or if this event was not recorded by the controller that ran the election.
+        /// The trigger of the election, and the reason why the new leader qualified. Set only if a new leader was
+        /// elected, and only on the controller that ran the election.
         elected: Option<Elected>,
         leader_epoch: i32,
         partition_epoch: i32,
@@ -422,8 +423,8 @@ pub enum EventKind {
     },
 
     // Failures that only a node's log can report.
-    /// A node detected that its disk is full (`full` is true), or that it can write again (`full` is false). By
-    /// contrast, `DiskFull` records the injection of that fault.
+    /// A node detected that its disk is full, or that it can write again if `full` is false. The injection of this
+    /// fault is a separate event, `DiskFull`.
     OutOfSpace {
         full: bool,
     },
@@ -539,7 +540,7 @@ pub struct FrameFacts {
     /// Otherwise empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub payloads: Vec<Payload>,
-    /// A one-line description for display. For example, a request for partition `orders-0` at offset 42 is "Fetch
-    /// orders-0 from 42", and its response is "answers Fetch: orders-0 records 42-43, high watermark 42".
+    /// A one-line description of the frame for display. For example, "Fetch orders-0 from 42" is a Fetch request for
+    /// partition `orders-0` at offset 42.
     pub label: String,
 }

@@ -47,8 +47,7 @@ pub struct ClusterView {
     pub links: Vec<LinkView>,
     /// Frames that have been sent but have not arrived.
     pub in_flight: Vec<FrameView>,
-    /// The settings for which Kafka Lab uses another value than Kafka's default, listed so that users can see the
-    /// difference.
+    /// The settings that differ from Kafka's defaults in this cluster, listed for display.
     pub presets: Vec<Preset>,
     /// Invariant violations found by the checkers. Any entry indicates a bug.
     pub violations: Vec<String>,
@@ -137,8 +136,8 @@ pub struct RegistrationView {
     pub last_heartbeat: Time,
     /// When the broker session expires unless a heartbeat arrives.
     pub session_ends: Time,
-    /// The time at which the controller will fence the broker unless a heartbeat arrives. It can be later than
-    /// `session_ends`, because the controller checks for expired sessions only periodically.
+    /// The time at which the controller will fence the broker unless a heartbeat arrives. Sessions are checked
+    /// periodically, so this can be later than `session_ends`.
     #[serde(default)]
     pub fences_at: Time,
 }
@@ -178,9 +177,8 @@ pub struct BrokerView {
     pub groups: Vec<GroupView>,
     /// The transactional IDs that this broker coordinates.
     pub transactions: Vec<TransactionView>,
-    /// A one-line description of each delayed request in the broker's purgatory. For example, "Produce from 1001, until
-    /// orders-0 HW 44" is a Produce request from client 1001 that waits for the high watermark of `orders-0` to reach
-    /// 44.
+    /// One line of text for each delayed request in the broker's purgatory. For example, "Produce from 1001, until
+    /// orders-0 HW 44" means that client 1001 waits for that partition's high watermark to reach 44.
     pub parked: Vec<String>,
     /// Open client connections.
     pub clients: Vec<ConnectionView>,
@@ -245,8 +243,8 @@ pub struct GroupView {
     pub members: Vec<MemberView>,
     /// All of the group's committed offsets, including those of partitions that no member is assigned now.
     pub committed: Vec<(TopicPartition, i64)>,
-    /// The total lag over all partitions that the group is assigned or has committed offsets for. Only
-    /// [`ClusterView::groups`] computes it, because that needs all brokers; elsewhere it is 0.
+    /// The group's total lag over its assigned partitions and those with a committed offset. It is 0 in a single
+    /// broker's view; [`ClusterView::groups`] computes it from all brokers.
     pub lag: i64,
 }
 
@@ -258,7 +256,7 @@ pub struct TransactionView {
     pub state: String,
     pub producer_id: i64,
     pub producer_epoch: i16,
-    /// The partitions that are in the transaction or still await its marker.
+    /// The partitions of the current transaction. While it commits or aborts, only those that still await its marker.
     pub partitions: Vec<TopicPartition>,
 }
 
@@ -298,8 +296,7 @@ pub struct ReplicaView {
     /// to here.
     pub last_stable_offset: i64,
     pub log_end_offset: i64,
-    /// On a follower, the number of records between its log end offset and the high watermark that the leader last
-    /// reported.
+    /// On a follower, the number of records by which its log trails the leader's last reported high watermark.
     #[serde(default)]
     pub lag: i64,
     /// The leader epoch history, as (leader epoch, start offset). A start offset of -1 means that the epoch began
@@ -307,8 +304,8 @@ pub struct ReplicaView {
     pub epochs: Vec<(i32, i64)>,
     /// The base offset of each segment, oldest first. The last segment is the active one.
     pub segments: Vec<i64>,
-    /// The offset up to which the log has been compacted, or `None` if it never was. Below it, gaps in the offsets are
-    /// records that compaction removed.
+    /// The offset up to which the log has been compacted, or `None` if it has never been. Missing offsets below it
+    /// belong to records that compaction removed.
     pub cleaned_to: Option<i64>,
     /// Whether `cleanup.policy` includes `compact`.
     #[serde(default)]
@@ -405,8 +402,8 @@ impl RecordView {
         })
     }
 
-    /// Sets the transactional status of the records in `tail`, which must be in offset order. A transactional record
-    /// becomes committed or aborted according to the next marker from its producer, or open if there is no such marker.
+    /// Marks each transactional record in `tail` as committed or aborted, according to its producer's next marker. A
+    /// record with no later marker stays open. `tail` must be in offset order.
     pub fn resolve_transactions(tail: &mut [Self]) {
         let mut ends: BTreeMap<i64, InTransaction> = BTreeMap::new();
         for record in tail.iter_mut().rev() {
@@ -445,7 +442,7 @@ pub struct LinkView {
     pub a: NodeId,
     pub b: NodeId,
     pub cut: bool,
-    /// Whether the link, if it is cut, blocks only the frames from node `a` to node `b` rather than both directions.
+    /// Whether a cut blocks only the frames from `a` to `b`, rather than both directions.
     pub one_way: bool,
     pub extra_ms: u64,
 }

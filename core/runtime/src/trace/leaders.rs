@@ -7,16 +7,15 @@ use lab_common::{
 
 use super::{Event, EventKind};
 
-/// An entry in a partition's leadership history, as (time of the change, new leader). The new leader is `Some((broker
-/// id, leader epoch if known))`, or `None` if the partition became unavailable at that time.
+/// A change of a partition's leader, as (time, new leader). The leader is its broker id and, if known, its leader
+/// epoch. `None` means that the partition became unavailable.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
-/// Returns the history of a partition's leaders, oldest first, as reconstructed from `events`. The partition counts as
-/// unavailable from the moment its leader fails until a successor is elected, even before the controller detects the
-/// failure.
+/// Reconstructs a partition's leadership history from `events`, oldest first. The partition counts as unavailable as
+/// soon as its leader fails, even before the controller detects that.
 ///
-/// `now` is the partition's current (leader id or -1, leader epoch). It is taken as the initial state if the events
-/// show no earlier one.
+/// The parameter `now` holds the current leader id (or -1) and leader epoch. The history starts with them if the events
+/// show no earlier state.
 pub fn leaders<'a>(
     events: impl Iterator<Item = &'a Event> + Clone,
     partition: &TopicPartition,

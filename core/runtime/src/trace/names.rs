@@ -25,7 +25,7 @@ pub trait Names {
     }
 }
 
-/// Resolves the display name of a single node, given as (id, kind). Every other id is treated as an external client.
+/// Lets an (id, kind) pair supply the display name of that one node. All other ids are named as external clients.
 impl Names for (NodeId, NodeKind) {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {
         (self.0 == id).then_some((self.1, ""))

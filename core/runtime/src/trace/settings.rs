@@ -5,9 +5,8 @@ use lab_protocol::wire::error::ErrorCode;
 use crate::trace::{Elected, ElectionBasis, EventKind};
 
 impl EventKind {
-    /// Returns the names of the topic configs that can explain this event, such as `min.insync.replicas` for an append
-    /// rejected with NOT_ENOUGH_REPLICAS. The result depends only on the event, not on which configs were set. Empty if
-    /// no config applies.
+    /// Returns the names of the topic configs that can explain this event, whether or not the topic sets them. For
+    /// example, NOT_ENOUGH_REPLICAS gives `min.insync.replicas`.
     pub fn settings(&self) -> &'static [&'static str] {
         match self {
             Self::PartitionChanged { leader: ..0, .. } => UNCLEAN,

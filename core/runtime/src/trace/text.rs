@@ -410,8 +410,8 @@ mod tests {
     use super::*;
     use crate::trace::{Elected, ElectionBasis, ElectionTrigger};
 
-    /// A fixed cluster for testing that display names depend on a node's kind, not on its id. Its brokers have the ids
-    /// 150 and 1001, which Kafka Lab normally gives to controllers or clients.
+    /// A test cluster with unusual node ids, such as brokers 150 and 1001. It checks that a display name depends on the
+    /// node's kind, not on its id.
     struct Cluster;
 
     impl Names for Cluster {

@@ -68,8 +68,8 @@ pub enum Action {
         node: NodeId,
         ms: u64,
     },
-    /// Sends `node` a duplicate of a request that it received earlier, as a client might after reconnecting. The field
-    /// `back` selects among the requests with this `api_key`: 0 is the newest, 1 the one before it, and so on.
+    /// Resends an earlier request to `node`, as a client might after reconnecting. The request is chosen among those
+    /// with this `api_key` by counting `back` from the newest, which is 0.
     Repeat {
         node: NodeId,
         api_key: i16,

@@ -181,8 +181,8 @@ pub struct ApplicationView {
     /// The number of side effects outside Kafka since the application started. The simulated application makes one
     /// payment per processed record.
     pub effects: u64,
-    /// The number of side effects outside Kafka (simulated payments) that were repeated because a record was processed
-    /// again. Transactions cannot roll them back.
+    /// The number of simulated payments that were repeated because a record was reprocessed. They are side effects
+    /// outside Kafka, so no transaction can undo them.
     pub effects_again: u64,
     /// The number of transactions committed since the application started.
     pub committed: u64,

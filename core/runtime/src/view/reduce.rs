@@ -11,8 +11,8 @@ use super::{
 };
 use crate::trace::Names;
 
-/// A summary of one partition: its replicas, ISR and leader according to the active controller, and the high watermark
-/// and log end offset that the leader reports. Both offsets are -1 if the leader's state is unknown.
+/// A summary of one partition: the active controller's view of it, plus the offsets that its leader reports. Both
+/// offsets are -1 if the leader's state is unknown.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Headline {
     pub partition: PartitionView,
@@ -29,8 +29,8 @@ impl Names for ClusterView {
 }
 
 impl ClusterView {
-    /// Returns the active controller, or `None` if no node claims that role. A deposed controller may still claim it,
-    /// so among several this prefers one that is not down, and then the highest quorum epoch.
+    /// Returns the active controller, or `None` if no node claims that role. If several do, prefers a node that is not
+    /// down, and then the highest quorum epoch.
     pub fn active_controller(&self) -> Option<&NodeView> {
         let active = |n: &&NodeView| n.controller.as_ref().is_some_and(|c| c.active.is_some());
         let epoch = |n: &&NodeView| (n.process != ProcessState::Down, n.controller.as_ref().map_or(-1, |c| c.epoch));
