@@ -7,7 +7,7 @@
 //! | `lab-storage` | [`disk`], [`log`] | protocol |
 //! | `lab-runtime` | [`seam`], [`job`], [`command`], [`reply`], [`net`], [`trace`], [`view`], [`live`] | storage |
 //! | `lab-server` | [`broker`], [`replica`], [`group`], [`transaction`], [`controller`], [`raft`], [`metadata`] | runtime |
-//! | `lab-client` | [`client`], [`tool`] | runtime |
+//! | `lab-client` | [`client`], [`external`], [`tool`] | runtime |
 //! | `lab-sim` | [`sim`], [`goal`], [`program`], [`recording`], [`fidelity`] | server, client |
 //!
 //! Start with [`seam`], the interface between a state machine and its driver, or with [`sim::World`], which runs a cluster.
@@ -15,6 +15,7 @@
 
 mod deprecated;
 
+pub use lab_client::external;
 pub use lab_common::{hash, printable, random, time};
 pub use lab_protocol::{assign, config};
 pub use lab_runtime::{job, net, reply, seam};

@@ -43,6 +43,8 @@ pub enum NodeKind {
     /// A client that both consumes and produces.
     Application,
     Admin,
+    /// A simulated system outside Kafka, such as a database.
+    External,
 }
 
 impl NodeKind {

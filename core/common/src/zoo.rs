@@ -274,6 +274,16 @@ bugs! {
         /// A partition is assigned to its new owner before the old owner has revoked it (KIP-429).
         MoveWithoutRevocation,
     }
+    "applications" {
+        /// An application pauses a retry topic without seeking back to the record that is not due yet.
+        DelayedRetrySkipped,
+        /// An application keeps the changes of an aborted transaction in its state store.
+        StoreKeptAfterAbort,
+        /// An application restores its state store from aborted changelog records too.
+        RestoreReadsAborted,
+        /// The database compares a new row only with the last one when it checks a unique constraint.
+        UniqueAgainstLastRow,
+    }
 }
 
 /// Whether this build contains the injectable bugs.

@@ -6,6 +6,7 @@ mod classify;
 mod leaders;
 mod names;
 mod payload;
+mod pipeline;
 mod rule;
 mod settings;
 mod text;
@@ -17,6 +18,7 @@ use lab_common::{
 pub use leaders::{Leading, leaders};
 pub use names::Names;
 pub use payload::{Payload, RecordPreview};
+pub use pipeline::{DropReason, MessageChange, PipelineEvent, Recovery};
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
@@ -441,6 +443,15 @@ pub enum EventKind {
         remote: String,
         why: String,
     },
+
+    /// An event of an application's processors, or of a system outside Kafka.
+    Pipeline(PipelineEvent),
+}
+
+impl From<PipelineEvent> for EventKind {
+    fn from(event: PipelineEvent) -> Self {
+        Self::Pipeline(event)
+    }
 }
 
 /// A voter's role in a quorum epoch (Kafka: the subclasses of `EpochState`).

@@ -6,6 +6,7 @@
 
 mod action;
 mod clients;
+mod pipeline;
 mod records;
 mod reduce;
 mod terminal;
@@ -27,6 +28,10 @@ pub use self::{
         ApplicationPhase, ApplicationView, ClientIdentity, ClientView, ConnectedClient, ConsumerView, PoolView,
         ProducerView, TransactionPhase,
     },
+    pipeline::{
+        AttemptCounts, ExternalKind, ExternalView, MessageView, QueueView, RecordInProgress, Row, SchemaView,
+        SourceKind, StoreView, TableView, TopologyView,
+    },
     records::PendingBatch,
     reduce::Headline,
     terminal::TerminalCommand,
@@ -44,6 +49,9 @@ pub struct ClusterView {
     /// The clients. In JSON they form one list per kind: `producers`, `consumers` and `applications`.
     #[serde(flatten, with = "clients::by_kind")]
     pub clients: Vec<ClientView>,
+    /// The simulated systems outside Kafka that the scenario uses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub externals: Vec<ExternalView>,
     pub links: Vec<LinkView>,
     /// Frames that have been sent but have not arrived.
     pub in_flight: Vec<FrameView>,
@@ -304,6 +312,9 @@ pub struct ReplicaView {
     pub epochs: Vec<(i32, i64)>,
     /// The base offset of each segment, oldest first. The last segment is the active one.
     pub segments: Vec<i64>,
+    /// The total size of the segments, or 0 if it is unknown.
+    #[serde(default)]
+    pub size_bytes: u64,
     /// The offset up to which the log has been compacted, or `None` if it has never been. Missing offsets below it
     /// belong to records that compaction removed.
     pub cleaned_to: Option<i64>,

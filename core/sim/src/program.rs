@@ -8,6 +8,7 @@ use lab_client::{
         Admin, AdminConfig, Application, ApplicationConfig, Client, ClientConfig, Consumer, ConsumerConfig, Producer,
         ProducerConfig, Results,
     },
+    external::{External, ExternalConfig},
     tool::{Tool, ToolConfig},
 };
 use lab_common::id::NodeId;
@@ -28,6 +29,7 @@ pub enum Program {
     Application(Box<ApplicationConfig>),
     Admin(Box<AdminConfig>),
     Tool(Box<ToolConfig>),
+    External(Box<ExternalConfig>),
     #[cfg(test)]
     Toy(NodeId),
 }
@@ -43,6 +45,7 @@ impl Program {
             Self::Application(_) => "application",
             Self::Admin(_) => "admin",
             Self::Tool(_) => "tool",
+            Self::External(config) => config.kind.name(),
             #[cfg(test)]
             Self::Toy(_) => "toy",
         }
@@ -57,6 +60,7 @@ impl Program {
             Self::Application(config) => config.consumer.id,
             Self::Admin(config) => config.id,
             Self::Tool(config) => config.client.id,
+            Self::External(config) => config.kind.id(),
             #[cfg(test)]
             Self::Toy(id) => *id,
         }
@@ -72,6 +76,7 @@ impl Program {
             Self::Application(config) => Process::Application(Box::new(Application::start(*config, ctx))),
             Self::Admin(config) => Process::Admin(Box::new(Admin::start(*config, ctx))),
             Self::Tool(config) => Process::Tool(Box::new(Tool::start(*config, ctx))),
+            Self::External(config) => Process::External(Box::new(External::start(*config, ctx))),
             #[cfg(test)]
             Self::Toy(id) => Process::Toy(Box::new(test_machine::Toy::start(id, ctx))),
         })
@@ -98,6 +103,7 @@ pub enum Process {
     Application(Box<Application>),
     Admin(Box<Admin>),
     Tool(Box<Tool>),
+    External(Box<External>),
     #[cfg(test)]
     Toy(Box<test_machine::Toy>),
 }
@@ -112,6 +118,7 @@ impl Process {
             Self::Application(m) => &**m,
             Self::Admin(m) => &**m,
             Self::Tool(m) => &**m,
+            Self::External(m) => &**m,
             #[cfg(test)]
             Self::Toy(m) => &**m,
         }
@@ -126,6 +133,7 @@ impl Process {
             Self::Application(m) => &mut **m,
             Self::Admin(m) => &mut **m,
             Self::Tool(m) => &mut **m,
+            Self::External(m) => &mut **m,
             #[cfg(test)]
             Self::Toy(m) => &mut **m,
         }

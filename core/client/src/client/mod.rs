@@ -22,7 +22,10 @@ mod admin;
 mod registry;
 
 pub use admin::Admin;
-pub use application::{APPLICATION_SETTINGS, Application, ApplicationConfig, source_of};
+pub use application::{
+    APPLICATION_SETTINGS, Application, ApplicationConfig, Edge, TOPOLOGY_SETTINGS, Topology, TopologyConfig, event_id,
+    source_of,
+};
 pub use config::{Acks, AdminConfig, ConsumerConfig, ProducerConfig};
 pub use consumer::{Consumer, FetchedRecord, OffsetCommits, PollingConfig};
 pub use group::OffsetCommitCounts;

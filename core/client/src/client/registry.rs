@@ -4,12 +4,12 @@
 use lab_common::id::{Endpoint, NodeId, NodeKind};
 use lab_runtime::{
     seam::Machine,
-    view::{ApplicationView, ClientView, ConsumerView, ProcessState, ProducerView},
+    view::{ClientView, ConsumerView, ProcessState, ProducerView},
 };
 
 use super::{
     APPLICATION_SETTINGS, Application, ApplicationConfig, CONSUMER_SETTINGS, Consumer, ConsumerConfig, Delivery,
-    FetchedRecord, PRODUCER_SETTINGS, Producer, ProducerConfig,
+    FetchedRecord, PRODUCER_SETTINGS, Producer, ProducerConfig, TOPOLOGY_SETTINGS, application::ALL_SETTINGS,
 };
 
 /// The interface that every client offers in addition to being a state machine.
@@ -116,7 +116,7 @@ impl ClientConfig {
         match self {
             Self::Producer(_) => &PRODUCER_SETTINGS,
             Self::Consumer(_) => &CONSUMER_SETTINGS,
-            Self::Application(_) => &APPLICATION_SETTINGS,
+            Self::Application(_) => &ALL_SETTINGS,
         }
     }
 
@@ -145,21 +145,12 @@ impl ClientConfig {
         match self {
             Self::Producer(config) => ClientView::Producer(waiting_producer(config)),
             Self::Consumer(config) => ClientView::Consumer(waiting_consumer(config)),
-            Self::Application(config) => ClientView::Application(Box::new(ApplicationView {
-                consumer: waiting_consumer(&config.consumer),
-                producer: ProducerView {
-                    transactional_id: config.producer.transactional_id.clone().filter(|_| config.exactly_once),
-                    ..waiting_producer(&config.producer)
-                },
-                into: config.into.clone(),
-                exactly_once: config.exactly_once,
-                ..ApplicationView::default()
-            })),
+            Self::Application(config) => ClientView::Application(Box::new(config.waiting_view())),
         }
     }
 }
 
-fn waiting_producer(config: &ProducerConfig) -> ProducerView {
+pub(super) fn waiting_producer(config: &ProducerConfig) -> ProducerView {
     ProducerView {
         id: config.id,
         name: config.name.clone(),
@@ -171,7 +162,7 @@ fn waiting_producer(config: &ProducerConfig) -> ProducerView {
     }
 }
 
-fn waiting_consumer(config: &ConsumerConfig) -> ConsumerView {
+pub(super) fn waiting_consumer(config: &ConsumerConfig) -> ConsumerView {
     ConsumerView {
         id: config.id,
         name: config.name.clone(),
@@ -186,5 +177,9 @@ fn waiting_consumer(config: &ConsumerConfig) -> ConsumerView {
 /// consumers share appears twice.
 pub fn client_settings() -> impl Iterator<Item = &'static str> {
     let own = |name: &&str| !PRODUCER_SETTINGS.contains(name) && !CONSUMER_SETTINGS.contains(name);
-    PRODUCER_SETTINGS.into_iter().chain(CONSUMER_SETTINGS).chain(APPLICATION_SETTINGS.into_iter().filter(own))
+    PRODUCER_SETTINGS
+        .into_iter()
+        .chain(CONSUMER_SETTINGS)
+        .chain(APPLICATION_SETTINGS.into_iter().filter(own))
+        .chain(TOPOLOGY_SETTINGS)
 }

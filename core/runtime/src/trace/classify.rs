@@ -30,6 +30,7 @@ impl EventKind {
     /// rebalance, or lost or rejected records.
     pub fn is_interesting(&self) -> bool {
         self.is_action()
+            || matches!(self, Self::Pipeline(event) if event.is_interesting())
             || matches!(
                 self,
                 Self::Stopped

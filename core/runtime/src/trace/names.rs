@@ -16,6 +16,7 @@ pub trait Names {
             Some((NodeKind::Consumer, name)) => format!("consumer {name}"),
             Some((NodeKind::Application, name)) => format!("application {name}"),
             Some((NodeKind::Admin, _)) => "the admin".into(),
+            Some((NodeKind::External, name)) => format!("the {name}"),
             None => "a client".into(),
         }
     }

@@ -80,6 +80,7 @@ impl EventKind {
             Self::ConnectRefused { .. } => "NetworkClient",
             Self::LeaderLearned { .. } => "Metadata",
             Self::RecordsRead { .. } => "Fetcher",
+            Self::Pipeline(event) => event.rule(),
             Self::RecordProcessed { .. } => "the application",
             Self::RecordsLost { .. } => "PartitionChangeBuilder",
             Self::PromiseBroken { .. } => "the lab's invariant checks",

@@ -321,6 +321,7 @@ impl EventKind {
                 format!("{who} learned that broker {leader} leads {partition} in leader epoch {leader_epoch}")
             }
             Self::RecordsRead { partition, from, to } => format!("{who} read {} of {partition}", span(*from, *to)),
+            Self::Pipeline(event) => event.text(&who),
             Self::RecordProcessed { partition, offset } => {
                 format!("{who} has processed offset {offset} of {partition}")
             }

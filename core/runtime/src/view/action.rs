@@ -108,6 +108,12 @@ pub enum Action {
         consumer: NodeId,
         command: ConsumerCommand,
     },
+    /// Changes a setting of a client, which uses it from its next start, or of the schema registry.
+    Configure {
+        node: NodeId,
+        key: String,
+        value: String,
+    },
     Admin {
         command: AdminCommand,
     },

@@ -8,7 +8,7 @@ use lab_common::{
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-use super::{PendingBatch, PositionView, ProcessState};
+use super::{PendingBatch, PositionView, ProcessState, TopologyView};
 
 /// The displayed state of one producer, consumer or read-process-write application. When adding a variant, also handle
 /// it in the method [`Self::who`] and in the JSON serialization in [`by_kind`].
@@ -164,6 +164,10 @@ pub enum ApplicationPhase {
     /// this phase.
     CommittingOffsets,
     Closing,
+    /// The application is restoring its state from a changelog topic.
+    Restoring,
+    /// The application is waiting before it retries a record that failed.
+    BackingOff,
 }
 
 /// A read-process-write application.
@@ -172,7 +176,7 @@ pub struct ApplicationView {
     /// The application's consumer. Its ID, name and process state also stand for the application as a whole.
     pub consumer: ConsumerView,
     pub producer: ProducerView,
-    /// The output topic.
+    /// The first output topic, or an empty string if there is none.
     pub into: String,
     /// Whether processing is exactly-once rather than at-least-once.
     pub exactly_once: bool,
@@ -187,6 +191,9 @@ pub struct ApplicationView {
     /// The number of transactions committed since the application started.
     pub committed: u64,
     pub aborted: u64,
+    /// The application's processors and their progress. `None` if it only turns orders into payments.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topology: Option<Box<TopologyView>>,
 }
 
 /// A consumer's state. In a simulation, a stopped consumer is shown with its last known state.

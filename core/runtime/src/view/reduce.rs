@@ -24,7 +24,8 @@ impl Names for ClusterView {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {
         let client = || self.clients.iter().map(ClientView::who).find(|client| client.id == id && !client.foreign);
         let node = self.node(id).map(|node| (node.kind, ""));
-        node.or_else(|| client().map(|client| (client.kind, client.name)))
+        let external = || self.externals.iter().find(|it| it.id == id).map(|it| (NodeKind::External, it.kind.name()));
+        node.or_else(|| client().map(|client| (client.kind, client.name))).or_else(external)
     }
 }
 

@@ -332,6 +332,7 @@ impl Partition {
         ReplicaView {
             tail: self.tail(disk),
             segments: self.log.segment_base_offsets().collect(),
+            size_bytes: self.log.size(),
             cut: self.cut.iter().cloned().collect(),
             ..self.brief_view(now)
         }

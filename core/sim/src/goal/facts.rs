@@ -5,10 +5,10 @@ use lab_common::id::{NodeId, NodeKind, TopicPartition};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::{
     seam::Time,
-    trace::{Event, EventKind, FrameFacts, Names},
+    trace::{Event, EventKind, FrameFacts, Names, PipelineEvent},
 };
 
-use super::{Value, evidence::Evidence, groups::member_name};
+use super::{Value, evidence::Evidence, groups::member_name, pipelines::number_or_text};
 
 /// An event as lesson goals see it, such as `LeaderElected`: a name from [`EVENTS`], a time and named fields. It is
 /// derived from a trace event.
@@ -234,6 +234,62 @@ events! { event, known;
         offset: *offset,
         key: known.key_at(p, *offset),
         times: known.processed(&known.group_of(event.node), p, *offset) + 1,
+    }
+    "Failed": EventKind::Pipeline(PipelineEvent::Failed { partition: p, offset, key, attempt, exception, then }) => {
+        topic: p.topic.as_str(),
+        partition: p.partition,
+        offset: *offset,
+        key: key.as_str(),
+        reader: client(event, known),
+        attempt: *attempt,
+        exception: exception.split(':').next(),
+        then: <&str>::from(then),
+    }
+    "Dropped": EventKind::Pipeline(PipelineEvent::Dropped { partition: p, offset, key, why }) => {
+        topic: p.topic.as_str(),
+        partition: p.partition,
+        offset: *offset,
+        key: key.as_str(),
+        reader: client(event, known),
+        why: <&str>::from(why),
+    }
+    "Restored": EventKind::Pipeline(PipelineEvent::Restored { partition: p, records }) => {
+        topic: p.topic.as_str(),
+        partition: p.partition,
+        reader: client(event, known),
+        records: *records,
+    }
+    "Configured": EventKind::Pipeline(PipelineEvent::Configured { key, value }) => {
+        node: event.node,
+        key: key.as_str(),
+        value: value.as_str(),
+    }
+    "Inserted": EventKind::Pipeline(PipelineEvent::Inserted { table, id, key, value }) => {
+        table: table.as_str(),
+        id: id.as_str(),
+        key: key.as_str(),
+        value: number_or_text(value),
+    }
+    "InsertRejected": EventKind::Pipeline(PipelineEvent::InsertRejected { table, id, key }) => {
+        table: table.as_str(),
+        id: id.as_str(),
+        key: key.as_str(),
+    }
+    "Queued": EventKind::Pipeline(PipelineEvent::Queued { queue, number, key, value, change, consumer }) => {
+        queue: queue.as_str(),
+        number: *number,
+        key: key.as_str(),
+        value: number_or_text(value),
+        change: <&str>::from(change),
+        reader: consumer.as_str(),
+    }
+    "SchemaRegistered": EventKind::Pipeline(PipelineEvent::SchemaRegistered { subject, version, id }) => {
+        subject: subject.as_str(),
+        version: *version,
+        id: *id,
+    }
+    "SchemaRejected": EventKind::Pipeline(PipelineEvent::SchemaRejected { subject, .. }) => {
+        subject: subject.as_str(),
     }
     "Fetch": EventKind::Sent(frame) if !frame.response && is_fetch(frame, known) => { by: frame.from, from: frame.to }
     "FetchAnswer": EventKind::Sent(frame) if frame.response && is_fetch(frame, known) => {

@@ -26,6 +26,7 @@ mod limits;
 mod names;
 mod parse;
 mod paths;
+mod pipelines;
 mod properties;
 mod quiescence;
 mod records;

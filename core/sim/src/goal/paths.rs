@@ -3,8 +3,8 @@
 
 use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::{
-    ApplicationView, ClusterView, ConsumerView, ControllerView, Headline, LinkView, MemberView, NodeView,
-    PartitionView, ProducerView, RegistrationView, ReplicaView,
+    ApplicationView, ClusterView, ConsumerView, ControllerView, ExternalView, Headline, LinkView, MemberView, NodeView,
+    PartitionView, ProducerView, QueueView, RegistrationView, ReplicaView, TableView,
 };
 use lab_server::metadata::configs::default_value;
 
@@ -28,6 +28,9 @@ pub(super) enum Object<'a> {
     Producer(&'a ProducerView),
     Consumer(&'a ConsumerView),
     Application(&'a ApplicationView),
+    Table(&'a TableView),
+    Queue(&'a QueueView),
+    Registry(&'a ExternalView),
     Group(&'a ClusterView, String),
     Member(&'a ClusterView, Box<MemberView>),
     Link(&'a ClusterView, NodeId, NodeId),
@@ -76,12 +79,17 @@ impl<'a> Object<'a> {
             Self::Producer(p) => p.name.as_str().into(),
             Self::Consumer(c) => c.name.as_str().into(),
             Self::Application(a) => a.consumer.name.as_str().into(),
+            Self::Table(table) => table.name.as_str().into(),
+            Self::Queue(queue) => queue.name.as_str().into(),
             Self::Group(_, id) => id.into(),
             Self::Member(view, member) => groups::member_name(view, &member.id).into(),
             Self::Happened(fact) => fact.name.into(),
-            Self::Cluster(_) | Self::Replica(..) | Self::Quorum(_) | Self::Link(..) | Self::Learner(_) => {
-                Value::Bool(true)
-            }
+            Self::Cluster(_)
+            | Self::Replica(..)
+            | Self::Quorum(_)
+            | Self::Registry(_)
+            | Self::Link(..)
+            | Self::Learner(_) => Value::Bool(true),
         }
     }
 
@@ -98,6 +106,9 @@ impl<'a> Object<'a> {
             Self::Producer(_) => Kind::Producer,
             Self::Consumer(_) => Kind::Consumer,
             Self::Application(_) => Kind::Application,
+            Self::Table(_) => Kind::Table,
+            Self::Queue(_) => Kind::Queue,
+            Self::Registry(_) => Kind::Registry,
             Self::Group(..) => Kind::Group,
             Self::Member(..) => Kind::Member,
             Self::Link(..) => Kind::Link,

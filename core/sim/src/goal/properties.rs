@@ -1,11 +1,12 @@
 //! The properties of each kind of object. Each row has a name and a getter. Errors for unknown names are in `names`.
 
-use lab_runtime::view::{ProcessState, TransactionPhase};
+use lab_runtime::view::{ApplicationPhase, ExternalKind, ProcessState, TransactionPhase};
 use lab_server::coordinator::placement::partition_for;
 
 use super::{
     Value, groups,
     paths::{self, Object, PropertyArgs, partition},
+    pipelines::{self, external, number_or_text},
     quiescence, records,
 };
 
@@ -25,6 +26,9 @@ pub enum Kind {
     Producer,
     Consumer,
     Application,
+    Table,
+    Queue,
+    Registry,
     Group,
     Member,
     Link,
@@ -81,6 +85,11 @@ properties! { asked;
         "application(" is Application:
             view.applications().find(|a| a.consumer.name == asked.text()).map(Object::Application),
         "applications": view.applications().map(|a| a.consumer.name.clone()).collect::<Vec<_>>(),
+        "table(" is Table: external(view, ExternalKind::Database)
+            .and_then(|database| database.tables.iter().find(|table| table.name == asked.text()).map(Object::Table)),
+        "queue(" is Queue: external(view, ExternalKind::QueueBroker)
+            .and_then(|broker| broker.queues.iter().find(|queue| queue.name == asked.text()).map(Object::Queue)),
+        "registry" is Registry: external(view, ExternalKind::SchemaRegistry).map(Object::Registry),
         "group(" is Group: Some(Object::Group(view, asked.text())),
         "groups": view.groups().into_iter().map(|group| group.id).collect::<Vec<_>>(),
         "link(" is Link: asked.node(0).zip(asked.node(1)).map(|(a, b)| Object::Link(view, a, b)),
@@ -123,6 +132,7 @@ properties! { asked;
         "lso": paths::leader(view, &p).map(|r| r.last_stable_offset),
         "leo": paths::leader(view, &p).map(|r| r.log_end_offset),
         "log_start": paths::leader(view, &p).map(|r| r.log_start_offset),
+        "bytes": paths::leader(view, &p).map(|r| r.size_bytes),
         "r(" is Replica: asked.node(0).and_then(|broker| {
             Some(Object::Replica(view, view.node(broker)?, view.replica(broker, &p.name)?))
         }),
@@ -168,6 +178,33 @@ properties! { asked;
         "aborted": a.aborted,
         "effects": a.effects,
         "effects_again": a.effects_again,
+        "alive": a.consumer.process == ProcessState::Alive,
+        "restoring": a.phase == ApplicationPhase::Restoring,
+        "succeeded": pipelines::attempts(a).map(|counts| counts.succeeded).sum::<u64>(),
+        "failed": pipelines::attempts(a).map(|counts| counts.failed).sum::<u64>(),
+        "tasks": pipelines::stores(a).map(|store| store.task).collect::<Vec<_>>(),
+        "keys": pipelines::entries(a).map(|(key, _)| key.as_str()).collect::<Vec<_>>(),
+        "state(": pipelines::entries(a).find(|(key, _)| *key == asked.text()).map(|(_, value)| number_or_text(value)),
+        "stream_time": pipelines::stores(a).filter_map(|store| store.stream_time).max(),
+        "source_position": a.topology.as_ref().and_then(|topology| topology.position),
+    }
+    Table: Object::Table(table) => {
+        "rows": table.rows,
+        "duplicates": table.duplicates,
+        "rejected": table.rejected,
+        "keys": table.tail.iter().map(|row| row.key.as_str()).collect::<Vec<_>>(),
+        "values": table.tail.iter().map(|row| number_or_text(&row.value)).collect::<Vec<_>>(),
+        "value(": table.tail.iter().rfind(|row| row.key == asked.text()).map(|row| number_or_text(&row.value)),
+    }
+    Queue: Object::Queue(queue) => {
+        "depth": queue.ready + queue.unacked,
+        "ready": queue.ready,
+        "unacked": queue.unacked,
+        "acked": queue.acked,
+    }
+    Registry: Object::Registry(registry) => {
+        "compatibility": registry.compatibility.as_str(),
+        "versions(": registry.schemas.iter().filter(|schema| schema.subject == asked.text()).count(),
     }
     Group: Object::Group(view, id) => {
         "exists": groups::group(view, &id).is_some(),

@@ -23,7 +23,7 @@ pub fn vocabulary() -> Vec<Words> {
     properties.chain([Words { of: "functions", words: functions }, Words { of: "events", words: events }]).collect()
 }
 
-const KINDS: [(&str, Kind); 13] = [
+const KINDS: [(&str, Kind); 16] = [
     ("the cluster", Kind::Cluster),
     ("a broker, brokers[1]", Kind::Broker),
     ("a topic, t(\"orders\")", Kind::Topic),
@@ -33,6 +33,9 @@ const KINDS: [(&str, Kind); 13] = [
     ("a producer, prod(\"P1\")", Kind::Producer),
     ("a consumer, consumer(\"A\")", Kind::Consumer),
     ("an application, application(\"T1\")", Kind::Application),
+    ("a table, table(\"invoices\")", Kind::Table),
+    ("a queue, queue(\"jobs\")", Kind::Queue),
+    ("the schema registry, registry", Kind::Registry),
     ("a group, group(\"billing\")", Kind::Group),
     ("a member, group(\"billing\").member(\"A\")", Kind::Member),
     ("a link, link(1, 2)", Kind::Link),
@@ -46,6 +49,7 @@ mod tests {
     const SCRIPTS: &[&str] = &[
         include_str!("../../../testdata/sim/goals.txt"),
         include_str!("../../../testdata/sim/goals-groups.txt"),
+        include_str!("../../../testdata/sim/goals-pipelines.txt"),
         include_str!("../../../testdata/sim/goals-processing.txt"),
         include_str!("../../../testdata/sim/goals-transactions.txt"),
         include_str!("../../../testdata/sim/goals-words.txt"),

@@ -46,6 +46,7 @@ pub fn print_action(action: &Action) -> String {
             let words: Vec<String> = command.words().iter().map(|word| escape(word)).collect();
             format!("admin:{}", words.join(":"))
         }
+        Action::Configure { node, key, value } => format!("configure:{node}:{}:{}", escape(key), escape(value)),
         Action::Type { line } => format!("type:{}", escape(line)),
         Action::Produce { producer, topic, partition: p, key, value } => {
             // "=" distinguishes an empty key from no key.
@@ -102,6 +103,11 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
             (Action::TellConsumer { consumer: words.node(0)?, command }, usize::MAX)
         }
         "admin" => (Action::Admin { command: words.command(0, AdminCommand::parse)? }, usize::MAX),
+        "configure" => {
+            // Further words continue the value, so that processors can be written with spaces.
+            let value = words.command(2, |rest| Ok(rest.join(" ")))?;
+            (Action::Configure { node: words.node(0)?, key: words.text(1, "setting")?, value }, usize::MAX)
+        }
         "type" => (Action::Type { line: words.text(0, "line")? }, 1),
         "slow-disk" => (Action::SlowDisk { node: words.node(0)?, ms: words.parse(1, "delay in ms")? }, 2),
         "repeat" => {

@@ -271,6 +271,9 @@ impl Fuzz {
         for consumer in self.world.view().consumers().filter(|c| c.process == ProcessState::Paused) {
             self.act(Action::Resume { node: consumer.id });
         }
+        for node in self.world.scenario().externals().into_iter().map(|kind| kind.id()) {
+            self.act(Action::Start { node });
+        }
         // Make sure that a consumer is running.
         if !self.world.scenario().spare.is_empty() {
             self.act(Action::AddConsumer { consumer: None });

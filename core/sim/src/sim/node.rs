@@ -7,7 +7,7 @@ use lab_common::id::{ConnId, Endpoint, EventId, NodeId};
 use lab_protocol::wire::api::ApiKey;
 use lab_runtime::{
     seam::{Input, Outbox, Time},
-    view::{ClientView, NodeView, ProcessState},
+    view::{ClientView, ExternalView, NodeView, ProcessState},
 };
 use lab_storage::disk::MemDisk;
 
@@ -78,6 +78,7 @@ pub(super) struct Node {
 pub(super) struct LastView {
     pub(super) node: Option<Box<NodeView>>,
     pub(super) client: Option<ClientView>,
+    pub(super) external: Option<Box<ExternalView>>,
     /// The terminal output of a command-line tool, if the node ran one.
     pub(super) said: String,
 }

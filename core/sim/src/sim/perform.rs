@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use lab_client::client::ClientConfig;
+use lab_client::{client::ClientConfig, external::Compatibility};
 use lab_common::id::{NodeId, NodeKind};
 use lab_protocol::{
     config::table::{self, Scope},
@@ -14,17 +14,18 @@ use lab_protocol::{
 use lab_runtime::{
     command::{AdminCommand, Command, ConsumerCommand},
     seam::{Input, Time},
-    trace::EventKind,
-    view::{Action, ProcessState},
+    trace::{EventKind, PipelineEvent},
+    view::{Action, ExternalKind, ProcessState},
 };
 use lab_server::broker::Broker;
 
 use super::{
-    World,
+    Scenario, World,
     limits::{MAX_BROKERS, check_duration, check_load},
     network::NodeIndex,
     node::Node,
     process::{ADMIN, Role},
+    scenario::set_of_client,
 };
 use crate::{goal::closest, program::Process};
 
@@ -62,6 +63,7 @@ impl World {
             Action::SlowDisk { node, ms } => self.slow_disk(*node, *ms),
             Action::Repeat { node, api_key, back } => self.repeat(*node, *api_key, *back),
             Action::Admin { command } => self.administer(command),
+            Action::Configure { node, key, value } => self.configure(*node, key, value),
             Action::Type { line } => self.type_line(line),
             Action::Produce { producer, topic, partition, key, value } => {
                 let (topic, partition, key, value) = (topic.clone(), *partition, key.clone(), value.clone());
@@ -119,6 +121,33 @@ impl World {
         self.nodes.iter().position(|node| {
             node.listening && node.runs() && matches!(&node.process, Some(Process::Broker(broker)) if leads(broker))
         })
+    }
+
+    /// Changes a setting of a client for its next start, or the schema registry's compatibility mode immediately.
+    fn configure(&mut self, node: NodeId, key: &str, value: &str) -> Result<(), String> {
+        let ix = self.require_node(node)?;
+        let mut scenario = Scenario::clone(&self.scenario);
+        match self.nodes[ix].role {
+            Role::Client(_, client) => set_of_client(&mut scenario.clients[client], key, value)?,
+            Role::External(ExternalKind::SchemaRegistry) if key == "compatibility" => {
+                scenario.compatibility = Compatibility::parse(value)?;
+            }
+            _ => {
+                return Err(format!(
+                    "{key} of node {node} cannot be changed; configure a client, or the registry's compatibility"
+                ));
+            }
+        }
+        scenario.check_topologies().map_err(|(_, why)| why)?;
+        if scenario.externals().iter().any(|kind| self.index(kind.id()).is_none()) {
+            return Err("no schema registry is running; use encode or decode in the scenario".into());
+        }
+        if let Some(Process::External(registry)) = &mut self.nodes[ix].process {
+            registry.set_compatibility(scenario.compatibility);
+        }
+        self.scenario = Arc::new(scenario);
+        self.record_event(ix, None, || PipelineEvent::Configured { key: key.into(), value: value.into() }.into());
+        Ok(())
     }
 
     fn repeat(&mut self, node: NodeId, api_key: i16, back: usize) -> Result<(), String> {
@@ -383,6 +412,16 @@ impl World {
     }
 
     fn command_producer(&mut self, producer: Option<NodeId>, command: Command) -> Result<(), String> {
+        if let Command::Produce { topic, .. } = &command
+            && let Some(receiver) = self.scenario.direct_receiver(topic)
+        {
+            let ix = self.require_node(receiver)?;
+            if self.nodes[ix].process.is_none() {
+                return Err(format!("{topic} cannot take a record, because node {receiver} is down"));
+            }
+            self.dispatch_or_queue(ix, Input::Command(command));
+            return Ok(());
+        }
         let ix = match producer {
             Some(id) => {
                 let ix = self.require_node(id)?;

@@ -6,6 +6,7 @@ use lab_common::{
     id::{Endpoint, Listener, NodeId, NodeKind, Uuid},
 };
 use lab_protocol::config::{NodeConfig, fields::field};
+use lab_runtime::view::ExternalKind;
 
 use super::{Scenario, scenario};
 use crate::program::Program;
@@ -22,6 +23,8 @@ pub(super) enum Role {
     Admin,
     /// A Kafka command-line tool, with the index of its command among the lines typed into the simulated terminal.
     Tool(usize),
+    /// The database, the queue broker or the schema registry.
+    External(ExternalKind),
     #[cfg(test)]
     Toy,
 }
@@ -33,6 +36,7 @@ impl Role {
             Self::Broker => NodeKind::Broker,
             Self::Client(kind, _) => kind,
             Self::Admin | Self::Tool(_) => NodeKind::Admin,
+            Self::External(_) => NodeKind::External,
             #[cfg(test)]
             Self::Toy => NodeKind::Broker,
         }
@@ -58,6 +62,7 @@ pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, in
             let bootstrap = scenario.bootstrap();
             Program::Admin(Box::new(AdminConfig { id, seed, bootstrap, ..AdminConfig::default() }))
         }
+        Role::External(kind) => Program::External(Box::new(scenario.external_config(kind))),
         Role::Tool(_) => unreachable!("a tool's program comes from its command line"),
         #[cfg(test)]
         Role::Toy => Program::Toy(id),
@@ -87,6 +92,7 @@ pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Ro
 pub(super) fn endpoint(id: NodeId, role: Role) -> Endpoint {
     match role {
         Role::Controller => scenario::controller_endpoint(id),
+        Role::External(kind) => lab_client::external::endpoint(kind),
         _ => scenario::broker_endpoint(id),
     }
 }

@@ -20,16 +20,21 @@
 mod conflicts;
 mod diff;
 mod draft;
+mod externals;
 mod library;
 mod lines;
 mod options;
 mod parts;
 mod text;
+mod topologies;
 mod totals;
 
 use std::collections::BTreeMap;
 
-use lab_client::client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig};
+use lab_client::{
+    client::{ApplicationConfig, ClientConfig, ConsumerConfig, PollingConfig, ProducerConfig},
+    external::{Compatibility, TableSpec},
+};
 use lab_common::id::{Endpoint, NodeId};
 use lab_protocol::config::{
     NodeConfig, Voter,
@@ -41,7 +46,6 @@ use lab_runtime::{
     view::{Action, Preset},
 };
 
-pub(super) use self::text::normalize;
 use self::text::{Statement, statements};
 pub use self::{
     draft::Draft,
@@ -50,6 +54,7 @@ pub use self::{
     options::settings,
     text::ScenarioError,
 };
+pub(super) use self::{parts::set_of_client, text::normalize};
 use super::limits::{MAX_SCENARIO_BYTES, MAX_STATEMENTS};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -72,6 +77,9 @@ pub struct Traffic {
     pub keys: Vec<String>,
     /// The record values, used in rotation. If empty, the records are numbered instead.
     pub values: Vec<String>,
+    /// Records to send once and in order, each written `KEY=VALUE` or `VALUE`. If there are any, `keys` and `values` are
+    /// not used.
+    pub records: Vec<String>,
 }
 
 impl Traffic {
@@ -118,6 +126,12 @@ pub struct Scenario {
     pub of_one_broker: Vec<(NodeId, String, String)>,
     pub topics: Vec<TopicSpec>,
     pub clients: Vec<ClientConfig>,
+    /// The tables of the simulated database.
+    pub tables: Vec<TableSpec>,
+    /// The names of the simulated queue broker's queues.
+    pub queues: Vec<String>,
+    /// The compatibility mode of the simulated schema registry.
+    pub compatibility: Compatibility,
     /// Consumers that do not run until an action adds them.
     pub spare: Vec<NodeId>,
     pub traffic: Vec<Traffic>,
@@ -176,7 +190,14 @@ impl Scenario {
             let line = excess.as_ref().map_or(statement.line, |excess: &ScenarioError| excess.line);
             excess = scenario.check_totals().err().map(|why| ScenarioError { line, why });
         }
-        excess.map_or(Ok(scenario), Err)
+        excess.map_or(Ok(()), Err)?;
+        scenario.check_topologies().map_err(|(name, why)| {
+            let (declaration, setting) = (["application", &name], format!("{name}."));
+            let is_about =
+                |it: &&Statement| it.text.starts_with(&setting) || it.text.split_whitespace().take(2).eq(declaration);
+            said.iter().rfind(is_about).or(said.last()).unwrap_or(&first).error(why)
+        })?;
+        Ok(scenario)
     }
 
     /// A cluster without topics or clients, with Kafka's default settings. Controller ids start at 101 and broker ids
@@ -200,6 +221,9 @@ impl Scenario {
             of_one_broker: Vec::new(),
             topics: Vec::new(),
             clients: Vec::new(),
+            tables: Vec::new(),
+            queues: Vec::new(),
+            compatibility: Compatibility::default(),
             spare: Vec::new(),
             traffic: Vec::new(),
             loads: Vec::new(),

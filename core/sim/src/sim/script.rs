@@ -3,6 +3,7 @@
 //!
 //! | command | effect |
 //! |---|---|
+//! | `declare STATEMENT` | adds a scenario statement, which may contain spaces, to the next `start` |
 //! | `start SCENARIO [OPTION...] [seed=N]` | starts a new world |
 //! | `run 5s`, `run 300ms` | advances time |
 //! | `until KIND [WORD=VALUE...] [limit=30s]` | runs to the next event of that kind and prints it |
@@ -83,6 +84,8 @@ struct Script {
     /// The index of the simulation event at which the script's next `events` command starts.
     seen: usize,
     evidence: Option<Evidence>,
+    /// The scenario statements that `declare` has collected for the next `start`.
+    declared: Vec<String>,
 }
 
 impl Script {
@@ -90,7 +93,12 @@ impl Script {
         let mut words: Vec<String> = line.split_whitespace().map(String::from).collect();
         let verb = words.remove(0);
         let names_node = words.first().is_some_and(|word| word.parse::<i32>().is_ok());
+        if verb == "declare" {
+            self.declared.push(words.join(" "));
+            return Ok(());
+        }
         if verb == "start" && !names_node {
+            words.append(&mut self.declared);
             self.world = Some(start(&words)?);
             self.seen = 0;
             return Ok(());

@@ -150,8 +150,8 @@ fn unwritten(view: &ClusterView, scenario: &Scenario) -> Option<String> {
 
 fn unread(view: &ClusterView, scenario: &Scenario) -> Option<String> {
     let groups = view.groups();
-    let applications = scenario.applications().map(|application| &application.consumer);
-    let readers = scenario.consumers().chain(applications);
+    let applications = scenario.applications().map(|application| application.main_consumer());
+    let readers = scenario.consumers().cloned().chain(applications);
     for consumer in readers.filter(|consumer| !scenario.spare.contains(&consumer.id)) {
         let name = &consumer.name;
         let mates =

@@ -3,7 +3,7 @@
 use lab_common::id::{NodeId, NodeKind};
 use lab_runtime::{
     trace::{EventKind, Names},
-    view::{ClusterView, FrameView, LinkView, NodeView, ProcessState},
+    view::{ClusterView, ExternalView, FrameView, LinkView, NodeView, ProcessState},
 };
 
 use super::{
@@ -18,6 +18,7 @@ impl Names for World {
         let role = self.nodes[self.index(id)?].role;
         let name = match role {
             Role::Client(_, i) => self.scenario.clients[i].name(),
+            Role::External(kind) => kind.name(),
             _ => "",
         };
         Some((role.kind(), name))
@@ -44,6 +45,13 @@ impl World {
                     // A client that has never run is shown as available to add.
                     let shown = shown.unwrap_or_else(|| self.scenario.clients[client].waiting_view());
                     view.clients.push(shown.in_state(node.state));
+                }
+                Role::External(_) => {
+                    let shown = match &node.process {
+                        Some(Process::External(external)) => Some(external.view()),
+                        _ => node.last_view.external.as_deref().cloned(),
+                    };
+                    view.externals.extend(shown.map(|shown| ExternalView { process: node.state, ..shown }));
                 }
                 Role::Admin | Role::Tool(_) => {}
                 #[cfg(test)]
@@ -97,6 +105,10 @@ impl World {
         let Some(process) = &node.process else { return };
         if let Process::Tool(tool) = process {
             node.last_view.said = tool.console_output().into();
+            return;
+        }
+        if let Process::External(external) = process {
+            node.last_view.external = Some(Box::new(external.view()));
             return;
         }
         match process.client() {

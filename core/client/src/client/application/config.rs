@@ -2,10 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::{TOPOLOGY_SETTINGS, Topology, TopologyConfig, topology_config::Source};
 use crate::client::{CONSUMER_SETTINGS, ConsumerConfig, PRODUCER_SETTINGS, ProducerConfig};
 
-/// The names of the settings that [`ApplicationConfig::set`] accepts. The last five are specific to Kafka Lab; the
-/// others are Kafka's consumer and producer settings.
+/// The names of an application's client settings. The last five are specific to Kafka Lab; the others are Kafka's
+/// consumer and producer settings.
 pub const APPLICATION_SETTINGS: [&str; 22] = [
     "auto.offset.reset",
     "batch.size",
@@ -31,17 +32,25 @@ pub const APPLICATION_SETTINGS: [&str; 22] = [
     "subscribe",
 ];
 
+/// The names of all settings that [`ApplicationConfig::set`] accepts.
+pub(in crate::client) static ALL_SETTINGS: std::sync::LazyLock<Vec<&str>> = std::sync::LazyLock::new(|| {
+    let (general, ends) = APPLICATION_SETTINGS.split_at(APPLICATION_SETTINGS.len() - 2);
+    [general, &TOPOLOGY_SETTINGS, ends].concat()
+});
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ApplicationConfig {
     /// The consumer's config, whose ID, name and bootstrap servers also identify the application.
     pub consumer: ConsumerConfig,
     pub producer: ProducerConfig,
-    /// The output topic.
+    /// The output topic of an application that has no processors of its own.
     pub into: String,
     /// The processing time per record.
     pub processing_ms: u64,
     /// Whether output and consumed offsets are committed atomically. Otherwise processing is at-least-once.
     pub exactly_once: bool,
+    #[serde(default, skip_serializing_if = "TopologyConfig::is_default")]
+    pub topology: TopologyConfig,
 }
 
 impl ApplicationConfig {
@@ -61,7 +70,29 @@ impl ApplicationConfig {
             into: "payments".into(),
             processing_ms: 0,
             exactly_once: true,
+            topology: TopologyConfig::default(),
         }
+    }
+
+    /// Parses the application's processors.
+    pub fn topology(&self) -> Topology {
+        Topology::new(self)
+    }
+
+    /// Whether the application uses transactions. Only a source of topics has offsets that a transaction can include.
+    pub fn uses_transactions(&self) -> bool {
+        self.exactly_once && self.topology.source == Source::Topics
+    }
+
+    /// Returns the settings with which the consumer really starts. It also subscribes to the retry topics and a joined
+    /// topic. It joins no group if the application reads no topic, or replays its input.
+    pub fn main_consumer(&self) -> ConsumerConfig {
+        if self.topology.is_default() {
+            return self.consumer.clone();
+        }
+        let topics = self.topology().subscription();
+        let group_id = self.consumer.group_id.clone().filter(|_| !topics.is_empty() && !self.topology.replays);
+        ConsumerConfig { topics, group_id, ..self.consumer.clone() }
     }
 
     /// Returns one of [`APPLICATION_SETTINGS`] in the format that [`Self::set`] accepts.
@@ -70,6 +101,7 @@ impl ApplicationConfig {
             "exactly-once" => if self.exactly_once { "on" } else { "off" }.into(),
             "into" => self.into.clone(),
             "processing" => self.processing_ms.to_string(),
+            _ if TOPOLOGY_SETTINGS.contains(&name) => self.topology.get(name),
             _ if CONSUMER_SETTINGS.contains(&name) => self.consumer.get(name),
             _ => self.producer.get(name),
         }
@@ -94,6 +126,7 @@ impl ApplicationConfig {
             "group.id" | "transactional.id" if value.is_empty() => {
                 return Err(format!("{name} must not be empty for an application"));
             }
+            _ if TOPOLOGY_SETTINGS.contains(&name) => self.topology.set(name, value)?,
             _ if APPLICATION_SETTINGS.contains(&name) => {
                 if CONSUMER_SETTINGS.contains(&name) {
                     self.consumer.set(name, value)?;
@@ -103,7 +136,7 @@ impl ApplicationConfig {
                 }
             }
             _ => {
-                let known = APPLICATION_SETTINGS.join(", ");
+                let known = ALL_SETTINGS.join(", ");
                 return Err(format!("an application has no setting {name}; the settings are {known}"));
             }
         }

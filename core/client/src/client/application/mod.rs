@@ -1,34 +1,60 @@
-//! A consume-transform-produce application that turns orders into payments. It uses the regular consumer and producer,
-//! in a loop like that of Kafka's `TransactionalMessageCopier`.
+//! Applications that are built from processors: they filter, map, route, aggregate and join records, and write them to
+//! topics, tables and queues. They use the regular consumer and producer, in a loop like that of Kafka's
+//! `TransactionalMessageCopier`. Without processors of its own, an application turns orders into payments.
 //!
 //! With `exactly-once`, its output and its consumed offsets are committed in one transaction (KIP-98, KIP-447). If the
 //! commit fails, it rewinds and reprocesses the records. Side effects outside Kafka are then repeated, because no
 //! transaction can undo them.
 
 mod config;
+mod expression;
+mod step;
+mod topology;
+mod topology_config;
+
+mod link;
+mod recovery;
+mod run;
+mod source;
+mod store;
+mod view;
 mod work;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    sync::Arc,
+};
 
 use lab_common::id::TopicPartition;
 use lab_runtime::{
     command::{Command, ConsumerCommand},
     seam::{Ctx, Input, Machine, Time},
-    view::{ApplicationPhase, ApplicationView, ConsumerView},
+    view::ExternalKind,
 };
 
-use self::work::State;
+pub(super) use self::config::ALL_SETTINGS;
 pub use self::{
     config::{APPLICATION_SETTINGS, ApplicationConfig},
+    run::event_id,
+    topology::{Edge, Topology},
+    topology_config::{TOPOLOGY_SETTINGS, TopologyConfig},
     work::source_of,
 };
-use super::{Consumer, FetchedRecord, OffsetAndEpoch, Producer, ProducerConfig, Results};
+use self::{
+    link::Link,
+    run::Run,
+    store::{Restoration, Store},
+    topology_config::Source,
+    work::State,
+};
+use super::{Consumer, ConsumerConfig, FetchedRecord, OffsetAndEpoch, Producer, ProducerConfig, Results};
+use crate::external::{protocol::Response, schema::Schema};
 
 #[derive(Clone, Debug)]
 pub struct Application {
     consumer: Consumer,
     producer: Producer,
-    into: String,
+    topology: Arc<Topology>,
     processing_ms: u64,
     exactly_once: bool,
     doing: State,
@@ -58,19 +84,67 @@ pub struct Application {
     closing: bool,
     /// The fatal error, if any.
     failed: Option<String>,
+
+    /// The current attempt to process a record, or else the last one.
+    run: Option<Run>,
+    /// Whether the current `wait` processor has already taken its time.
+    has_waited: bool,
+    /// The response with which the current processor continues.
+    reply: Option<Response>,
+    /// The connections to the systems outside Kafka, in the order of `ExternalKind::ALL`.
+    links: [Link; 3],
+    /// The schema id that the registry returned for each `encode` processor, by the processor's index.
+    registered: BTreeMap<usize, u32>,
+    /// The writers' schemas that have been fetched from the registry, by id.
+    schemas: BTreeMap<u32, Schema>,
+
+    /// The numbers of (successful, failed) attempts for each topic.
+    counts: BTreeMap<String, (u64, u64)>,
+    /// The record that is being retried in each partition, as (offset, number of failed attempts).
+    failures: BTreeMap<TopicPartition, (i64, u32)>,
+    /// The time at which the back-off after a failed attempt ends.
+    poll_at_ms: u64,
+    /// The paused partitions of retry topics, with the time at which each is resumed.
+    paused_until: BTreeMap<TopicPartition, u64>,
+
+    /// The topics whose partitions have a state store.
+    stateful_topics: Vec<String>,
+    /// The state store of each task, by the number of its partition.
+    stores: BTreeMap<i32, Store>,
+    restore_config: Arc<ConsumerConfig>,
+    /// The consumer that reads changelogs. It starts with the first restoration.
+    restore_consumer: Option<Consumer>,
+    restoration: Option<Restoration>,
+
+    /// The offset of the last record that the source returned.
+    given_to: i64,
+    /// The earliest time for the next read of the source table, or the next subscription to the source queue.
+    read_at_ms: u64,
+    /// The time at which a table source next stores its position.
+    flush_at_ms: u64,
+    /// Whether a table source's position has changed since it was stored.
+    has_moved: bool,
+    /// Whether the current message goes back to its queue instead of being acknowledged.
+    requeues: bool,
+    /// The direct requests that wait to be processed.
+    requests: VecDeque<FetchedRecord>,
+    /// The number of direct requests accepted so far.
+    received: i64,
 }
 
 impl Application {
     pub fn start(config: ApplicationConfig, ctx: &mut Ctx<'_>) -> Self {
-        let ApplicationConfig { consumer, producer, into, processing_ms, exactly_once } = config;
+        let (topology, consumer, exactly_once) =
+            (config.topology(), config.main_consumer(), config.uses_transactions());
+        let ApplicationConfig { producer, processing_ms, .. } = config;
         let transactional_id = producer.transactional_id.clone().filter(|_| exactly_once);
         let producer = ProducerConfig { transactional_id, seed: consumer.seed.rotate_left(32), ..producer };
         let mut producer = Producer::start(producer, ctx);
         producer.init_transactions(ctx);
         Self {
+            restore_config: Arc::new(store::restore_config(&consumer)),
             consumer: Consumer::start(consumer, ctx),
             producer,
-            into,
             processing_ms,
             exactly_once,
             doing: State::Polling,
@@ -86,6 +160,28 @@ impl Application {
             read: Vec::new(),
             closing: false,
             failed: None,
+            run: None,
+            has_waited: false,
+            reply: None,
+            links: ExternalKind::ALL.map(Link::new),
+            registered: BTreeMap::new(),
+            schemas: BTreeMap::new(),
+            counts: BTreeMap::new(),
+            failures: BTreeMap::new(),
+            poll_at_ms: 0,
+            paused_until: BTreeMap::new(),
+            stateful_topics: topology.stateful_topics(),
+            stores: BTreeMap::new(),
+            restore_consumer: None,
+            restoration: None,
+            given_to: -1,
+            read_at_ms: ctx.ms(),
+            flush_at_ms: ctx.ms() + topology.config.offset_flush_interval_ms,
+            has_moved: false,
+            requeues: false,
+            requests: VecDeque::new(),
+            received: 0,
+            topology: Arc::new(topology),
         }
     }
 
@@ -97,37 +193,22 @@ impl Application {
         &self.producer
     }
 
-    pub fn view(&self) -> ApplicationView {
-        let consumer = self.consumer.view();
-        ApplicationView {
-            consumer: ConsumerView {
-                working_on: self.given.front().map(|record| (record.partition.clone(), record.offset)),
-                unprocessed: self.given.len() as u64,
-                processing_ms: self.processing_ms,
-                last_error: self.failed.clone().or(consumer.last_error),
-                ..consumer
-            },
-            producer: self.producer.view(),
-            into: self.into.clone(),
-            exactly_once: self.exactly_once,
-            phase: self.phase(),
-            effects: self.effects,
-            effects_again: self.effects_again,
-            committed: self.committed,
-            aborted: self.aborted,
-        }
+    fn link(&mut self, kind: ExternalKind) -> &mut Link {
+        &mut self.links[kind as usize]
     }
 
-    fn phase(&self) -> ApplicationPhase {
-        match self.doing {
-            State::Polling => ApplicationPhase::Polling,
-            State::Working { .. } => ApplicationPhase::Processing,
-            State::Ending if self.producer.is_aborting() => ApplicationPhase::AbortingTransaction,
-            State::Ending if self.producer.is_sending_offsets() => ApplicationPhase::SendingOffsets,
-            State::Ending => ApplicationPhase::CommittingTransaction,
-            State::Flushing => ApplicationPhase::Flushing,
-            State::Committing => ApplicationPhase::CommittingOffsets,
-            State::Leaving => ApplicationPhase::Closing,
+    /// Returns the time at which the current state ends by itself, if it does.
+    fn timer_ms(&self) -> Option<u64> {
+        match (self.doing, &self.topology.config.source) {
+            (State::Working { done_ms }, _) => Some(done_ms),
+            (State::BackingOff, _) => Some(self.poll_at_ms),
+            (State::Polling, _) if self.closing => None,
+            (State::Polling, Source::Table(_)) => Some(self.read_at_ms),
+            (State::Polling, Source::Queue(_)) => {
+                Some(self.read_at_ms).filter(|_| !self.links[ExternalKind::QueueBroker as usize].is_subscribed)
+            }
+            (State::Polling, _) => self.paused_until.values().copied().min(),
+            _ => None,
         }
     }
 
@@ -148,8 +229,11 @@ impl Machine for Application {
             // Finish processing the polled records first.
             Input::Shutdown => self.closing = true,
             Input::Command(Command::Consumer(ConsumerCommand::Processing { ms })) => self.processing_ms = ms,
+            Input::Command(Command::Produce { key, value, .. }) => self.accept_request(ctx, key, value),
             Input::Command(command) => self.consumer.handle(ctx, Input::Command(command)),
             input => {
+                self.links.iter_mut().for_each(|link| link.handle(ctx, &input));
+                self.restore_consumer.iter_mut().for_each(|consumer| consumer.handle(ctx, input.clone()));
                 self.producer.handle(ctx, input.clone());
                 self.consumer.handle(ctx, input);
             }
@@ -158,7 +242,8 @@ impl Machine for Application {
     }
 
     fn deadline(&self) -> Option<Time> {
-        let works = if let State::Working { done_ms } = self.doing { Some(Time::from_ms(done_ms)) } else { None };
-        self.consumer.deadline().into_iter().chain(self.producer.deadline()).chain(works).min()
+        let own = self.links.iter().filter_map(|link| link.deadline_ms).chain(self.timer_ms()).map(Time::from_ms);
+        let restore = self.restore_consumer.as_ref().and_then(Machine::deadline);
+        self.consumer.deadline().into_iter().chain(self.producer.deadline()).chain(restore).chain(own).min()
     }
 }

@@ -1,25 +1,36 @@
 //! The application's loop: poll, process each record, then commit the output and the consumed offsets.
 
-use std::collections::VecDeque;
-
 use bytes::Bytes;
 use lab_common::{bug, id::TopicPartition};
 use lab_runtime::{
     command::{Command, OffsetReset},
     seam::{Ctx, Input, Machine},
     trace::EventKind,
+    view::ExternalKind,
 };
 
-use super::Application;
-use crate::client::{FetchedRecord, Record, SendError};
+use super::{
+    Application,
+    run::{Interruption, Run},
+    topology_config::Source,
+};
+use crate::client::{FetchedRecord, SendError};
 
 /// The name of the record header that identifies an output record's input record.
-const SOURCE: &str = "source";
+pub(super) const SOURCE: &str = "source";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum State {
     /// Waiting for records.
     Polling,
+    /// Waiting for the database to return the changes of the source table.
+    Reading,
+    /// Restoring state stores from the changelog.
+    Restoring,
+    /// Waiting before the next attempt at a record that failed.
+    BackingOff,
+    /// Waiting for the response to a processor's request.
+    Calling(ExternalKind),
     /// Processing the polled records one at a time. The current record finishes at `done_ms`.
     Working { done_ms: u64 },
     /// The transaction is being committed or aborted.
@@ -48,9 +59,36 @@ impl Application {
         match self.doing {
             State::Polling => self.poll(ctx),
             _ if self.producer.is_fenced() => false,
+            State::Restoring | State::BackingOff if self.closing => {
+                self.leave(ctx);
+                false
+            }
+            State::Reading => self.take_changes(ctx),
+            State::Restoring => {
+                let is_done = self.restore(ctx);
+                if is_done {
+                    self.begin(ctx);
+                }
+                is_done
+            }
+            State::BackingOff => {
+                let is_over = self.poll_at_ms <= ctx.ms();
+                if is_over {
+                    self.doing = State::Polling;
+                }
+                is_over
+            }
+            State::Calling(kind) => {
+                self.reply = self.link(kind).response.take();
+                if self.reply.is_some() {
+                    self.doing = State::Working { done_ms: ctx.ms() };
+                }
+                self.reply.is_some()
+            }
             State::Working { .. } if self.producer.is_aborting() => {
                 // In Java, the next call to the producer would throw.
                 self.given.clear();
+                (self.run, self.reply, self.has_waited) = (None, None, false);
                 self.doing = State::Ending;
                 true
             }
@@ -70,22 +108,61 @@ impl Application {
 
     fn poll(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if self.closing {
-            self.leave(ctx);
+            self.flush_position(ctx);
+            if self.source_table().is_none() || self.producer.waiting() == 0 {
+                self.leave(ctx);
+            }
             return false;
         }
-        let records = self.consumer.poll(ctx);
+        if ctx.ms() < self.poll_at_ms {
+            self.doing = State::BackingOff;
+            return true;
+        }
+        let topology = self.topology.clone();
+        let records = match &topology.config.source {
+            Source::Topics => return self.poll_topics(ctx),
+            Source::Table(table) => {
+                // The consumer is polled only to stay in the group, which assigns the source task.
+                while !self.consumer.poll(ctx).is_empty() {}
+                return self.update_tasks(ctx) || self.poll_table(ctx, table);
+            }
+            Source::Queue(queue) => self.poll_queue(ctx, queue),
+            Source::Requests => self.requests.pop_front(),
+        };
+        self.accept(records.into_iter().collect());
+        self.begin(ctx)
+    }
+
+    fn poll_topics(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        self.resume_retries(ctx);
+        let mut records = self.consumer.poll(ctx);
         if let (true, Some(why)) = (records.is_empty(), self.consumer.unreadable()) {
             self.fail(ctx, why);
-        }
-        if records.is_empty() {
             return false;
         }
+        let has_polled_any = !records.is_empty();
         self.read.extend(records.iter().cloned());
+        self.hold_back_retries(ctx, &mut records);
+        self.accept(records);
+        self.update_tasks(ctx) || self.begin(ctx) || has_polled_any
+    }
+
+    /// Queues the records that the source returned for processing.
+    pub(super) fn accept(&mut self, records: Vec<FetchedRecord>) {
         self.given_from.clear();
         for record in &records {
             self.given_from.entry(record.partition.clone()).or_insert(record.offset);
+            self.given_to = record.offset;
         }
-        self.given = VecDeque::from(records);
+        self.given = records.into();
+    }
+
+    /// Starts processing the queued records. If there are none, goes back to polling and returns `false`.
+    pub(super) fn begin(&mut self, ctx: &Ctx<'_>) -> bool {
+        if self.given.is_empty() {
+            self.doing = State::Polling;
+            return false;
+        }
         self.failed_before = self.producer.failed_records();
         if self.exactly_once {
             self.producer.begin(ctx.ms());
@@ -94,61 +171,69 @@ impl Application {
         true
     }
 
-    /// Sends the output record for the next polled record, whose processing ended at `done_ms`. Starts the commit
-    /// instead if all polled records are processed. Returns `false` if the send failed or the producer's buffer is
-    /// full.
+    /// Runs the processors on the next polled record, whose processing time ended at `done_ms`. If no record is left,
+    /// starts the commit instead. Returns `false` if a send failed or the producer's buffer is full.
     fn work(&mut self, ctx: &mut Ctx<'_>, done_ms: u64) -> bool {
-        let Some(record) = self.given.front() else { return self.finish(ctx) };
-        match self.producer.send(ctx, self.transformed(record)) {
-            Ok(_) => {}
+        let Some(record) = self.given.front() else {
+            self.finish(ctx, true);
+            return true;
+        };
+        let unfinished = self.run.take().filter(|run| !run.is_finished());
+        let mut run = unfinished.unwrap_or_else(|| Run::new(record.clone(), self.next_attempt(record)));
+        let result = self.run_processors(ctx, &mut run);
+        let can_continue = !matches!(result, Err(Interruption::Send(_)));
+        match result {
+            Ok(()) => {
+                self.count_success(ctx, &run.input);
+                self.next_record(done_ms);
+            }
+            Err(Interruption::Wait(ms)) => self.doing = State::Working { done_ms: ctx.ms() + ms },
+            Err(Interruption::Call(kind)) => self.doing = State::Calling(kind),
             // In Java, `send` would block.
-            Err(SendError::BufferFull) => return false,
-            Err(error) => {
-                self.fail(ctx, error.to_string());
-                return false;
+            Err(Interruption::Send(SendError::BufferFull)) => {}
+            Err(Interruption::Send(error)) => self.fail(ctx, error.to_string()),
+            Err(Interruption::Exception(exception)) => {
+                run.exception = Some(exception);
+                self.recover(ctx, &run);
             }
         }
-        let FetchedRecord { partition, offset, .. } = self.given.pop_front().expect("checked above");
+        self.run = Some(run);
+        can_continue
+    }
+
+    fn count_success(&mut self, ctx: &mut Ctx<'_>, record: &FetchedRecord) {
+        let (partition, offset) = (record.partition.clone(), record.offset);
         self.effects += 1;
         let worked_to = self.worked_to.entry(partition.clone()).or_default();
         self.effects_again += u64::from(offset < *worked_to);
         *worked_to = (*worked_to).max(offset + 1);
+        self.counts.entry(partition.topic.clone()).or_default().0 += 1;
+        self.failures.retain(|name, (failed, _)| (name, *failed) != (&partition, offset));
         ctx.out.trace(|| EventKind::RecordProcessed { partition, offset });
+    }
+
+    /// Moves on from the first polled record, which was finished at `done_ms`.
+    pub(super) fn next_record(&mut self, done_ms: u64) {
+        self.given.pop_front();
         let next_ms = if self.given.is_empty() { done_ms } else { done_ms + self.processing_ms };
         self.doing = State::Working { done_ms: next_ms };
-        true
     }
 
-    fn transformed(&self, record: &FetchedRecord) -> Record {
-        let order = record.value.as_deref().map(String::from_utf8_lossy).unwrap_or_default();
-        let group = self.consumer.ownership().map_or("", |(group, ..)| group);
-        let source = format!("{group}/{}@{}", record.partition, record.offset);
-        Record {
-            topic: self.into.clone(),
-            key: record.key.clone(),
-            value: Some(Bytes::from(format!("paid {order}"))),
-            headers: vec![(SOURCE.into(), Some(source.into()))],
-            ..Record::default()
-        }
-    }
-
-    /// Starts committing the consumed offsets, after all polled records are processed. Exactly-once mode commits them
-    /// in the transaction; at-least-once mode first flushes the producer. Always returns `true`, so that the processing
-    /// loop continues.
-    fn finish(&mut self, ctx: &mut Ctx<'_>) -> bool {
+    /// Starts the commit once all records of a poll are processed. With exactly-once, adds the consumed offsets to the
+    /// transaction and commits it, or aborts it if `may_commit` is false. Otherwise flushes the producer first.
+    pub(super) fn finish(&mut self, ctx: &mut Ctx<'_>, may_commit: bool) {
         if self.exactly_once {
-            if let Some(offsets) = self.consumer.group_offsets() {
+            if let Some(offsets) = self.consumer.group_offsets().filter(|_| may_commit) {
                 self.read_to = offsets.offsets.clone();
                 self.producer.send_offsets(offsets);
             }
-            self.producer.end(true);
+            self.producer.end(may_commit);
             self.producer.handle(ctx, Input::Wake);
             self.doing = State::Ending;
         } else {
             self.producer.handle(ctx, Input::Command(Command::Flush));
             self.doing = State::Flushing;
         }
-        true
     }
 
     fn handle_transaction_outcome(&mut self, ctx: &mut Ctx<'_>) -> bool {
@@ -158,6 +243,10 @@ impl Application {
             self.consumer.committed_in_transaction(std::mem::take(&mut self.read_to));
         } else {
             self.aborted += 1;
+            // The stores contain the aborted changes, so the next poll restores them (`TaskCorruptedException`).
+            if !bug!(StoreKeptAfterAbort) {
+                self.stores.clear();
+            }
             if !bug!(AbortedNotDoneAgain) {
                 self.rewind(ctx);
             }
@@ -179,10 +268,13 @@ impl Application {
         if self.producer.waiting() > 0 {
             return false;
         }
-        if self.producer.failed_records() > self.failed_before {
+        let is_delivered = self.producer.failed_records() == self.failed_before;
+        self.doing = State::Polling;
+        if self.topology.config.source != Source::Topics {
+            self.settle(ctx, is_delivered);
+        } else if !is_delivered {
             self.rewind(ctx);
-            self.doing = State::Polling;
-        } else {
+        } else if !self.topology.config.replays {
             self.consumer.commit_manually(ctx, true);
             self.consumer.handle(ctx, Input::Wake);
             self.doing = State::Committing;
@@ -191,7 +283,7 @@ impl Application {
     }
 
     /// Records a fatal error, leaves the group and stops. The application can then be restarted.
-    fn fail(&mut self, ctx: &mut Ctx<'_>, why: String) {
+    pub(super) fn fail(&mut self, ctx: &mut Ctx<'_>, why: String) {
         self.failed = Some(why);
         self.leave(ctx);
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lab_common::{bug, id::TopicPartition};
-use lab_runtime::seam::Ctx;
+use lab_runtime::{command::OffsetReset, seam::Ctx};
 
 use super::{Consumer, application::Application, position::Position};
 use crate::client::{
@@ -12,6 +12,34 @@ use crate::client::{
 };
 
 impl Consumer {
+    /// Replaces the partitions of a consumer that has no group, and starts them at `start` (`KafkaConsumer.assign`).
+    /// Partitions that start at the end are paused, so that their positions stay the end offsets.
+    pub(in crate::client) fn reassign(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        partitions: &[TopicPartition],
+        start: OffsetReset,
+        read_committed: bool,
+    ) {
+        partitions.iter().for_each(|partition| self.metadata.add_topic(&partition.topic));
+        self.config.partitions = partitions.to_vec();
+        (self.config.auto_offset_reset, self.config.read_committed) = (start, read_committed);
+        self.positions.clear();
+        self.assign(ctx.now.wall_ms);
+        self.positions.values_mut().for_each(|position| position.paused = start == OffsetReset::Latest);
+        self.drive(ctx);
+    }
+
+    /// Returns the assigned partitions whose starting point has been determined.
+    pub(in crate::client) fn assigned(&self) -> impl Iterator<Item = &TopicPartition> {
+        self.positions.keys()
+    }
+
+    /// Returns the offset of the next record that `poll` returns for `partition`, if it is assigned and known.
+    pub fn position(&self, partition: &TopicPartition) -> Option<i64> {
+        self.positions.get(partition)?.position()
+    }
+
     /// Returns whether the application is inside `poll()` and, if not, when it last polled. Without the built-in poll
     /// loop, a closing consumer counts as inside, because its caller has finished processing.
     pub(super) fn poll_state(&self) -> Poll {

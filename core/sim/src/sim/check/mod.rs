@@ -19,6 +19,7 @@ mod high_watermark;
 mod log_matching;
 mod losses;
 mod once;
+mod pipelines;
 mod producer_state;
 mod producers;
 mod reads;

@@ -27,6 +27,9 @@ pub(super) fn generate(seed: u64) -> Draft {
             1 if line > 0 => draft.remove(line),
             _ => {
                 let choices = &draft.lines()[line].choices;
+                if choices.is_empty() {
+                    continue;
+                }
                 let choice = choices[index(&mut rng, choices.len())].clone();
                 let mut values: Vec<String> = choice.values().into_iter().map(String::from).collect();
                 if let (true, Ok(number)) = (values.is_empty(), choice.value.parse::<i64>()) {

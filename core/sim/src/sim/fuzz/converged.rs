@@ -1,7 +1,9 @@
 //! Liveness: the state that a cluster must reach once faults stop.
 
 use lab_common::id::NodeId;
-use lab_runtime::view::{ClusterView, ConsumerView, GroupState, PositionView, ProcessState};
+use lab_runtime::view::{
+    ApplicationPhase, ApplicationView, ClusterView, ConsumerView, GroupState, PositionView, ProcessState,
+};
 
 use super::exemptions::Exemptions;
 use crate::sim::Scenario;
@@ -77,6 +79,12 @@ fn client_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<Str
         if producer.waiting > 0 && !exemptions.is_stuck(producer.transactional_id.as_deref()) {
             return Some(format!("{} still waits for {} records", producer.name, producer.waiting));
         }
+    }
+    let is_busy = |it: &&ApplicationView| it.topology.is_some() && it.phase != ApplicationPhase::Polling;
+    if let Some(it) = view.applications().filter(is_busy).find(|it| it.consumer.process == ProcessState::Alive)
+        && !exemptions.is_stuck(it.producer.transactional_id.as_deref())
+    {
+        return Some(format!("{} is {:?} after {} records", it.consumer.name, it.phase, it.effects));
     }
     let headline = view.headline();
     let lags =

@@ -194,6 +194,12 @@ impl Fuzz {
     /// Kills, stops, pauses or slows down a random consumer, or starts another one. Returns the action that undoes a
     /// pause or slowdown, and `None` in every other case.
     fn inject_member_fault(&mut self) -> Option<Action> {
+        let externals = self.world.scenario().externals();
+        if !externals.is_empty() && self.rng.u8(..5) == 0 {
+            let node = externals[random::index(&mut self.rng, externals.len())].id();
+            self.faults += usize::from(self.act(Action::PowerLoss { node }));
+            return Some(Action::Start { node });
+        }
         let scenario = self.world.scenario();
         let applications = scenario.applications().map(|application| application.consumer.id);
         let members: Vec<NodeId> = scenario.consumers().map(|c| c.id).chain(applications).collect();

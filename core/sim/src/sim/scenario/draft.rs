@@ -79,13 +79,31 @@ impl Draft {
         // Ignore a field that is temporarily empty during editing.
         let Some(renamed) = self.lines.get_mut(line).filter(|_| !name.trim().is_empty()) else { return };
         let (kind, before) = (renamed.kind, std::mem::replace(&mut renamed.name, name.trim().into()));
-        for line in self.lines.iter_mut().filter(|_| kind == "topic") {
+        let name = name.trim();
+        for line in self.lines.iter_mut().filter(|_| ["topic", "table", "queue"].contains(&kind)) {
             if ["traffic", "load"].contains(&line.kind) && line.name == before {
-                line.name = name.trim().into();
+                line.name = name.into();
             }
-            for choice in line.choices.iter_mut().filter(|choice| ["subscribe", "into"].contains(&choice.key)) {
-                let topics = choice.value.split(',').map(|topic| if topic == before { name.trim() } else { topic });
-                choice.value = topics.collect::<Vec<_>>().join(",");
+            for choice in &mut line.choices {
+                let replace = |text: &str, separator| {
+                    text.split(separator)
+                        .map(|it| if it == before { name } else { it })
+                        .collect::<Vec<_>>()
+                        .join(separator)
+                };
+                let step = |step: &str| match step.split_once(' ') {
+                    Some((verb @ ("to" | "route" | "join" | "insert" | "upsert" | "publish"), rest)) => {
+                        format!("{verb} {}", replace(rest, " "))
+                    }
+                    _ => step.into(),
+                };
+                choice.value = match choice.key {
+                    "subscribe" | "into" | "retry-topics" | "dead-letter" | "changelog" => replace(&choice.value, ","),
+                    "source" if choice.value == format!("{kind}:{before}") => format!("{kind}:{name}"),
+                    "steps" => choice.value.split(" | ").map(step).collect::<Vec<_>>().join(" | "),
+                    _ => continue,
+                };
+                choice.said |= choice.value != choice.default;
             }
         }
         self.rewrite("");
@@ -122,6 +140,11 @@ impl Draft {
                 let mut topics = self.lines.iter().filter(|line| line.kind == "topic");
                 let into = topics.nth(1).map_or(topic, |line| &line.name);
                 format!("application {name} subscribe={topic} into={into}")
+            }
+            "table" | "queue" => {
+                let first = if kind == "table" { "invoices" } else { "jobs" };
+                let mut all = [first.into()].into_iter().chain((1..).map(|i| format!("{kind}-{i}")));
+                format!("{kind} {}", all.find(is_free).unwrap_or_default())
             }
             "traffic" => format!("traffic {topic} every=500 keys=10"),
             "load" => format!("load {topic} rate=100"),
@@ -170,11 +193,16 @@ impl Scenario {
         let is_new = |topic: &&String| self.topics.iter().all(|known| known.name != **topic);
         let read =
             self.consumers().find_map(|c| Some((format!("consumer {} reads", c.name), c.topics.iter().find(is_new)?)));
-        let application = self.applications().find_map(|a| {
+        let application = self.applications().filter(|a| a.topology.is_default()).find_map(|a| {
             let topic = a.consumer.topics.iter().chain([&a.into]).find(is_new)?;
             Some((format!("application {} uses", a.consumer.name), topic))
         });
-        let mut written = self.traffic.iter().map(|t| &t.topic).chain(self.loads.iter().map(|load| &load.topic));
+        let mut written = self
+            .traffic
+            .iter()
+            .filter(|t| !t.producers.is_empty())
+            .map(|t| &t.topic)
+            .chain(self.loads.iter().map(|load| &load.topic));
         let sent = || Some(("records are sent to".into(), written.find(is_new)?));
         let (who, topic) = read.or(application).or_else(sent)?;
         Some(format!("{who} {topic}, but there is no such topic: add it, or choose another topic"))

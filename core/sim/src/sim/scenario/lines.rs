@@ -39,7 +39,7 @@ pub struct Choice {
 
 impl Choice {
     /// Creates a setting that is written to the scenario text only if `value` differs from `default`.
-    fn new(key: &'static str, value: impl ToString, default: impl ToString) -> Self {
+    pub(super) fn new(key: &'static str, value: impl ToString, default: impl ToString) -> Self {
         let (value, default) = (value.to_string(), default.to_string());
         Self { key, said: value != default, value, default }
     }
@@ -147,6 +147,7 @@ impl Scenario {
         let mut lines = vec![line("", "", self.of_all())];
         lines.extend(self.brokers.iter().map(|id| line("broker", &id.to_string(), self.of_broker(*id))));
         lines.extend(self.topics.iter().map(|topic| line("topic", &topic.name, self.of_topic(topic))));
+        lines.extend(self.external_lines());
         let clients = |kind| self.clients.iter().filter(move |client| client.kind() == kind);
         let kinds = [NodeKind::Producer, NodeKind::Consumer, NodeKind::Application];
         for client in kinds.into_iter().flat_map(clients) {
@@ -169,6 +170,7 @@ impl Scenario {
             Choice::new("jitter", ms(self.jitter_us), ms(otherwise.jitter_us)),
             Choice::new("fsync", ms(self.fsync_us), ms(otherwise.fsync_us)),
             Choice::new("opens", self.opens_at.as_ms(), otherwise.opens_at.as_ms()),
+            Choice::new("compatibility", self.compatibility.name(), otherwise.compatibility.name()),
         ];
         // Settings that topics or clients also have are listed on their lines instead.
         let of_nodes = |choice: &Choice| {
@@ -219,6 +221,10 @@ impl Scenario {
         let by_hand = client.get("commit") != "auto";
         // The application's behaviour comes last in the settings and determines `enable.auto.commit`.
         let choice = |key: &&'static str| match *key {
+            "into" if !client.get("steps").is_empty() => Choice::new(key, client.get(key), default.get(key)),
+            "subscribe" if !["", "topics"].contains(&&*client.get("source")) => {
+                Choice::new(key, client.get(key), default.get(key))
+            }
             "subscribe" | "into" => Choice::always(key, client.get(key)),
             "enable.auto.commit" => Choice::new(key, client.get(key), !by_hand),
             key => Choice::new(key, client.get(key), default.get(key)),
@@ -234,11 +240,13 @@ impl Scenario {
     fn of_traffic(&self, traffic: &Traffic) -> Vec<Choice> {
         let counted = traffic.keys.iter().enumerate().all(|(i, key)| *key == format!("key-{i}"));
         let keys = if counted { traffic.keys.len().to_string() } else { traffic.keys.join(",") };
-        let all: Vec<NodeId> = self.producers().map(|producer| producer.id).collect();
+        let all: Vec<NodeId> =
+            self.producers().map(|producer| producer.id).filter(|_| !traffic.producers.is_empty()).collect();
         vec![
             Choice::always("every", traffic.every_ms),
             Choice::new("keys", keys, 0),
             Choice::new("values", traffic.values.join(","), ""),
+            Choice::new("records", traffic.records.join("; "), ""),
             Choice::new("by", self.names(&traffic.producers), self.names(&all)),
             Choice::new("from", traffic.from.as_ms(), super::parts::TRAFFIC_FROM.as_ms()),
         ]

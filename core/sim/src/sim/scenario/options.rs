@@ -17,7 +17,8 @@ use crate::{
     sim::limits::{MAX_BROKERS, MAX_TOPIC_PARTITIONS},
 };
 
-const KNOWN: [&str; 14] = [
+const KNOWN: [&str; 15] = [
+    "compatibility",
     "quiet",
     "static",
     "linger",
@@ -38,7 +39,7 @@ const USAGE: &str = "write quiet, static (members), linger=MILLISECONDS, topics=
                      controllers=N, without=CLIENT, partitions=N, rf=N, min=N (of topics), latency=MS, jitter=MS, \
                      fsync=MS, opens=MS, settings by Kafka's names (of topics, of nodes, of all clients, of one as in \
                      P1.acks=0), or begin with topic, producer, consumer, application, \
-                     broker, traffic, load or accident";
+                     broker, table, queue, traffic, load or accident";
 
 impl Scenario {
     pub(super) fn apply_statement(&mut self, statement: &str) -> Result<(), String> {
@@ -61,9 +62,11 @@ impl Scenario {
             ["traffic", topic, ref settings @ ..] => self.add_traffic(topic, settings),
             ["load", topic, ref settings @ ..] => self.add_load(topic, settings),
             ["accident", actions, ref settings @ ..] => self.add_scheduled_fault(actions, settings),
-            [kind @ ("topic" | "producer" | "consumer" | "application" | "broker"), name, ref settings @ ..] => {
-                self.add_part(kind, name, settings)
-            }
+            [
+                kind @ ("topic" | "producer" | "consumer" | "application" | "broker" | "table" | "queue"),
+                name,
+                ref settings @ ..,
+            ] => self.add_part(kind, name, settings),
             [option] if option.contains('=') => {
                 let (key, value) = pair(option)?;
                 self.set_option(key, value)
@@ -85,6 +88,7 @@ impl Scenario {
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
             ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),
             ("controllers", _) => self.set_controllers(at_most("controllers", 9)?.max(1) as i32),
+            ("compatibility", _) => self.compatibility = lab_client::external::Compatibility::parse(value)?,
             ("without", _) => return self.remove_client(value),
             ("latency", _) => self.latency_us = us()?,
             ("jitter", _) => self.jitter_us = us()?,

@@ -20,6 +20,8 @@ pub(super) enum Part {
     Topic(usize),
     Client(usize),
     Broker(NodeId),
+    Table(usize),
+    Queue,
 }
 
 /// The simulated time at which generated traffic starts unless the scenario sets `from`. By then the cluster is up and
@@ -58,6 +60,8 @@ impl Scenario {
                 let id = application_id(name).ok_or("applications are called T1 to T9")?;
                 self.add_client(ClientConfig::Application(Box::new(self.application(id, name))))
             }
+            (None, "table") => Part::Table(self.add_external(kind, name)?),
+            (None, "queue") => self.add_external(kind, name).map(|_| Part::Queue)?,
             (None, _) => {
                 let most = self.brokers.len();
                 return Err(format!("there is no broker {name}; the brokers are 1 to {most}, and brokers=N adds more"));
@@ -84,6 +88,8 @@ impl Scenario {
             Part::Topic(_) => "topic",
             Part::Client(i) => self.clients[i].kind().name(),
             Part::Broker(_) => "broker",
+            Part::Table(_) => "table",
+            Part::Queue => "queue",
         }
     }
 
@@ -91,7 +97,9 @@ impl Scenario {
         let client = || self.clients.iter().position(|c| c.name() == name).map(Part::Client);
         let broker = || self.brokers.iter().copied().find(|id| id.to_string() == name).map(Part::Broker);
         let topic = || self.topics.iter().position(|t| t.name == name).map(Part::Topic);
-        client().or_else(broker).or_else(topic)
+        let table = || self.tables.iter().position(|t| t.name == name).map(Part::Table);
+        let queue = || self.queues.iter().any(|queue| queue == name).then_some(Part::Queue);
+        client().or_else(broker).or_else(topic).or_else(table).or_else(queue)
     }
 
     /// Splits a key such as `P1.acks` into the scenario component that it names and the setting name. Tries each dot in
@@ -114,6 +122,8 @@ impl Scenario {
                 Ok(())
             }
             Part::Client(i) => set_of_client(&mut self.clients[i], key, value),
+            Part::Table(i) => self.set_of_table(i, key, value),
+            Part::Queue => Err(format!("a queue has no setting {key}; prefetch belongs to the application")),
             Part::Broker(id) => {
                 let (value, field) = node_setting(key, value)?;
                 self.of_one_broker.push((id, field.name.into(), value));
@@ -157,8 +167,10 @@ impl Scenario {
         };
         self.spare.retain(|spare| *spare != id);
         self.loads.retain(|load| load.producer != id);
+        self.traffic.retain(|traffic| {
+            traffic.topic != name && (traffic.producers.is_empty() || traffic.producers.iter().any(|p| *p != id))
+        });
         self.traffic.iter_mut().for_each(|traffic| traffic.producers.retain(|p| *p != id));
-        self.traffic.retain(|traffic| !traffic.producers.is_empty());
         Ok(())
     }
 
@@ -174,6 +186,7 @@ impl Scenario {
             topic: topic.into(),
             keys: Vec::new(),
             values: Vec::new(),
+            records: Vec::new(),
         };
         for setting in settings {
             match pair(setting)? {
@@ -184,6 +197,10 @@ impl Scenario {
                     let values = values.split(',').map(str::trim).filter(|value| !value.is_empty());
                     traffic.values = values.map(String::from).collect();
                 }
+                ("records", records) => {
+                    let records = records.split(';').map(str::trim).filter(|record| !record.is_empty());
+                    traffic.records = records.map(String::from).collect();
+                }
                 ("keys", keys) => {
                     traffic.keys = match keys.parse::<usize>() {
                         Ok(count) => (0..count.min(10_000)).map(|i| format!("key-{i}")).collect(),
@@ -192,12 +209,14 @@ impl Scenario {
                 }
                 _ => {
                     return Err(format!(
-                        "traffic has no setting {setting}; it has every=MS, keys, values, by=PRODUCER, from=MS"
+                        "traffic has no setting {setting}; it has every=MS, keys, values, records, by=PRODUCER, from=MS"
                     ));
                 }
             }
         }
-        if traffic.producers.is_empty() {
+        if self.direct_receiver(topic).is_some() {
+            traffic.producers.clear();
+        } else if traffic.producers.is_empty() {
             return Err(NO_PRODUCER.into());
         }
         self.traffic.push(traffic);
@@ -260,7 +279,7 @@ impl Scenario {
     }
 }
 
-pub(super) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -> Result<(), String> {
+pub(in crate::sim) fn set_of_client(client: &mut ClientConfig, key: &str, value: &str) -> Result<(), String> {
     client.set(key, canonical(key, value))?;
     // Read back, because the client clamps most durations itself.
     let is_duration = key.ends_with(".ms") || ["processing", "transaction"].contains(&key);

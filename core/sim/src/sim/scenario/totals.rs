@@ -37,6 +37,7 @@ impl Scenario {
         let used: BTreeSet<&String> = self
             .traffic
             .iter()
+            .filter(|traffic| !traffic.producers.is_empty())
             .map(|traffic| &traffic.topic)
             .chain(self.loads.iter().map(|load| &load.topic))
             .collect();

@@ -46,6 +46,13 @@ impl World {
         let c = self.net.conns.get_mut(&key).expect("looked up above");
         let arrives_at = latency.max(c.flows[side].last_arrival);
         let info = Sent { from: self.nodes[from].id, to: self.nodes[to].id, response: side == 1, arrives_at };
+        if [from, to].into_iter().any(|end| matches!(self.nodes[end].role, Role::External(_))) {
+            let sent = self.record_event(ix, cause, || {
+                let (label, background) = lab_client::external::describe(&bytes, info.response);
+                EventKind::Sent(Box::new(FrameFacts { label, background, ..facts::unknown(&info, bytes.len()) }))
+            });
+            return self.push_at(key, side, Item::Frame { bytes, sent }, arrives_at);
+        }
         let described = facts::describe(&mut c.facts, &mut self.topic_names, &info, &bytes, self.tracing);
         // A CLI tool's requests count as background traffic, because users care only about its output.
         let of_tool = [from, to].into_iter().any(|end| matches!(self.nodes[end].role, Role::Tool(_)));

@@ -52,7 +52,7 @@ impl World {
                 checks.consumer(node.id, consumer, &mut found);
                 records.iter().for_each(|r| checks.read(node.id, consumer, r, &mut found));
             }
-            Process::Admin(_) | Process::Tool(_) => {}
+            Process::Admin(_) | Process::Tool(_) | Process::External(_) => {}
             #[cfg(test)]
             Process::Toy(_) => {}
         }
@@ -89,7 +89,7 @@ impl World {
     /// counters. Does nothing if the node opened `conn` itself, because the frame is then a response.
     pub(super) fn check_request(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
         let node = &self.nodes[ix];
-        if conn.is_outbound() {
+        if conn.is_outbound() || matches!(node.role, Role::External(_)) {
             return;
         }
         if let Some(reach) = &mut self.reach {
@@ -104,6 +104,9 @@ impl World {
     /// counters, and records any violations.
     pub(super) fn check_response(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
         let node = &self.nodes[ix];
+        if matches!(node.role, Role::External(_)) {
+            return;
+        }
         if let Some(reach) = &mut self.reach {
             reach.on_response(node.id, conn, frame);
         }
@@ -142,6 +145,9 @@ impl World {
             self.report_findings(ix, None, found);
         }
         self.checks = Some(checks);
+        let mut found = Findings::default();
+        self.check_pipelines(&mut found);
+        self.report_findings(0, None, found);
     }
 
     /// Runs the checks that are too expensive for every step, and records a violation for each failure. Every leader

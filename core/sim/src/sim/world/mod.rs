@@ -198,6 +198,7 @@ impl World {
         scenario.controllers.iter().for_each(|&id| add(id, Role::Controller));
         scenario.brokers.iter().for_each(|&id| add(id, Role::Broker));
         scenario.clients.iter().enumerate().for_each(|(i, c)| add(c.id(), Role::Client(c.kind(), i)));
+        scenario.externals().into_iter().for_each(|kind| add(kind.id(), Role::External(kind)));
         add(ADMIN, Role::Admin);
         Self::build(scenario, seed, nodes, recording)
     }

@@ -9,15 +9,21 @@ impl World {
     pub(super) fn traffic(&mut self, i: usize) {
         let scenario = self.scenario.clone();
         let traffic = &scenario.traffic[i];
-        let count = self.traffic_count;
+        let count = self.traffic_count as usize;
         self.traffic_count += 1;
-        let keys = &traffic.keys;
-        let key =
-            (!keys.is_empty()).then(|| keys[lab_common::random::index(&mut self.traffic_rng, keys.len())].clone());
-        let producer = traffic.producers[count as usize % traffic.producers.len()];
-        if let Some(node) = self.index(producer) {
+        let (key, value) = if traffic.records.is_empty() {
+            let keys = &traffic.keys;
+            let key =
+                (!keys.is_empty()).then(|| keys[lab_common::random::index(&mut self.traffic_rng, keys.len())].clone());
+            (key, traffic.value(count).unwrap_or_else(|| format!("order {}", count + 1)))
+        } else {
+            let sent = self.now.ms_since(traffic.from) / traffic.every_ms;
+            let Some(record) = traffic.records.get(sent as usize) else { return };
+            record.split_once('=').map_or((None, record.clone()), |(key, value)| (Some(key.into()), value.into()))
+        };
+        let producer = || traffic.producers.get(count.checked_rem(traffic.producers.len())?).copied();
+        if let Some(node) = scenario.direct_receiver(&traffic.topic).or_else(producer).and_then(|id| self.index(id)) {
             let topic = traffic.topic.clone();
-            let value = traffic.value(count as usize).unwrap_or_else(|| format!("order {}", count + 1));
             self.dispatch_or_queue(node, Input::Command(Command::Produce { topic, partition: None, key, value }));
         }
         self.enqueue(self.now.plus_ms(traffic.every_ms), ScheduledTask::Traffic(i));

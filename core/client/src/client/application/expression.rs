@@ -1,0 +1,136 @@
+//! The conditions and templates of processors, such as `value>0 and key=ana` and `paid {value}`.
+
+use std::cmp::Ordering;
+
+/// The longest text that a template may produce, in bytes. It is twice the default of `max.request.size`.
+const MAX_TEXT_BYTES: usize = 2 << 20;
+
+/// A property of the record that is being processed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Field {
+    Key,
+    Value,
+    Topic,
+    Partition,
+    Offset,
+    Id,
+    Attempt,
+    Joined,
+    /// One word of the value, counted from 1.
+    Word(usize),
+}
+
+impl Field {
+    fn parse(name: &str) -> Result<Self, String> {
+        let word = name.strip_prefix("word").and_then(|number| number.parse().ok()).filter(|number| *number > 0);
+        Ok(match (name, word) {
+            ("key", _) => Self::Key,
+            ("value", _) => Self::Value,
+            ("topic", _) => Self::Topic,
+            ("partition", _) => Self::Partition,
+            ("offset", _) => Self::Offset,
+            ("id", _) => Self::Id,
+            ("attempt", _) => Self::Attempt,
+            ("joined", _) => Self::Joined,
+            (_, Some(number)) => Self::Word(number),
+            _ => {
+                return Err(format!(
+                    "a record has no field {name:?}; it has key, value, word1, word2, ..., topic, partition, offset, id, \
+                     attempt and joined"
+                ));
+            }
+        })
+    }
+}
+
+/// Text in which each `{field}` stands for a property of the record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Template {
+    /// Each field, with the literal text before it.
+    fields: Vec<(String, Field)>,
+    tail: String,
+}
+
+impl Template {
+    pub(super) fn parse(mut text: &str) -> Result<Self, String> {
+        let mut fields = Vec::new();
+        while let Some((literal, rest)) = text.split_once('{') {
+            let (name, rest) = rest.split_once('}').ok_or("a { is not closed")?;
+            fields.push((literal.to_owned(), Field::parse(name)?));
+            text = rest;
+        }
+        Ok(Self { fields, tail: text.into() })
+    }
+
+    /// Fills in the fields, whose values `get` supplies. Returns `None` if the text would be too long for any record.
+    pub(super) fn render(&self, get: &dyn Fn(Field) -> String) -> Option<String> {
+        let mut text = String::new();
+        for (literal, field) in &self.fields {
+            text.push_str(literal);
+            text.push_str(&get(*field));
+            if text.len() > MAX_TEXT_BYTES {
+                return None;
+            }
+        }
+        Some(text + &self.tail)
+    }
+}
+
+/// Comparisons that must all be true. A condition without any is always true.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Condition(Vec<(Field, &'static str, String)>);
+
+/// The comparison operators, each before any that is its prefix. `~` means "contains".
+const OPERATORS: [&str; 8] = ["!=", "!~", "<=", ">=", "=", "~", "<", ">"];
+
+impl Condition {
+    /// Parses comparisons such as `value>0`, with the word `and` between them.
+    pub(super) fn parse(words: &[&str]) -> Result<Self, String> {
+        let comparison = |words: &[&str]| {
+            let usage =
+                || format!("{:?} is not a condition; write one such as value>0, without spaces", words.join(" "));
+            let [text] = words else { return Err(usage()) };
+            let (name, rest) = text.split_at(text.find(['!', '<', '>', '=', '~']).ok_or_else(usage)?);
+            let operator = OPERATORS.into_iter().find(|it| rest.starts_with(it)).ok_or_else(usage)?;
+            let literal = &rest[operator.len()..];
+            if operator.starts_with(['<', '>']) && decimal(literal).is_none() {
+                return Err(format!("{text}: {operator} compares numbers"));
+            }
+            Ok((Field::parse(name)?, operator, literal.to_owned()))
+        };
+        words.split(|word| *word == "and").map(comparison).collect::<Result<_, _>>().map(Self)
+    }
+
+    pub(super) fn holds(&self, get: &dyn Fn(Field) -> String) -> bool {
+        self.0.iter().all(|(field, operator, literal)| compare(&get(*field), operator, literal))
+    }
+
+    /// Returns the result for all records of `topic`, or `None` if it depends on the record.
+    pub(super) fn for_topic(&self, topic: &str) -> Option<bool> {
+        let mut on_topic = self.0.iter().filter(|(field, ..)| *field == Field::Topic);
+        let is_decided = on_topic.clone().count() == self.0.len();
+        let holds = on_topic.all(|(_, operator, literal)| compare(topic, operator, literal));
+        (!holds || is_decided).then_some(holds)
+    }
+}
+
+fn compare(text: &str, operator: &str, literal: &str) -> bool {
+    let order = || Some(decimal(text)?.cmp(&decimal(literal)?));
+    match operator {
+        "=" => text == literal,
+        "!=" => text != literal,
+        "~" => text.contains(literal),
+        "!~" => !text.contains(literal),
+        "<" => order().is_some_and(Ordering::is_lt),
+        "<=" => order().is_some_and(Ordering::is_le),
+        ">" => order().is_some_and(Ordering::is_gt),
+        _ => order().is_some_and(Ordering::is_ge),
+    }
+}
+
+/// Parses a number such as `-12.50` into thousandths, ignoring further digits.
+pub(super) fn decimal(text: &str) -> Option<i64> {
+    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+    let is_number = whole.parse::<i64>().is_ok() && fraction.bytes().all(|byte| byte.is_ascii_digit());
+    is_number.then(|| format!("{whole}{fraction:0<3.3}").parse().ok()).flatten()
+}

@@ -1,0 +1,95 @@
+//! An application's connection to the database, the queue broker or the schema registry.
+
+use std::collections::VecDeque;
+
+use lab_common::id::ConnId;
+use lab_runtime::{
+    seam::{Ctx, Input, Output, Part},
+    view::{ExternalKind, Row},
+};
+
+use crate::external::{
+    endpoint,
+    protocol::{Request, Response, encode},
+};
+
+/// The time after which a request without a response fails, and its connection is closed.
+const TIMEOUT_MS: u64 = 5000;
+
+/// A connection that opens when it is first needed, and has at most one request waiting for a response.
+#[derive(Clone, Debug)]
+pub(super) struct Link {
+    kind: ExternalKind,
+    conn: Option<ConnId>,
+    /// The requests to send once the connection is established. `None` unless it is being established.
+    unsent: Option<Vec<Request>>,
+    /// The time at which the pending request times out.
+    pub(super) deadline_ms: Option<u64>,
+    pub(super) response: Option<Response>,
+    /// The messages that the queue broker has pushed, as (number, content, delivery count).
+    pub(super) deliveries: VecDeque<(i64, Row, u32)>,
+    /// Whether the current connection has subscribed to a queue.
+    pub(super) is_subscribed: bool,
+}
+
+impl Link {
+    pub(super) fn new(kind: ExternalKind) -> Self {
+        let deliveries = VecDeque::new();
+        Self { kind, conn: None, unsent: None, deadline_ms: None, response: None, deliveries, is_subscribed: false }
+    }
+
+    /// Sends a request. Its response, or an error, appears in `self.response`.
+    pub(super) fn call(&mut self, ctx: &mut Ctx<'_>, request: Request) {
+        if self.deadline_ms.is_some() {
+            // The response to an abandoned request must not be taken for this one's.
+            self.close(ctx);
+        }
+        (self.deadline_ms, self.response) = (Some(ctx.ms() + TIMEOUT_MS), None);
+        self.send(ctx, request);
+    }
+
+    /// Sends a request that gets no response.
+    pub(super) fn send(&mut self, ctx: &mut Ctx<'_>, request: Request) {
+        let conn = *self.conn.get_or_insert_with(|| {
+            self.unsent = Some(Vec::new());
+            ctx.out.open(endpoint(self.kind))
+        });
+        match &mut self.unsent {
+            Some(unsent) => unsent.push(request),
+            None => ctx.out.send(conn, vec![Part::Bytes(encode(&request))]),
+        }
+    }
+
+    pub(super) fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
+        match input {
+            Input::Opened { conn, .. } if self.conn == Some(*conn) => {
+                self.unsent.take().into_iter().flatten().for_each(|request| self.send(ctx, request));
+            }
+            Input::Frame { conn, bytes, .. } if self.conn == Some(*conn) => match serde_json::from_slice(bytes) {
+                Ok(Response::Delivery { number, row, deliveries }) => {
+                    self.deliveries.push_back((number, row, deliveries))
+                }
+                Ok(response) => self.response = self.deadline_ms.take().map(|_| response),
+                Err(_) => self.close(ctx),
+            },
+            Input::Closed { conn } if self.conn == Some(*conn) => {
+                self.conn = None;
+                self.close(ctx);
+            }
+            _ => {}
+        }
+        if self.deadline_ms.is_some_and(|at| at <= ctx.ms()) {
+            self.close(ctx);
+        }
+    }
+
+    /// Drops the connection and its undelivered messages, and fails the pending request.
+    fn close(&mut self, ctx: &mut Ctx<'_>) {
+        if let Some(conn) = self.conn {
+            ctx.out.push(Output::Close { conn });
+        }
+        let error = || Response::Error(format!("ConnectException: the {} is unavailable", self.kind.name()));
+        let response = self.deadline_ms.map(|_| error()).or(self.response.take());
+        *self = Self { response, ..Self::new(self.kind) };
+    }
+}

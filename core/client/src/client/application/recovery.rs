@@ -1,0 +1,156 @@
+//! Error handling: blocking retries, retry topics and the dead-letter topic, after Spring Kafka's `DefaultErrorHandler`
+//! and `@RetryableTopic`.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use lab_common::bug;
+use lab_runtime::{
+    command::OffsetReset,
+    seam::Ctx,
+    trace::{PipelineEvent, Recovery},
+};
+
+use super::{
+    Application,
+    run::{ID, Run, event_id, header, text},
+    topology_config::{OnError, Source},
+    work::State,
+};
+use crate::client::{FetchedRecord, Record};
+
+/// The header that counts the attempts made before a record was forwarded or requeued.
+pub(super) const ATTEMPTS: &str = "attempts";
+/// The header with the Unix time, in milliseconds, before which a record in a retry topic must not be processed.
+const RETRY_AT: &str = "retry-at";
+
+impl Application {
+    /// Returns the number of failed attempts at `record` at its current place.
+    fn failures_in_place(&self, record: &FetchedRecord) -> u32 {
+        self.failures
+            .get(&record.partition)
+            .filter(|(offset, _)| *offset == record.offset)
+            .map_or(0, |(_, count)| *count)
+    }
+
+    /// Returns the number of the next attempt at `record`. Attempts from earlier places count only in the application's
+    /// own retry topics and queue.
+    pub(super) fn next_attempt(&self, record: &FetchedRecord) -> u32 {
+        let config = &self.topology.config;
+        let is_own = config.retry_topics.contains(&record.partition.topic) || matches!(config.source, Source::Queue(_));
+        let earlier = header(record, ATTEMPTS).filter(|_| is_own).and_then(|count| count.parse::<u32>().ok());
+        earlier.unwrap_or(0).saturating_add(self.failures_in_place(record)).saturating_add(1)
+    }
+
+    /// Handles the failed attempt `run` at the first polled record.
+    pub(super) fn recover(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
+        let FetchedRecord { partition, offset, key, .. } = run.input.clone();
+        let failures = self.failures_in_place(&run.input).saturating_add(1);
+        self.failures.insert(partition.clone(), (offset, failures));
+        self.counts.entry(partition.topic.clone()).or_default().1 += 1;
+        let mut then = self.choose_recovery(&partition.topic, failures);
+        if let Recovery::RetryTopic(topic) | Recovery::DeadLetter(topic) = &then
+            && self.producer.send(ctx, self.forwarded(ctx, run, topic)).is_err()
+        {
+            then = Recovery::Retry;
+        }
+        let (attempt, exception) = (run.attempt, run.exception.clone().unwrap_or_default());
+        let key = text(key.as_ref());
+        let failed =
+            PipelineEvent::Failed { partition, offset, key, attempt, exception: exception.clone(), then: then.clone() };
+        ctx.out.trace(|| failed.into());
+        match then {
+            Recovery::Stop => self.fail(ctx, exception),
+            Recovery::Retry => self.retry(ctx, run),
+            _ => {
+                self.requeues = then == Recovery::Requeue;
+                self.failures.remove(&run.input.partition);
+                self.next_record(ctx.ms());
+            }
+        }
+    }
+
+    /// Chooses the reaction to a record of `topic` that has now failed `failures` times in that topic.
+    fn choose_recovery(&self, topic: &str, failures: u32) -> Recovery {
+        let config = &self.topology.config;
+        let next = config.retry_topics.iter().position(|it| it == topic).map_or(0, |at| at + 1);
+        match (config.retry_topics.get(next), &config.dead_letter, config.on_error) {
+            _ if failures < config.attempts => Recovery::Retry,
+            (Some(topic), ..) => Recovery::RetryTopic(topic.clone()),
+            (None, Some(topic), _) => Recovery::DeadLetter(topic.clone()),
+            (.., OnError::Retry) if matches!(config.source, Source::Queue(_)) => Recovery::Requeue,
+            (.., OnError::Retry) => Recovery::Retry,
+            (.., OnError::Skip) => Recovery::Skip,
+            (.., OnError::Stop) => Recovery::Stop,
+        }
+    }
+
+    /// Builds the copy of a failed record for a retry or dead-letter topic, with headers for its origin and its error.
+    fn forwarded(&self, ctx: &Ctx<'_>, run: &Run, topic: &str) -> Record {
+        let (input, retry_topics) = (&run.input, &self.topology.config.retry_topics);
+        let is_retry = retry_topics.contains(&input.partition.topic);
+        let origin = |name, here: String| (name, header(input, name).filter(|_| is_retry).unwrap_or(here));
+        let delay_ms = retry_topics.iter().position(|it| it == topic).map(|at| self.topology.retry_delay_ms(at));
+        let headers = [
+            origin("original-topic", input.partition.topic.clone()),
+            origin("original-partition", input.partition.partition.to_string()),
+            origin("original-offset", input.offset.to_string()),
+            (ATTEMPTS, run.attempt.to_string()),
+            ("exception", run.exception.clone().unwrap_or_default()),
+            (ID, event_id(input)),
+        ];
+        let due = delay_ms.map(|ms| (RETRY_AT, (ctx.now.wall_ms + ms as i64).to_string()));
+        let headers =
+            headers.into_iter().chain(due).map(|(name, value)| (name.into(), Some(Bytes::from(value)))).collect();
+        Record { topic: topic.into(), key: input.key.clone(), value: input.value.clone(), headers, ..Record::default() }
+    }
+
+    /// Schedules another attempt after the back-off. A consumer commits the records before the failed one, and seeks
+    /// back to it (`SeekUtils.seekOrRecover`).
+    fn retry(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
+        let retry_at = ctx.ms() + self.topology.config.backoff_ms;
+        if self.topology.config.source != Source::Topics {
+            self.doing = State::Working { done_ms: retry_at + self.processing_ms };
+            return;
+        }
+        self.poll_at_ms = retry_at;
+        let mut rewound = BTreeSet::new();
+        for record in std::mem::take(&mut self.given) {
+            if rewound.insert(record.partition.clone()) {
+                // The seek fails for a revoked partition, which another member will process.
+                let _ = self.consumer.seek(ctx, &record.partition, OffsetReset::Offset(record.offset));
+            }
+        }
+        // Committing would keep the writes of the failed attempt as well as those of the next one.
+        self.finish(ctx, !run.has_written);
+    }
+
+    /// Removes the records that are not due yet from those that a poll returned. Their partition is paused until the
+    /// first one is due (`KafkaConsumerBackoffManager`).
+    pub(super) fn hold_back_retries(&mut self, ctx: &mut Ctx<'_>, records: &mut Vec<FetchedRecord>) {
+        let mut held = BTreeSet::new();
+        records.retain(|record| {
+            let name = &record.partition;
+            if held.contains(name) || !self.topology.config.retry_topics.contains(&name.topic) {
+                return !held.contains(name);
+            }
+            let due = header(record, RETRY_AT).and_then(|ms| ms.parse::<i64>().ok());
+            let Some(wait_ms @ 1..) = due.map(|due| due.saturating_sub(ctx.now.wall_ms)) else { return true };
+            let _ = self.consumer.pause(ctx, name, true);
+            if !bug!(DelayedRetrySkipped) {
+                let _ = self.consumer.seek(ctx, name, OffsetReset::Offset(record.offset));
+            }
+            self.paused_until.insert(name.clone(), ctx.ms() + (wait_ms as u64).min(self.topology.retry_delay_ms(5)));
+            held.insert(name.clone());
+            false
+        });
+    }
+
+    /// Resumes the partitions of retry topics whose first record has become due.
+    pub(super) fn resume_retries(&mut self, ctx: &mut Ctx<'_>) {
+        let now_ms = ctx.ms();
+        for (name, _) in self.paused_until.extract_if(.., |_, at| *at <= now_ms) {
+            let _ = self.consumer.pause(ctx, &name, false);
+        }
+    }
+}

@@ -1,0 +1,349 @@
+//! Runs an application's processors on one input record.
+
+use std::collections::VecDeque;
+
+use bytes::Bytes;
+use lab_runtime::{
+    seam::Ctx,
+    trace::{DropReason, PipelineEvent},
+    view::{ExternalKind, Row},
+};
+
+use super::{
+    Application,
+    expression::{Field, Template, decimal},
+    step::{Fold, Processor, Window},
+    store::MAX_ENTRIES,
+    work::SOURCE,
+};
+use crate::{
+    client::{FetchedRecord, Record, SendError},
+    external::{
+        protocol::{Request, Response},
+        schema::{Schema, id_of},
+    },
+};
+
+/// The header that identifies an event. It stays the same in every topic and table that the event reaches.
+pub(super) const ID: &str = "id";
+/// The largest number of records into which `split` turns one.
+const MAX_WORDS: usize = 100;
+const TOO_LARGE: &str = "RecordTooLargeException";
+const NOT_A_NUMBER: &str = "NumberFormatException";
+
+/// One attempt to process an input record.
+#[derive(Clone, Debug)]
+pub(super) struct Run {
+    pub(super) input: FetchedRecord,
+    /// The number of this attempt, from 1.
+    pub(super) attempt: u32,
+    /// The records that are still passing through the processors. There are several only after a `split`.
+    pub(super) items: VecDeque<Item>,
+    /// Whether the attempt has sent a record or changed the state store.
+    pub(super) has_written: bool,
+    pub(super) exception: Option<String>,
+}
+
+/// A record on its way through the processors.
+#[derive(Clone, Debug)]
+pub(super) struct Item {
+    /// The index of the next processor.
+    pub(super) step: usize,
+    key: Option<Bytes>,
+    value: Option<Bytes>,
+    id: String,
+    timestamp: i64,
+    joined: String,
+}
+
+/// The reason why an attempt cannot continue at the moment.
+pub(super) enum Interruption {
+    /// A `wait` processor takes this many milliseconds.
+    Wait(u64),
+    /// A request to this system is waiting for its response.
+    Call(ExternalKind),
+    Send(SendError),
+    Exception(String),
+}
+
+/// The result of one processor for one item.
+enum Flow {
+    Next,
+    /// The item is finished, and skips the remaining processors.
+    End,
+    Drop(DropReason),
+}
+
+type Outcome = Result<Flow, Interruption>;
+
+fn exception(text: impl Into<String>) -> Interruption {
+    Interruption::Exception(text.into())
+}
+
+pub(super) fn text(bytes: Option<&Bytes>) -> String {
+    bytes.map(|bytes| String::from_utf8_lossy(bytes).into_owned()).unwrap_or_default()
+}
+
+pub(super) fn header(record: &FetchedRecord, name: &str) -> Option<String> {
+    record.headers.iter().rfind(|(key, _)| key == name).map(|(_, value)| text(value.as_ref()))
+}
+
+/// Returns the id of the event that a record stands for: its `id` header, or else its partition and offset.
+pub fn event_id(record: &FetchedRecord) -> String {
+    header(record, ID).unwrap_or_else(|| format!("{}@{}", record.partition, record.offset))
+}
+
+impl Run {
+    pub(super) fn new(input: FetchedRecord, attempt: u32) -> Self {
+        let (key, value, id) = (input.key.clone(), input.value.clone(), event_id(&input));
+        let item = Item { step: 0, key, value, id, timestamp: input.timestamp, joined: String::new() };
+        Self { input, attempt, items: [item].into(), has_written: false, exception: None }
+    }
+
+    pub(super) fn is_finished(&self) -> bool {
+        self.items.is_empty() || self.exception.is_some()
+    }
+
+    /// Returns a property of the first item.
+    fn field(&self, field: Field) -> String {
+        let item = &self.items[0];
+        match field {
+            Field::Key => text(item.key.as_ref()),
+            Field::Value => text(item.value.as_ref()),
+            Field::Word(number) => text(item.value.as_ref()).split_whitespace().nth(number - 1).unwrap_or("").into(),
+            Field::Topic => self.input.partition.topic.clone(),
+            Field::Partition => self.input.partition.partition.to_string(),
+            Field::Offset => self.input.offset.to_string(),
+            Field::Id => item.id.clone(),
+            Field::Attempt => self.attempt.to_string(),
+            Field::Joined => item.joined.clone(),
+        }
+    }
+
+    fn render(&self, template: &Template) -> Result<String, Interruption> {
+        template.render(&|field| self.field(field)).ok_or_else(|| exception(TOO_LARGE))
+    }
+
+    fn row(&self) -> Row {
+        Row { id: self.field(Field::Id), key: self.field(Field::Key), value: self.field(Field::Value) }
+    }
+
+    fn replace(&mut self, old: &str, new: &str) -> Result<(), Interruption> {
+        let value = self.field(Field::Value);
+        if value.matches(old).count() * new.len() > 1 << 20 {
+            return Err(exception(TOO_LARGE));
+        }
+        self.items[0].value = Some(value.replace(old, new).into());
+        Ok(())
+    }
+
+    /// Queues an item for each word of the first item's value.
+    fn split(&mut self) -> Outcome {
+        let (value, whole) = (self.field(Field::Value), self.items[0].clone());
+        if value.split_whitespace().count() > MAX_WORDS {
+            return Err(exception(format!("IllegalArgumentException: more than {MAX_WORDS} words")));
+        }
+        self.items.extend(value.split_whitespace().enumerate().map(|(i, word)| {
+            let (value, id) = (Some(word.to_owned().into()), format!("{}.{i}", whole.id));
+            Item { step: whole.step + 1, value, id, ..whole.clone() }
+        }));
+        Ok(Flow::End)
+    }
+}
+
+impl Application {
+    /// Applies the remaining processors to the items of `run`. After an interruption other than an exception, call it
+    /// again to continue.
+    pub(super) fn run_processors(&mut self, ctx: &mut Ctx<'_>, run: &mut Run) -> Result<(), Interruption> {
+        let topology = self.topology.clone();
+        while let Some(item) = run.items.front() {
+            let flow = match topology.steps.get(item.step) {
+                _ if topology.joined_topic() == Some(&run.input.partition.topic) => self.update_table(ctx, run)?,
+                Some(step) if step.condition.holds(&|field| run.field(field)) => {
+                    self.apply(ctx, run, &step.processor)?
+                }
+                Some(_) => Flow::Next,
+                None => Flow::End,
+            };
+            if let Flow::Drop(why) = flow {
+                let (partition, offset, key) = (run.input.partition.clone(), run.input.offset, run.field(Field::Key));
+                ctx.out.trace(|| PipelineEvent::Dropped { partition, offset, key, why }.into());
+            }
+            match flow {
+                Flow::Next => run.items[0].step += 1,
+                Flow::End | Flow::Drop(_) => drop(run.items.pop_front()),
+            }
+        }
+        Ok(())
+    }
+
+    fn apply(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, processor: &Processor) -> Outcome {
+        match processor {
+            Processor::Filter(passes) if passes.holds(&|field| run.field(field)) => {}
+            Processor::Filter(_) => return Ok(Flow::Drop(DropReason::Filtered)),
+            Processor::Map(template) => run.items[0].value = Some(run.render(template)?.into()),
+            Processor::SelectKey(template) => run.items[0].key = Some(run.render(template)?.into()),
+            Processor::Replace(old, new) => run.replace(old, new)?,
+            Processor::Split => return run.split(),
+            Processor::Parse => drop(decimal(&run.field(Field::Value)).ok_or_else(|| exception(NOT_A_NUMBER))?),
+            Processor::Fail(name) => return Err(exception(name)),
+            // The second visit, after the wait, continues.
+            Processor::Wait(_) if std::mem::take(&mut self.has_waited) => {}
+            Processor::Wait(ms) => {
+                self.has_waited = true;
+                return Err(Interruption::Wait(*ms));
+            }
+            Processor::EventTime(template) => {
+                let ms = run.render(template)?.parse().ok().filter(|ms| (0..1 << 60).contains(ms));
+                run.items[0].timestamp = ms.ok_or_else(|| exception(NOT_A_NUMBER))?;
+            }
+            Processor::Aggregate(..) | Processor::Join(_) if run.items[0].key.is_none() => {
+                return Ok(Flow::Drop(DropReason::NoKey));
+            }
+            Processor::Aggregate(fold, window) => return self.aggregate(ctx, run, *fold, *window),
+            Processor::Join(_) => {
+                let store = self.stores.get(&run.input.partition.partition);
+                let Some(value) = store.and_then(|store| store.entries.get(&run.field(Field::Key))) else {
+                    return Ok(Flow::Drop(DropReason::Unmatched));
+                };
+                run.items[0].joined.clone_from(value);
+            }
+            Processor::Encode(schema) => self.encode(ctx, run, schema)?,
+            Processor::Decode(schema) => self.decode(ctx, run, schema)?,
+            Processor::To(topic) => self.write(ctx, run, topic)?,
+            Processor::Route(topic) => return self.write(ctx, run, topic).map(|()| Flow::End),
+            Processor::Write { tables, upsert } => {
+                let request = Request::Write { tables: tables.clone(), row: run.row(), upsert: *upsert };
+                if self.call(ctx, ExternalKind::Database, request)? == Response::Duplicate {
+                    return Ok(Flow::Drop(DropReason::Duplicate));
+                }
+            }
+            Processor::Publish(queue) => {
+                self.call(ctx, ExternalKind::QueueBroker, Request::Publish { queue: queue.clone(), row: run.row() })?;
+            }
+        }
+        Ok(Flow::Next)
+    }
+
+    fn write(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, topic: &str) -> Result<(), Interruption> {
+        let Item { key, value, id, .. } = run.items[0].clone();
+        let (name, origin) = if self.topology.is_copier {
+            let group = self.consumer.ownership().map_or("", |(group, ..)| group);
+            (SOURCE, format!("{group}/{}@{}", run.input.partition, run.input.offset))
+        } else {
+            (ID, id)
+        };
+        let headers = vec![(name.into(), Some(origin.into()))];
+        let record = Record { topic: topic.into(), key, value, headers, ..Record::default() };
+        self.producer.send(ctx, record).map_err(Interruption::Send)?;
+        run.has_written = true;
+        Ok(())
+    }
+
+    /// Sends `request` and interrupts the attempt. When the attempt continues, returns the response instead.
+    fn call(&mut self, ctx: &mut Ctx<'_>, kind: ExternalKind, request: Request) -> Result<Response, Interruption> {
+        match self.reply.take() {
+            Some(Response::Error(error)) => Err(exception(error)),
+            Some(response) => Ok(response),
+            None => {
+                self.link(kind).call(ctx, request);
+                Err(Interruption::Call(kind))
+            }
+        }
+    }
+
+    /// Adds the first item to its key's aggregate, and replaces its value with the result.
+    fn aggregate(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, fold: Fold, window: Option<Window>) -> Outcome {
+        let store = self.stores.entry(run.input.partition.partition).or_default();
+        let (mut key, timestamp) = (run.field(Field::Key), run.items[0].timestamp);
+        if let Some(Window { size_ms, grace_ms }) = window {
+            let stream_time = *store.stream_time.insert(store.stream_time.map_or(timestamp, |it| it.max(timestamp)));
+            let start = timestamp - timestamp.rem_euclid(size_ms);
+            // Only stream time closes a window, not the clock (`KStreamWindowAggregate`; KIP-328).
+            if start.saturating_add(size_ms + grace_ms) <= stream_time {
+                return Ok(Flow::Drop(DropReason::Late));
+            }
+            key = format!("{key}@{start}");
+        }
+        let total = store.entries.get(&key).and_then(|total| total.parse::<i64>().ok()).unwrap_or(0);
+        let value = match fold {
+            Fold::Count => Some(total.saturating_add(1).to_string()),
+            Fold::Sum => {
+                let amount = run.field(Field::Value).parse().map_err(|_| exception(NOT_A_NUMBER))?;
+                Some(total.saturating_add(amount).to_string())
+            }
+            Fold::Latest => run.items[0].value.as_ref().map(|value| text(Some(value))),
+        };
+        self.put(ctx, run, key.clone(), value.clone())?;
+        (run.items[0].key, run.items[0].value) = (Some(key.into()), value.map(Into::into));
+        Ok(Flow::Next)
+    }
+
+    /// Applies a record of the joined topic to the table in the state store.
+    fn update_table(&mut self, ctx: &mut Ctx<'_>, run: &mut Run) -> Outcome {
+        let Some(key) = &run.input.key else { return Ok(Flow::Drop(DropReason::NoKey)) };
+        let (key, value) = (text(Some(key)), run.input.value.as_ref().map(|value| text(Some(value))));
+        self.put(ctx, run, key, value).map(|()| Flow::End)
+    }
+
+    /// Changes the store of the input's task, and sends the change to the changelog.
+    fn put(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        run: &mut Run,
+        key: String,
+        value: Option<String>,
+    ) -> Result<(), Interruption> {
+        let task = run.input.partition.partition;
+        let store = self.stores.entry(task).or_default();
+        let is_full = store.entries.len() >= MAX_ENTRIES && !store.entries.contains_key(&key);
+        if is_full || key.len() + value.as_ref().map_or(0, String::len) > 1000 {
+            let limit = format!("a store holds {MAX_ENTRIES} entries of 1000 bytes");
+            return Err(exception(format!("ProcessorStateException: {limit}")));
+        }
+        if let Some(changelog) = &self.topology.config.changelog {
+            let change = store.change(changelog, task, &key, value.as_deref());
+            self.producer.send(ctx, change).map_err(Interruption::Send)?;
+        }
+        store.put(key, value);
+        run.has_written = true;
+        Ok(())
+    }
+
+    /// Serializes the value. The schema is first registered under the subject of the next output topic
+    /// (`TopicNameStrategy`).
+    fn encode(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, schema: &Schema) -> Result<(), Interruption> {
+        let step = run.items[0].step;
+        if !self.registered.contains_key(&step) {
+            let topic = self.topology.steps[step..].iter().find_map(|step| step.output()).unwrap_or("record");
+            let request = Request::Register { subject: format!("{topic}-value"), schema: schema.clone() };
+            if let Response::Schema { id, .. } = self.call(ctx, ExternalKind::SchemaRegistry, request)? {
+                self.registered.insert(step, id);
+            }
+        }
+        let id = self.registered.get(&step).ok_or("the schema is not registered".to_owned());
+        let value = id.and_then(|id| schema.encode(*id, &run.field(Field::Value)));
+        run.items[0].value = Some(value.map_err(serialization)?.into());
+        Ok(())
+    }
+
+    /// Deserializes the value, after fetching the writer's schema unless it is cached.
+    fn decode(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, schema: &Schema) -> Result<(), Interruption> {
+        let Some(value) = run.items[0].value.clone() else { return Ok(()) };
+        let id = id_of(&value).ok_or_else(|| serialization("unknown magic byte".into()))?;
+        if !self.schemas.contains_key(&id)
+            && let Response::Schema { schema, .. } =
+                self.call(ctx, ExternalKind::SchemaRegistry, Request::Lookup { id })?
+        {
+            self.schemas.insert(id, schema);
+        }
+        let writer = self.schemas.get(&id).ok_or_else(|| format!("there is no schema with id {id}"));
+        run.items[0].value =
+            Some(writer.and_then(|writer| schema.decode(writer, &value)).map_err(serialization)?.into());
+        Ok(())
+    }
+}
+
+fn serialization(why: String) -> Interruption {
+    exception(format!("SerializationException: {why}"))
+}

@@ -1,0 +1,138 @@
+//! The sources other than topics: a table's changes, a queue, and direct requests.
+//!
+//! A table source works like a source task of Kafka Connect (`WorkerSourceTask`). It writes its position to a topic
+//! only every `offset.flush.interval.ms`, so a task that takes over after a crash repeats the changes since then.
+
+use bytes::Bytes;
+use lab_common::id::TopicPartition;
+use lab_runtime::{
+    seam::Ctx,
+    view::{ExternalKind, Row},
+};
+
+use super::{Application, recovery::ATTEMPTS, run::ID, topology_config::Source, work::State};
+use crate::{
+    client::FetchedRecord,
+    external::protocol::{Request, Response},
+};
+
+/// The time between reads of a table that has no new changes, and between attempts to subscribe to a queue.
+const POLL_INTERVAL_MS: u64 = 250;
+/// The number of waiting requests above which an application drops new ones.
+const MAX_REQUESTS: usize = 1000;
+
+/// Presents a row or a message as the record at `offset` in partition 0 of a topic called `name`.
+fn record(ctx: &Ctx<'_>, name: &str, offset: i64, row: Row) -> FetchedRecord {
+    FetchedRecord {
+        partition: TopicPartition::new(name, 0),
+        offset,
+        leader_epoch: -1,
+        timestamp: ctx.now.wall_ms,
+        key: Some(Bytes::from(row.key)).filter(|key| !key.is_empty()),
+        value: Some(row.value.into()),
+        headers: vec![(ID.into(), Some(row.id.into()))],
+    }
+}
+
+impl Application {
+    pub(super) fn source_table(&self) -> Option<&str> {
+        if let Source::Table(table) = &self.topology.config.source { Some(table) } else { None }
+    }
+
+    /// Returns the number of the next table change to read, or `None` unless this instance runs the source task.
+    pub(super) fn table_position(&self) -> Option<i64> {
+        let (table, (_, entries)) = self.source_table().zip(self.stores().next())?;
+        Some(entries.get(table).and_then(|position| position.parse().ok()).unwrap_or(0))
+    }
+
+    /// Queues a request that a user or a scenario has sent to the application.
+    pub(super) fn accept_request(&mut self, ctx: &Ctx<'_>, key: Option<String>, value: String) {
+        if self.topology.config.source == Source::Requests && self.requests.len() < MAX_REQUESTS {
+            // The time keeps ids distinct across restarts.
+            let id = format!("{}-{}-{}", self.restore_config.name, ctx.ms(), self.received);
+            self.requests.push_back(record(
+                ctx,
+                "requests",
+                self.received,
+                Row { id, key: key.unwrap_or_default(), value },
+            ));
+            self.received += 1;
+        }
+    }
+
+    /// Returns the next message that the queue broker has pushed, after subscribing if necessary.
+    pub(super) fn poll_queue(&mut self, ctx: &mut Ctx<'_>, queue: &str) -> Option<FetchedRecord> {
+        if !self.link(ExternalKind::QueueBroker).is_subscribed && ctx.ms() >= self.read_at_ms {
+            self.read_at_ms = ctx.ms() + POLL_INTERVAL_MS;
+            let (consumer, prefetch) = (self.restore_config.name.clone(), self.topology.config.prefetch as usize);
+            let link = self.link(ExternalKind::QueueBroker);
+            link.send(ctx, Request::Consume { queue: queue.into(), consumer, prefetch });
+            link.is_subscribed = true;
+        }
+        let (number, row, deliveries) = self.link(ExternalKind::QueueBroker).deliveries.pop_front()?;
+        let mut record = record(ctx, queue, number, row);
+        record.headers.push((ATTEMPTS.into(), Some(deliveries.saturating_sub(1).to_string().into())));
+        Some(record)
+    }
+
+    /// Stores the source task's position if that is due, and asks the database for changes. Returns `false` if there is
+    /// nothing to do yet.
+    pub(super) fn poll_table(&mut self, ctx: &mut Ctx<'_>, table: &str) -> bool {
+        if ctx.ms() < self.read_at_ms {
+            return false;
+        }
+        self.read_at_ms = ctx.ms() + POLL_INTERVAL_MS;
+        let Some(from) = self.table_position() else { return false };
+        if ctx.ms() >= self.flush_at_ms {
+            self.flush_position(ctx);
+        }
+        self.link(ExternalKind::Database).call(ctx, Request::Changes { table: table.into(), from });
+        self.doing = State::Reading;
+        true
+    }
+
+    /// Starts processing the table's changes once the database has responded. Returns `false` until then.
+    pub(super) fn take_changes(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let Some(response) = self.link(ExternalKind::Database).response.take() else { return false };
+        self.doing = State::Polling;
+        if let (Response::Changes(rows), Some(table), Some(from)) =
+            (response, self.source_table(), self.table_position())
+        {
+            let records = rows.into_iter().zip(from..).map(|(row, offset)| record(ctx, table, offset, row)).collect();
+            self.accept(records);
+            self.begin(ctx);
+        }
+        true
+    }
+
+    /// Sends the source task's position to the changelog, unless it is unchanged.
+    pub(super) fn flush_position(&mut self, ctx: &mut Ctx<'_>) {
+        let config = &self.topology.config;
+        self.flush_at_ms = ctx.ms() + config.offset_flush_interval_ms;
+        if let (Source::Table(table), Some(changelog), Some(position)) =
+            (&config.source, &config.changelog, self.table_position())
+            && std::mem::take(&mut self.has_moved)
+        {
+            let change = self.stores[&0].change(changelog, 0, table, Some(&position.to_string()));
+            // After a failure, the next flush or the next task makes up for it.
+            let _ = self.producer.send(ctx, change);
+        }
+    }
+
+    /// Tells the source whether the polled records were processed and their output was acknowledged.
+    pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>, is_done: bool) {
+        let requeue = std::mem::take(&mut self.requeues) || !is_done;
+        match (self.topology.config.source.clone(), self.given_to) {
+            (Source::Table(table), last) if is_done => {
+                if let Some(store) = self.stores.get_mut(&0) {
+                    store.put(table, Some((last + 1).to_string()));
+                    self.has_moved = true;
+                }
+            }
+            (Source::Queue(queue), number) => {
+                self.link(ExternalKind::QueueBroker).send(ctx, Request::Settle { queue, number, requeue });
+            }
+            _ => {}
+        }
+    }
+}

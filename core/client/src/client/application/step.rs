@@ -1,0 +1,187 @@
+//! The processors of an application, and their text: `parse | filter value>0 | sum | to totals`.
+
+use super::expression::{Condition, Template};
+use crate::external::schema::Schema;
+
+const MAX_STEPS: usize = 16;
+const MAX_TEXT_BYTES: usize = 2000;
+/// The longest delay, window or grace period: one day.
+pub(super) const MAX_DURATION_MS: u64 = 86_400_000;
+
+/// Each processor's usage, which starts with its name.
+const USAGES: [&str; 20] = [
+    "filter CONDITION",
+    "map TEMPLATE",
+    "select-key TEMPLATE",
+    "replace OLD NEW",
+    "split",
+    "parse",
+    "fail [EXCEPTION]",
+    "wait MS",
+    "event-time TEMPLATE",
+    "count [window=MS [grace=MS]]",
+    "sum [window=MS [grace=MS]]",
+    "latest",
+    "join TOPIC",
+    "encode FIELD:TYPE...",
+    "decode FIELD:TYPE...",
+    "to TOPIC",
+    "route TOPIC",
+    "insert TABLE...",
+    "upsert TABLE...",
+    "publish QUEUE",
+];
+
+/// A processor, and the condition under which it applies. Other records pass by unchanged.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Step {
+    pub(super) text: String,
+    pub(super) processor: Processor,
+    pub(super) condition: Condition,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Processor {
+    Filter(Condition),
+    Map(Template),
+    SelectKey(Template),
+    Replace(String, String),
+    /// Turns each word of the value into a record (`KStream.flatMapValues`).
+    Split,
+    /// Fails unless the value is a decimal number.
+    Parse,
+    /// Throws this exception.
+    Fail(String),
+    /// Takes this many milliseconds.
+    Wait(u64),
+    /// Sets the record's timestamp, in milliseconds (`TimestampExtractor`).
+    EventTime(Template),
+    Aggregate(Fold, Option<Window>),
+    /// Looks up the record's key in the table that this topic holds (`KStream.join` with a `KTable`).
+    Join(String),
+    Encode(Schema),
+    Decode(Schema),
+    /// Writes the record to this topic, and passes it on.
+    To(String),
+    /// Writes the record to this topic, and skips the remaining processors (`BranchedKStream`).
+    Route(String),
+    /// Writes a row to each of the tables in one local transaction.
+    Write {
+        tables: Vec<String>,
+        upsert: bool,
+    },
+    Publish(String),
+}
+
+/// The function with which an aggregation combines the records of one key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fold {
+    Count,
+    Sum,
+    Latest,
+}
+
+/// A tumbling window (`TimeWindows.ofSizeAndGrace`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Window {
+    pub(super) size_ms: i64,
+    pub(super) grace_ms: i64,
+}
+
+impl Step {
+    pub(super) fn always(processor: Processor) -> Self {
+        Self { text: String::new(), processor, condition: Condition::default() }
+    }
+
+    pub(super) fn is_stateful(&self) -> bool {
+        matches!(self.processor, Processor::Aggregate(..) | Processor::Join(_))
+    }
+
+    /// Returns the topic that this processor writes to, if any.
+    pub(super) fn output(&self) -> Option<&str> {
+        if let Processor::To(topic) | Processor::Route(topic) = &self.processor { Some(topic) } else { None }
+    }
+
+    fn parse(text: &str) -> Result<Self, String> {
+        let all: Vec<&str> = text.split_whitespace().collect();
+        let (words, condition) = match all.iter().position(|word| *word == "if") {
+            Some(at) => (&all[..at], Condition::parse(&all[at + 1..])?),
+            None => (&all[..], Condition::default()),
+        };
+        Ok(Self { text: all.join(" "), processor: Processor::parse(words)?, condition })
+    }
+}
+
+impl Processor {
+    fn parse(words: &[&str]) -> Result<Self, String> {
+        let template = || Template::parse(&words[1..].join(" "));
+        Ok(match words {
+            ["filter", condition @ ..] => Self::Filter(Condition::parse(condition)?),
+            ["map", _, ..] => Self::Map(template()?),
+            ["select-key", _, ..] => Self::SelectKey(template()?),
+            ["event-time", _] => Self::EventTime(template()?),
+            ["replace", old, new] => Self::Replace((*old).into(), (*new).into()),
+            ["split"] => Self::Split,
+            ["parse"] => Self::Parse,
+            ["fail"] => Self::Fail("IllegalStateException".into()),
+            ["fail", exception] => Self::Fail((*exception).into()),
+            ["wait", ms] => Self::Wait(duration(ms)?),
+            ["count", options @ ..] => Self::Aggregate(Fold::Count, window(options)?),
+            ["sum", options @ ..] => Self::Aggregate(Fold::Sum, window(options)?),
+            ["latest"] => Self::Aggregate(Fold::Latest, None),
+            ["join", topic] => Self::Join((*topic).into()),
+            ["encode", fields @ ..] => Self::Encode(Schema::parse(fields)?),
+            ["decode", fields @ ..] => Self::Decode(Schema::parse(fields)?),
+            ["to", topic] => Self::To((*topic).into()),
+            ["route", topic] => Self::Route((*topic).into()),
+            [verb @ ("insert" | "upsert"), tables @ ..] if !tables.is_empty() => {
+                Self::Write { tables: tables.iter().map(|&table| table.into()).collect(), upsert: *verb == "upsert" }
+            }
+            ["publish", queue] => Self::Publish((*queue).into()),
+            _ => {
+                let name = |usage: &&'static str| usage.split(' ').next().unwrap_or_default();
+                return Err(match USAGES.iter().find(|usage| words.first() == Some(&name(usage))) {
+                    Some(usage) => format!("write {usage}"),
+                    None => format!("the processors are {}", USAGES.each_ref().map(name).join(", ")),
+                });
+            }
+        })
+    }
+}
+
+/// Parses processors that are separated by `|`. The error names the one that is wrong.
+pub(super) fn parse_steps(text: &str) -> Result<Vec<Step>, String> {
+    if text.trim().is_empty() {
+        return Ok(Vec::new());
+    }
+    if text.len() > MAX_TEXT_BYTES || text.split('|').count() > MAX_STEPS {
+        return Err(format!("steps is too long; write at most {MAX_STEPS} processors in {MAX_TEXT_BYTES} bytes"));
+    }
+    let step =
+        |text: &str| Step::parse(text).map_err(|why| format!("the processor {:?} is invalid: {why}", text.trim()));
+    let steps: Vec<Step> = text.split('|').map(step).collect::<Result<_, _>>()?;
+    if steps.iter().filter(|step| step.is_stateful()).count() > 1 {
+        return Err("an application has one state store; move the second aggregation or join to another one".into());
+    }
+    if steps.iter().filter(|step| step.processor == Processor::Split).count() > 1 {
+        return Err("an application can split a record only once".into());
+    }
+    Ok(steps)
+}
+
+pub(super) fn duration(text: &str) -> Result<u64, String> {
+    let ms = text.parse().ok().filter(|ms| *ms <= MAX_DURATION_MS);
+    ms.ok_or_else(|| format!("{text} is not a number of milliseconds from 0 to {MAX_DURATION_MS}"))
+}
+
+fn window(options: &[&str]) -> Result<Option<Window>, String> {
+    let usage = "write window=MS, optionally followed by grace=MS";
+    let ms = |option: &str, name| Ok::<_, String>(duration(option.strip_prefix(name).ok_or(usage)?)? as i64);
+    let (size_ms, grace_ms) = match options {
+        [] => return Ok(None),
+        [size] => (ms(size, "window=")?, 0),
+        [size, grace] => (ms(size, "window=")?, ms(grace, "grace=")?),
+        _ => return Err(usage.into()),
+    };
+    if size_ms == 0 { Err("a window must last at least 1 ms".into()) } else { Ok(Some(Window { size_ms, grace_ms })) }
+}

@@ -1,0 +1,147 @@
+//! State stores, and their restoration from a changelog topic (Kafka Streams: `StoreChangelogReader`).
+//!
+//! Task N processes partition N of the input, and backs up its store in partition N of the changelog.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use lab_common::{bug, id::TopicPartition};
+use lab_runtime::{command::OffsetReset, seam::Ctx, trace::PipelineEvent};
+
+use super::{Application, run::text, work::State};
+use crate::client::{Consumer, ConsumerConfig, FetchedRecord, Record};
+
+/// The number of entries at which a store is full. It bounds the memory of the simulator's snapshots.
+pub(super) const MAX_ENTRIES: usize = 10_000;
+/// The header in which a changelog record carries the task's stream time.
+const STREAM_TIME: &str = "stream-time";
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Store {
+    pub(super) entries: BTreeMap<String, String>,
+    /// The largest record timestamp that a windowed aggregation has seen.
+    pub(super) stream_time: Option<i64>,
+    /// The latest group generation in which this instance owned the task.
+    generation: i32,
+}
+
+impl Store {
+    /// Sets an entry, or deletes it if `value` is `None`.
+    pub(super) fn put(&mut self, key: String, value: Option<String>) {
+        match value {
+            Some(value) => self.entries.insert(key, value),
+            None => self.entries.remove(&key),
+        };
+    }
+
+    /// Builds the changelog record for a change of this store, which belongs to `task`.
+    pub(super) fn change(&self, changelog: &str, task: i32, key: &str, value: Option<&str>) -> Record {
+        let bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
+        Record {
+            topic: changelog.into(),
+            partition: Some(task),
+            key: Some(bytes(key)),
+            value: value.map(bytes),
+            headers: self.stream_time.iter().map(|ms| (STREAM_TIME.into(), Some(ms.to_string().into()))).collect(),
+            timestamp: None,
+        }
+    }
+
+    fn restore(&mut self, record: &FetchedRecord) {
+        self.put(text(record.key.as_ref()), record.value.as_ref().map(|value| text(Some(value))));
+        self.stream_time = self.stream_time.max(super::run::header(record, STREAM_TIME).and_then(|ms| ms.parse().ok()));
+    }
+}
+
+/// A restoration in progress.
+#[derive(Clone, Debug)]
+pub(super) struct Restoration {
+    /// The end offset of each changelog partition, and the number of records read from it so far.
+    partitions: BTreeMap<TopicPartition, (i64, u64)>,
+    /// Whether the end offsets have been looked up, so that the consumer is now reading.
+    is_reading: bool,
+}
+
+impl Application {
+    /// Returns the tasks that the group has assigned to this instance. A table source has only task 0.
+    pub(super) fn tasks(&self) -> BTreeSet<i32> {
+        let assigned = self.consumer.assigned().filter(|name| self.stateful_topics.contains(&name.topic));
+        assigned.map(|name| name.partition).filter(|task| *task == 0 || self.source_table().is_none()).collect()
+    }
+
+    /// Creates a store for each newly assigned task, and drops the stores that may be outdated. Returns `true` if a
+    /// restoration has started, which must finish before any record is processed.
+    pub(super) fn update_tasks(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let tasks = self.tasks();
+        let Some((_, generation, ..)) = self.consumer.ownership().filter(|_| !tasks.is_empty()) else { return false };
+        // After a gap in the generations, another instance may have processed the task in between.
+        self.stores.retain(|task, store| tasks.contains(task) && (0..=1).contains(&(generation - store.generation)));
+        let new: Vec<i32> = tasks.iter().copied().filter(|task| !self.stores.contains_key(task)).collect();
+        tasks.into_iter().for_each(|task| self.stores.entry(task).or_default().generation = generation);
+        let Some(changelog) = self.topology.config.changelog.as_ref().filter(|_| !new.is_empty()) else { return false };
+        let partitions: Vec<_> = new.into_iter().map(|task| TopicPartition::new(changelog, task)).collect();
+        // The end offsets include open transactions, so that the restoration waits for their outcome.
+        let consumer =
+            self.restore_consumer.get_or_insert_with(|| Consumer::start((*self.restore_config).clone(), ctx));
+        consumer.reassign(ctx, &partitions, OffsetReset::Latest, false);
+        let partitions = partitions.into_iter().map(|name| (name, (0, 0))).collect();
+        self.restoration = Some(Restoration { partitions, is_reading: false });
+        self.doing = State::Restoring;
+        true
+    }
+
+    /// Advances the restoration. Returns `true` once every new store is up to date.
+    pub(super) fn restore(&mut self, ctx: &mut Ctx<'_>) -> bool {
+        let (Some(consumer), Some(restoration)) = (&mut self.restore_consumer, &mut self.restoration) else {
+            return true;
+        };
+        let Restoration { partitions, is_reading } = restoration;
+        if !*is_reading {
+            for (name, (end, _)) in partitions.iter_mut() {
+                let Some(position) = consumer.position(name) else { return false };
+                *end = position;
+            }
+            let read_committed = !bug!(RestoreReadsAborted);
+            consumer.reassign(
+                ctx,
+                &partitions.keys().cloned().collect::<Vec<_>>(),
+                OffsetReset::Earliest,
+                read_committed,
+            );
+            *is_reading = true;
+        }
+        while let records @ [_, ..] = &consumer.poll(ctx)[..] {
+            for record in records {
+                self.stores.entry(record.partition.partition).or_default().restore(record);
+                partitions.entry(record.partition.clone()).or_default().1 += 1;
+            }
+        }
+        if partitions.iter().any(|(name, (end, _))| consumer.position(name) < Some(*end)) {
+            return false;
+        }
+        consumer.reassign(ctx, &[], OffsetReset::Earliest, true);
+        for (partition, (_, records)) in std::mem::take(partitions) {
+            ctx.out.trace(|| PipelineEvent::Restored { partition, records }.into());
+        }
+        self.restoration = None;
+        true
+    }
+
+    /// Returns the entries of each state store that this instance holds, by task.
+    pub fn stores(&self) -> impl Iterator<Item = (i32, &BTreeMap<String, String>)> {
+        let tasks = self.tasks();
+        self.stores.iter().filter(move |(task, _)| tasks.contains(task)).map(|(task, store)| (*task, &store.entries))
+    }
+}
+
+/// Derives the settings of the consumer that reads changelogs from those of the application's main consumer.
+pub(super) fn restore_config(main: &ConsumerConfig) -> ConsumerConfig {
+    ConsumerConfig {
+        group_id: None,
+        topics: Vec::new(),
+        seed: main.seed.rotate_left(16),
+        fetch_max_wait_ms: 100,
+        max_poll_records: 1000,
+        ..main.clone()
+    }
+}

@@ -1,0 +1,218 @@
+//! An application's parsed topology, and what it implies: the topics that the application reads and writes, the paths
+//! between them, and the guarantees that the simulator can check.
+
+use lab_runtime::view::{SourceKind, TopologyView};
+
+use super::{
+    ApplicationConfig, TopologyConfig,
+    expression::Template,
+    step::{Fold, Processor, Step, parse_steps},
+    topology_config::Source,
+};
+
+/// The processors of an application, with the settings that concern them.
+#[derive(Clone, Debug)]
+pub struct Topology {
+    pub(super) config: TopologyConfig,
+    pub(super) steps: Vec<Step>,
+    /// The topics that the application processes, including a joined topic. Empty unless its source is topics.
+    inputs: Vec<String>,
+    /// Whether the application has no topology settings, and only copies orders to payments.
+    pub(super) is_copier: bool,
+}
+
+/// A direct path from one topic, table, queue or application to another, through an application.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Edge {
+    pub from: String,
+    pub to: String,
+    /// Whether every record waits on the way.
+    pub is_delayed: bool,
+}
+
+impl Topology {
+    pub(super) fn new(application: &ApplicationConfig) -> Self {
+        let config = application.topology.clone();
+        let mut steps = parse_steps(&config.steps).unwrap_or_default();
+        if steps.is_empty() {
+            let payment = Processor::Map(Template::parse("paid {value}").expect("the template is valid"));
+            steps = vec![
+                Step { text: "map paid {value}".into(), ..Step::always(payment) },
+                Step {
+                    text: format!("to {}", application.into),
+                    ..Step::always(Processor::To(application.into.clone()))
+                },
+            ];
+        }
+        let mut topology = Self { is_copier: config.is_default(), config, steps, inputs: Vec::new() };
+        if topology.config.source == Source::Topics {
+            let joined = topology.joined_topic().map(String::from);
+            topology.inputs = distinct(application.consumer.topics.iter().cloned().chain(joined));
+        }
+        topology
+    }
+
+    /// Returns the topics to which the application's consumer subscribes. A table source subscribes to its changelog,
+    /// because the member that is assigned its first partition runs the source task.
+    pub(super) fn subscription(&self) -> Vec<String> {
+        match self.config.source {
+            Source::Topics => distinct(self.inputs.iter().chain(&self.config.retry_topics).cloned()),
+            Source::Table(_) => self.config.changelog.iter().cloned().collect(),
+            Source::Queue(_) | Source::Requests => Vec::new(),
+        }
+    }
+
+    pub(super) fn joined_topic(&self) -> Option<&str> {
+        self.steps
+            .iter()
+            .find_map(|step| if let Processor::Join(topic) = &step.processor { Some(&**topic) } else { None })
+    }
+
+    /// Returns the processors that a record from `input` can reach, in order.
+    fn path<'a>(&'a self, input: &'a str) -> impl Iterator<Item = &'a Step> {
+        let mut is_reachable = self.joined_topic() != Some(input);
+        self.steps.iter().filter(move |step| {
+            let applies = step.condition.for_topic(input);
+            let is_reached = is_reachable && applies != Some(false);
+            is_reachable &= !match &step.processor {
+                Processor::Route(_) => applies == Some(true),
+                Processor::Filter(passes) => applies == Some(true) && passes.for_topic(input) == Some(false),
+                _ => false,
+            };
+            is_reached
+        })
+    }
+
+    /// Returns the topics whose partitions have a state store: partition N of each of them belongs to task N.
+    pub fn stateful_topics(&self) -> Vec<String> {
+        let is_stateful = |topic: &String| {
+            matches!(self.config.source, Source::Table(_))
+                || self.joined_topic() == Some(topic)
+                || self.path(topic).any(Step::is_stateful)
+        };
+        self.subscription().into_iter().filter(is_stateful).collect()
+    }
+
+    /// Returns the delay of the retry topic at `index`.
+    pub(super) fn retry_delay_ms(&self, index: usize) -> u64 {
+        self.config.retry_delay_ms << index
+    }
+
+    /// Returns the paths that records can take through the application. `name` is the application's name.
+    pub fn edges(&self, name: &str) -> Vec<Edge> {
+        let inputs = if self.config.source == Source::Requests { vec![name.into()] } else { self.view().inputs };
+        let mut edges = Vec::new();
+        for from in &inputs {
+            let mut is_delayed = false;
+            for step in self.path(from) {
+                let targets = match &step.processor {
+                    Processor::To(it) | Processor::Route(it) | Processor::Publish(it) => std::slice::from_ref(it),
+                    Processor::Write { tables, .. } => &tables[..],
+                    _ => &[],
+                };
+                edges.extend(targets.iter().map(|to| Edge { from: from.clone(), to: to.clone(), is_delayed }));
+                is_delayed |=
+                    matches!(step.processor, Processor::Wait(1..)) && step.condition.for_topic(from) == Some(true);
+            }
+            let is_delayed = !self.config.retry_topics.is_empty() && self.config.retry_delay_ms > 0;
+            edges.extend(self.config.dead_letter.clone().map(|to| Edge { from: from.clone(), to, is_delayed }));
+        }
+        edges
+    }
+
+    /// Checks the settings against each other. `exactly_once` is whether the application uses transactions.
+    pub fn check(&self, exactly_once: bool) -> Result<(), String> {
+        let config = &self.config;
+        let (is_stateful, reads_topics) = (self.steps.iter().any(Step::is_stateful), config.source == Source::Topics);
+        let is_table_source = matches!(config.source, Source::Table(_));
+        let written = || self.steps.iter().filter_map(Step::output).chain(config.dead_letter.as_deref());
+        let is_shared = |topic: &String| self.inputs.contains(topic) || written().any(|it| it == topic);
+        let own: Vec<String> = config.retry_topics.iter().chain(&config.changelog).cloned().collect();
+        Err(match () {
+            () if reads_topics && self.inputs.is_empty() => "it reads nothing; write subscribe=TOPIC".into(),
+            () if !reads_topics && (is_stateful || !config.retry_topics.is_empty()) => {
+                "aggregations, joins and retry topics need source=topics".into()
+            }
+            () if is_table_source && config.changelog.is_none() => {
+                "a table source stores its position in a topic; write changelog=TOPIC".into()
+            }
+            () if !is_table_source && !is_stateful && config.changelog.is_some() => {
+                "it has no state to write to its changelog; add an aggregation or a join".into()
+            }
+            () if is_stateful && exactly_once && config.changelog.is_none() => {
+                "an aborted transaction must restore the state; write changelog=TOPIC or exactly-once=off".into()
+            }
+            () if config.replays && (exactly_once || config.changelog.is_some()) => {
+                "replay=on rebuilds the state from the input; write exactly-once=off, and no changelog".into()
+            }
+            () if own.iter().any(is_shared) || distinct(own.iter().cloned()).len() < own.len() => {
+                "each retry topic and the changelog must be a topic of its own".into()
+            }
+            () => return Ok(()),
+        })
+    }
+
+    /// Returns the topics and tables of which at least one must receive every input record, or `None` if the
+    /// application may discard records by design.
+    pub fn destinations(&self) -> Option<Vec<String>> {
+        let is_write =
+            |step: &Step| matches!(step.processor, Processor::Write { upsert: false, .. }) || step.output().is_some();
+        let may_discard = |step: &Step| {
+            step.is_stateful()
+                || matches!(
+                    step.processor,
+                    Processor::Filter(_) | Processor::Split | Processor::Write { upsert: true, .. }
+                )
+        };
+        let skips = self.config.on_error == super::topology_config::OnError::Skip && self.config.dead_letter.is_none();
+        let always_writes = self.steps.iter().any(|step| is_write(step) && step.condition == Default::default());
+        let view = self.view();
+        (always_writes && !skips && !self.is_copier && !self.steps.iter().any(may_discard))
+            .then(|| view.outputs.into_iter().chain(view.tables).chain(view.dead_letter).collect())
+    }
+
+    /// Whether the first processor counts the records of each key, without a window or a condition.
+    pub fn counts_all_records(&self) -> bool {
+        let first = &self.steps[0];
+        first.processor == Processor::Aggregate(Fold::Count, None) && first.condition == Default::default()
+    }
+
+    /// Returns the definition for display, without any progress.
+    pub fn view(&self) -> TopologyView {
+        let config = &self.config;
+        let (source, inputs) = match &config.source {
+            Source::Topics => (SourceKind::Topics, self.inputs.clone()),
+            Source::Table(name) => (SourceKind::Table, vec![name.clone()]),
+            Source::Queue(name) => (SourceKind::Queue, vec![name.clone()]),
+            Source::Requests => (SourceKind::Requests, Vec::new()),
+        };
+        let processors = || self.steps.iter().map(|step| &step.processor);
+        let tables =
+            processors().flat_map(|it| if let Processor::Write { tables, .. } = it { &tables[..] } else { &[] });
+        let queues = processors().filter_map(|it| if let Processor::Publish(queue) = it { Some(queue) } else { None });
+        TopologyView {
+            source,
+            inputs,
+            steps: self.steps.iter().map(|step| step.text.clone()).collect(),
+            outputs: distinct(self.steps.iter().filter_map(Step::output).map(String::from)),
+            tables: distinct(tables.cloned()),
+            queues: distinct(queues.cloned()),
+            uses_registry: processors().any(|it| matches!(it, Processor::Encode(_) | Processor::Decode(_))),
+            retry_topics: config.retry_topics.iter().cloned().zip((0..).map(|i| self.retry_delay_ms(i))).collect(),
+            dead_letter: config.dead_letter.clone(),
+            changelog: config.changelog.clone(),
+            ..TopologyView::default()
+        }
+    }
+}
+
+/// Removes repeated names, keeping the first of each.
+fn distinct(names: impl Iterator<Item = String>) -> Vec<String> {
+    let mut found = Vec::new();
+    for name in names {
+        if !found.contains(&name) {
+            found.push(name);
+        }
+    }
+    found
+}

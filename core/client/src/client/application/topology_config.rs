@@ -1,0 +1,155 @@
+//! The settings that define an application's topology: its source, its processors and its error handling.
+
+use serde::{Deserialize, Serialize};
+
+use super::step::{duration, parse_steps};
+
+/// The names of the settings that define a [`TopologyConfig`].
+pub const TOPOLOGY_SETTINGS: [&str; 12] = [
+    "offset.flush.interval.ms",
+    "prefetch",
+    "replay",
+    "changelog",
+    "dead-letter",
+    "retry-delay",
+    "retry-topics",
+    "backoff",
+    "attempts",
+    "on-error",
+    "steps",
+    "source",
+];
+
+const MAX_RETRY_TOPICS: usize = 5;
+const MAX_COUNT: u32 = 1000;
+
+/// The topology of an application. With the default, it copies each order to its `into` topic as a payment.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct TopologyConfig {
+    pub(super) source: Source,
+    /// The text of the processors, which [`Self::set`] has validated.
+    pub(super) steps: String,
+    pub(super) on_error: OnError,
+    /// The number of attempts in place before a record moves to a retry topic or `on_error` applies.
+    pub(super) attempts: u32,
+    pub(super) backoff_ms: u64,
+    pub(super) retry_topics: Vec<String>,
+    /// The delay of the first retry topic. It doubles with each further one.
+    pub(super) retry_delay_ms: u64,
+    pub(super) dead_letter: Option<String>,
+    pub(super) changelog: Option<String>,
+    /// Whether the application joins no group and commits no offsets, so that each start reads its topics from the beginning.
+    pub(super) replays: bool,
+    /// The number of unacknowledged messages that the queue broker may push to the application.
+    pub(super) prefetch: u32,
+    pub(super) offset_flush_interval_ms: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Source {
+    Topics,
+    Table(String),
+    Queue(String),
+    Requests,
+}
+
+/// The treatment of a record that has failed all its attempts, if there is no dead-letter topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum OnError {
+    Retry,
+    Skip,
+    Stop,
+}
+
+impl Default for TopologyConfig {
+    fn default() -> Self {
+        Self {
+            source: Source::Topics,
+            steps: String::new(),
+            on_error: OnError::Retry,
+            attempts: 1,
+            backoff_ms: 1000,
+            retry_topics: Vec::new(),
+            retry_delay_ms: 1000,
+            dead_letter: None,
+            changelog: None,
+            replays: false,
+            prefetch: 1,
+            // Kafka Connect's default (`WorkerConfig`).
+            offset_flush_interval_ms: 60_000,
+        }
+    }
+}
+
+impl TopologyConfig {
+    pub fn is_default(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(super) fn get(&self, name: &str) -> String {
+        match name {
+            "source" => match &self.source {
+                Source::Topics => "topics".into(),
+                Source::Table(table) => format!("table:{table}"),
+                Source::Queue(queue) => format!("queue:{queue}"),
+                Source::Requests => "requests".into(),
+            },
+            "steps" => self.steps.clone(),
+            "on-error" => ["retry", "skip", "stop"][self.on_error as usize].into(),
+            "attempts" => self.attempts.to_string(),
+            "backoff" => self.backoff_ms.to_string(),
+            "retry-topics" => self.retry_topics.join(","),
+            "retry-delay" => self.retry_delay_ms.to_string(),
+            "dead-letter" => self.dead_letter.clone().unwrap_or_default(),
+            "changelog" => self.changelog.clone().unwrap_or_default(),
+            "replay" => if self.replays { "on" } else { "off" }.into(),
+            "prefetch" => self.prefetch.to_string(),
+            "offset.flush.interval.ms" => self.offset_flush_interval_ms.to_string(),
+            _ => String::new(),
+        }
+    }
+
+    /// Changes one of [`TOPOLOGY_SETTINGS`]. The error lists the valid values.
+    pub(super) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+        let expected = |what: &str| format!("{name}={value}: expected {what}");
+        let ms = || duration(value).map_err(|why| format!("{name}: {why}"));
+        let count = || {
+            let count = value.parse().ok().filter(|count| (1..=MAX_COUNT).contains(count));
+            count.ok_or_else(|| expected(&format!("a number from 1 to {MAX_COUNT}")))
+        };
+        let topic = || Some(value.to_owned()).filter(|topic| !topic.is_empty());
+        match (name, value.split_once(':').unwrap_or((value, ""))) {
+            ("source", ("topics", "")) => self.source = Source::Topics,
+            ("source", ("requests", "")) => self.source = Source::Requests,
+            ("source", ("table", table)) => self.source = Source::Table(table.into()),
+            ("source", ("queue", queue)) => self.source = Source::Queue(queue.into()),
+            ("source", _) => return Err(expected("topics, requests, table:NAME or queue:NAME")),
+            ("steps", _) => {
+                self.steps = parse_steps(value)?.into_iter().map(|step| step.text).collect::<Vec<_>>().join(" | ");
+            }
+            ("on-error", ("retry", "")) => self.on_error = OnError::Retry,
+            ("on-error", ("skip", "")) => self.on_error = OnError::Skip,
+            ("on-error", ("stop", "")) => self.on_error = OnError::Stop,
+            ("on-error", _) => return Err(expected("retry, skip or stop")),
+            ("attempts", _) => self.attempts = count()?,
+            // Without a pause, a record that always fails would stop simulated time.
+            ("backoff", _) => self.backoff_ms = ms()?.max(1),
+            ("retry-topics", _) if value.split(',').count() > MAX_RETRY_TOPICS => {
+                return Err(expected(&format!("at most {MAX_RETRY_TOPICS} topics")));
+            }
+            ("retry-topics", _) => {
+                self.retry_topics =
+                    value.split(',').map(str::trim).filter(|it| !it.is_empty()).map(Into::into).collect();
+            }
+            ("retry-delay", _) => self.retry_delay_ms = ms()?,
+            ("dead-letter", _) => self.dead_letter = topic(),
+            ("changelog", _) => self.changelog = topic(),
+            ("replay", (switch @ ("on" | "off"), "")) => self.replays = switch == "on",
+            ("replay", _) => return Err(expected("on or off")),
+            ("prefetch", _) => self.prefetch = count()?,
+            _ => self.offset_flush_interval_ms = ms()?,
+        }
+        Ok(())
+    }
+}

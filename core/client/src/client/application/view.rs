@@ -1,0 +1,112 @@
+//! The displayed state of an application.
+
+use lab_runtime::view::{
+    ApplicationPhase, ApplicationView, AttemptCounts, ConsumerView, ProducerView, RecordInProgress, StoreView,
+    TopologyView,
+};
+
+use super::{
+    Application, ApplicationConfig,
+    run::{Run, text},
+    work::State,
+};
+use crate::client::registry::{waiting_consumer, waiting_producer};
+
+const ENTRIES_IN_VIEW: usize = 64;
+const BYTES_IN_VIEW: usize = 64;
+
+impl ApplicationConfig {
+    /// Returns the state to display before the application has started.
+    pub(in crate::client) fn waiting_view(&self) -> ApplicationView {
+        let (topology, exactly_once) = (self.topology().view(), self.uses_transactions());
+        let transactional_id = self.producer.transactional_id.clone().filter(|_| exactly_once);
+        ApplicationView {
+            consumer: waiting_consumer(&self.main_consumer()),
+            producer: ProducerView { transactional_id, ..waiting_producer(&self.producer) },
+            into: topology.outputs.first().cloned().unwrap_or_default(),
+            exactly_once,
+            topology: (!self.topology.is_default()).then(|| Box::new(topology)),
+            ..ApplicationView::default()
+        }
+    }
+}
+
+impl Application {
+    pub fn view(&self) -> ApplicationView {
+        let consumer = self.consumer.view();
+        ApplicationView {
+            consumer: ConsumerView {
+                working_on: self.given.front().map(|record| (record.partition.clone(), record.offset)),
+                unprocessed: self.given.len() as u64,
+                processing_ms: self.processing_ms,
+                last_error: self.failed.clone().or(consumer.last_error),
+                ..consumer
+            },
+            producer: self.producer.view(),
+            into: self.topology.steps.iter().find_map(|step| step.output()).unwrap_or_default().into(),
+            exactly_once: self.exactly_once,
+            phase: self.phase(),
+            effects: self.effects,
+            effects_again: self.effects_again,
+            committed: self.committed,
+            aborted: self.aborted,
+            topology: (!self.topology.is_copier).then(|| Box::new(self.topology_view())),
+        }
+    }
+
+    fn phase(&self) -> ApplicationPhase {
+        match self.doing {
+            State::Polling | State::Reading => ApplicationPhase::Polling,
+            State::Restoring => ApplicationPhase::Restoring,
+            State::BackingOff => ApplicationPhase::BackingOff,
+            State::Working { .. } | State::Calling(_) => ApplicationPhase::Processing,
+            State::Ending if self.producer.is_aborting() => ApplicationPhase::AbortingTransaction,
+            State::Ending if self.producer.is_sending_offsets() => ApplicationPhase::SendingOffsets,
+            State::Ending => ApplicationPhase::CommittingTransaction,
+            State::Flushing => ApplicationPhase::Flushing,
+            State::Committing => ApplicationPhase::CommittingOffsets,
+            State::Leaving => ApplicationPhase::Closing,
+        }
+    }
+
+    fn topology_view(&self) -> TopologyView {
+        let store = |(task, entries): (i32, &std::collections::BTreeMap<String, String>)| StoreView {
+            task,
+            entries: entries.iter().take(ENTRIES_IN_VIEW).map(|(key, value)| (key.clone(), value.clone())).collect(),
+            size: entries.len(),
+            stream_time: self.stores[&task].stream_time,
+        };
+        let counts = |(topic, &(succeeded, failed)): (&String, &(u64, u64))| AttemptCounts {
+            topic: topic.clone(),
+            succeeded,
+            failed,
+        };
+        // A record's processing time passes before its first processor runs.
+        let waiting = self.given.front().filter(|_| self.run.as_ref().is_none_or(Run::is_finished));
+        let waiting = waiting.map(|record| Run::new(record.clone(), self.next_attempt(record)));
+        TopologyView {
+            record: waiting.as_ref().or(self.run.as_ref()).map(record),
+            attempts: self.counts.iter().map(counts).collect(),
+            stores: self.stores().filter(|_| self.source_table().is_none()).map(store).collect(),
+            position: self.table_position(),
+            ..self.topology.view()
+        }
+    }
+}
+
+fn record(run: &Run) -> RecordInProgress {
+    let input = &run.input;
+    let start = |bytes: &bytes::Bytes| bytes.slice(..bytes.len().min(BYTES_IN_VIEW));
+    let value = input.value.as_ref().map(start).unwrap_or_default();
+    let hex = || value.iter().take(BYTES_IN_VIEW / 3).map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().join(" ");
+    RecordInProgress {
+        partition: input.partition.clone(),
+        offset: input.offset,
+        key: input.key.as_ref().map(|key| text(Some(&start(key)))),
+        value: if value.contains(&0) { hex() } else { text(Some(&value)) },
+        headers: input.headers.iter().take(8).map(|(name, value)| (name.clone(), text(value.as_ref()))).collect(),
+        attempt: run.attempt,
+        step: run.items.front().map(|item| item.step),
+        exception: run.exception.clone(),
+    }
+}

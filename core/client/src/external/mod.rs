@@ -1,0 +1,225 @@
+//! Small models of the systems that surround Kafka: a database, a queue broker and a schema registry.
+//!
+//! Each runs as its own node and serves applications over connections, so it can be killed, paused and cut off. All
+//! three store their changes in a journal, which they flush before they send anything and replay when they start.
+
+mod database;
+pub(crate) mod protocol;
+mod queue;
+mod registry;
+pub(crate) mod schema;
+
+use std::collections::VecDeque;
+
+use lab_common::id::{ConnId, Endpoint, EventId, Token};
+use lab_runtime::{
+    command::Command,
+    seam::{Ctx, Input, Machine, Output, Part, Time},
+    view::{ExternalKind, ExternalView, Row},
+};
+use lab_storage::disk::{FileId, SyncTarget};
+use serde::{Deserialize, Serialize};
+
+use self::{
+    database::Database,
+    protocol::{Request, Response},
+    queue::QueueBroker,
+    registry::Registry,
+};
+pub use self::{
+    database::{TableSpec, Unique},
+    protocol::describe,
+    schema::Compatibility,
+};
+
+const JOURNAL: &str = "journal";
+
+/// The configuration of one system. It uses only the field for its `kind`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ExternalConfig {
+    pub kind: ExternalKind,
+    pub tables: Vec<TableSpec>,
+    pub queues: Vec<String>,
+    pub compatibility: Compatibility,
+}
+
+/// Returns the address at which applications reach the system of this kind.
+pub fn endpoint(kind: ExternalKind) -> Endpoint {
+    let (host, port) = match kind {
+        ExternalKind::Database => ("database", 5432),
+        ExternalKind::QueueBroker => ("queue-broker", 5672),
+        ExternalKind::SchemaRegistry => ("schema-registry", 8081),
+    };
+    Endpoint { host: host.into(), port }
+}
+
+/// A running database, queue broker or schema registry.
+#[derive(Clone, Debug)]
+pub struct External {
+    kind: ExternalKind,
+    database: Database,
+    queues: QueueBroker,
+    registry: Registry,
+    journal: Option<FileId>,
+    /// The journal flushes in progress, oldest first, each with the messages that must wait for it.
+    flushes: VecDeque<(Token, Vec<Outgoing>)>,
+}
+
+/// A message to an application, with the trace event that caused it.
+type Outgoing = (ConnId, Response, Option<EventId>);
+
+/// The effects of one request, which [`External`] carries out in order.
+#[derive(Default)]
+struct Effects {
+    /// Whether the request changed stored data, and must be appended to the journal.
+    is_change: bool,
+    messages: Vec<(ConnId, Response)>,
+    events: Vec<lab_runtime::trace::PipelineEvent>,
+}
+
+impl External {
+    pub fn start(config: ExternalConfig, ctx: &mut Ctx<'_>) -> Self {
+        let mut system = Self {
+            kind: config.kind,
+            database: Database::new(config.tables),
+            queues: QueueBroker::new(config.queues),
+            // Every schema in the journal was accepted under the mode of its time.
+            registry: Registry::new(Compatibility::None),
+            journal: ctx.disk.open(JOURNAL).ok(),
+            flushes: VecDeque::new(),
+        };
+        system.replay(ctx);
+        system.registry.compatibility = config.compatibility;
+        ctx.out.push(Output::Listen);
+        system
+    }
+
+    /// Applies the journal's requests again, and truncates a last line that a power loss left incomplete.
+    fn replay(&mut self, ctx: &mut Ctx<'_>) {
+        let bytes = ctx.disk.read(JOURNAL).unwrap_or_default();
+        let mut end = 0;
+        for line in bytes.split_inclusive(|byte| *byte == b'\n') {
+            let (Some(b'\n'), Ok(request)) = (line.last(), serde_json::from_slice(line)) else { break };
+            self.apply(None, request);
+            end += line.len() as u64;
+        }
+        self.journal = self.journal.filter(|file| ctx.disk.truncate(*file, end).is_ok());
+    }
+
+    /// Changes the schema registry's compatibility mode, for schemas that are registered from now on.
+    pub fn set_compatibility(&mut self, compatibility: Compatibility) {
+        self.registry.compatibility = compatibility;
+    }
+
+    /// Returns all rows of a database table, oldest first.
+    pub fn rows(&self, table: &str) -> impl Iterator<Item = &Row> {
+        self.database.rows(table)
+    }
+
+    pub fn view(&self) -> ExternalView {
+        let mut view = ExternalView { id: self.kind.id(), kind: self.kind, ..ExternalView::default() };
+        match self.kind {
+            ExternalKind::Database => view.tables = self.database.view(),
+            ExternalKind::QueueBroker => view.queues = self.queues.view(),
+            ExternalKind::SchemaRegistry => {
+                view.schemas = self.registry.view();
+                view.compatibility = self.registry.compatibility.name().into();
+            }
+        }
+        view
+    }
+
+    /// Executes a request. `conn` is the connection that it came from, or `None` if nothing waits for a response.
+    fn apply(&mut self, conn: Option<ConnId>, request: Request) -> Effects {
+        let mut effects = Effects::default();
+        let response = match request {
+            Request::Write { tables, row, upsert } => Some(self.database.write(&tables, row, upsert, &mut effects)),
+            Request::Changes { table, from } => Some(self.database.changes(&table, from)),
+            Request::Register { subject, schema } => Some(self.registry.register(subject, schema, &mut effects)),
+            Request::Lookup { id } => Some(self.registry.lookup(id)),
+            Request::Publish { queue, row } => Some(self.queues.publish(&queue, row, &mut effects)),
+            Request::Consume { queue, consumer, prefetch } => {
+                conn.into_iter().for_each(|conn| self.queues.subscribe(conn, &queue, &consumer, prefetch));
+                None
+            }
+            Request::Settle { queue, number, requeue } => {
+                self.queues.settle(conn, &queue, number, requeue, &mut effects);
+                None
+            }
+        };
+        effects.messages.extend(conn.zip(response));
+        self.queues.deliver(&mut effects);
+        effects
+    }
+
+    fn serve(&mut self, ctx: &mut Ctx<'_>, conn: Option<ConnId>, request: Request) {
+        let line = protocol::encode(&request);
+        let effects = self.apply(conn, request);
+        if effects.is_change {
+            let Some(file) = self.journal.filter(|file| ctx.disk.append(*file, &[&line, b"\n"]).is_ok()) else {
+                // The state in memory is ahead of the journal, so the process must not answer.
+                return ctx.out.push(Output::Exit);
+            };
+            self.flushes.push_back((ctx.out.sync(SyncTarget::File(file)), Vec::new()));
+        }
+        self.carry_out(ctx, effects);
+    }
+
+    /// Records the events, and sends the messages once everything before them is durable.
+    fn carry_out(&mut self, ctx: &mut Ctx<'_>, effects: Effects) {
+        for event in effects.events {
+            ctx.out.trace(|| event.into());
+        }
+        let cause = ctx.out.cause();
+        let messages = effects.messages.into_iter().map(|(conn, response)| (conn, response, cause));
+        match self.flushes.back_mut() {
+            Some((_, waiting)) => waiting.extend(messages),
+            None => messages.for_each(|message| send(ctx, message)),
+        }
+    }
+
+    /// Handles a record that a user or a scenario sends directly to the table or queue called `target`.
+    fn accept(&mut self, ctx: &mut Ctx<'_>, target: String, key: Option<String>, value: String) {
+        let number = self.database.next_change(&target).max(self.queues.next_number(&target));
+        let row = Row { id: format!("{target}@{number}"), key: key.unwrap_or_default(), value };
+        let request = match self.kind {
+            ExternalKind::QueueBroker => Request::Publish { queue: target, row },
+            _ => Request::Write { tables: vec![target], row, upsert: false },
+        };
+        self.serve(ctx, None, request);
+    }
+}
+
+fn send(ctx: &mut Ctx<'_>, (conn, response, cause): Outgoing) {
+    ctx.out.push(Output::Send { conn, parts: vec![Part::Bytes(protocol::encode(&response))], cause });
+}
+
+impl Machine for External {
+    fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input) {
+        let closed = match input {
+            Input::Frame { conn, bytes, .. } => match serde_json::from_slice(&bytes) {
+                Ok(request) => return self.serve(ctx, Some(conn), request),
+                Err(_) => {
+                    ctx.out.push(Output::Close { conn });
+                    conn
+                }
+            },
+            Input::Closed { conn } => conn,
+            Input::Synced { token, result: Ok(()) } => {
+                // A flush also covers everything that was appended before it.
+                let done = self.flushes.iter().position(|(known, _)| *known == token).map_or(0, |at| at + 1);
+                return self.flushes.drain(..done).flat_map(|(_, waiting)| waiting).for_each(|it| send(ctx, it));
+            }
+            Input::Command(Command::Produce { topic, key, value, .. }) => return self.accept(ctx, topic, key, value),
+            Input::Shutdown | Input::Synced { .. } => return ctx.out.push(Output::Exit),
+            _ => return,
+        };
+        let mut effects = Effects::default();
+        self.queues.disconnect(closed, &mut effects);
+        self.carry_out(ctx, effects);
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        None
+    }
+}

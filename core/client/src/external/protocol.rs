@@ -1,0 +1,101 @@
+//! The messages between applications and the systems outside Kafka. They are JSON, and imitate no real protocol.
+
+use bytes::Bytes;
+use lab_runtime::view::Row;
+use serde::{Deserialize, Serialize};
+
+use super::schema::Schema;
+
+/// The longest key or value, in bytes, that a table or a queue stores.
+pub(crate) const MAX_TEXT_BYTES: usize = 1000;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Request {
+    /// Writes the row to all the tables in one local transaction. With `upsert`, it replaces a row with the same key.
+    Write {
+        tables: Vec<String>,
+        row: Row,
+        upsert: bool,
+    },
+    /// Reads a table's committed changes, starting with change number `from`.
+    Changes {
+        table: String,
+        from: i64,
+    },
+    Publish {
+        queue: String,
+        row: Row,
+    },
+    /// Subscribes the connection to a queue. It gets `Response::Delivery` messages instead of a response.
+    Consume {
+        queue: String,
+        consumer: String,
+        prefetch: usize,
+    },
+    /// Acknowledges a delivered message or, with `requeue`, returns it to the queue. It gets no response.
+    Settle {
+        queue: String,
+        number: i64,
+        requeue: bool,
+    },
+    Register {
+        subject: String,
+        schema: Schema,
+    },
+    Lookup {
+        id: u32,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) enum Response {
+    Done,
+    /// A unique constraint was violated, and the transaction was rolled back.
+    Duplicate,
+    Changes(Vec<Row>),
+    /// A message that the queue broker pushes. `deliveries` counts this delivery too.
+    Delivery {
+        number: i64,
+        row: Row,
+        deliveries: u32,
+    },
+    Schema {
+        id: u32,
+        schema: Schema,
+    },
+    /// The request failed. The text is the exception that a Java client would throw.
+    Error(String),
+}
+
+pub(crate) fn encode(message: &impl Serialize) -> Bytes {
+    serde_json::to_vec(message).expect("the messages contain no maps").into()
+}
+
+/// Summarizes a frame between an application and a system outside Kafka. Returns its label, and whether it is routine
+/// traffic that the page hides by default.
+pub fn describe(frame: &[u8], is_response: bool) -> (String, bool) {
+    if is_response {
+        return match serde_json::from_slice(frame) {
+            Ok(Response::Done) => ("OK".into(), false),
+            Ok(Response::Duplicate) => ("duplicate key".into(), false),
+            Ok(Response::Changes(rows)) => (format!("changes: {}", rows.len()), rows.is_empty()),
+            Ok(Response::Delivery { row, .. }) => (format!("deliver {}", row.value), false),
+            Ok(Response::Schema { id, .. }) => (format!("schema id {id}"), false),
+            Ok(Response::Error(error)) => (error, false),
+            Err(_) => ("an unreadable frame".into(), false),
+        };
+    }
+    let label = match serde_json::from_slice(frame) {
+        Ok(Request::Write { tables, upsert, .. }) => {
+            format!("{} INTO {}", if upsert { "UPSERT" } else { "INSERT" }, tables.join(", "))
+        }
+        Ok(Request::Changes { table, .. }) => return (format!("read the changes of {table}"), true),
+        Ok(Request::Publish { row, .. }) => format!("publish {}", row.value),
+        Ok(Request::Consume { queue, .. }) => format!("consume {queue}"),
+        Ok(Request::Settle { requeue, .. }) => if requeue { "nack" } else { "ack" }.into(),
+        Ok(Request::Register { subject, .. }) => format!("register {subject}"),
+        Ok(Request::Lookup { id }) => format!("get schema {id}"),
+        Err(_) => "an unreadable frame".into(),
+    };
+    (label, false)
+}

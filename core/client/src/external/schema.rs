@@ -1,0 +1,232 @@
+//! Flat Avro records: their binary encoding, and Avro's rules for reading data that was written with another schema.
+//!
+//! A serialized value starts with a zero byte and the writer's schema id as four big-endian bytes, which is the wire
+//! format of Confluent's Schema Registry.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+const MAGIC: u8 = 0;
+const MAX_FIELDS: usize = 16;
+
+/// A record schema, written as fields such as `amount:int currency:string=EUR`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Schema(Vec<Field>);
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Field {
+    name: String,
+    kind: Type,
+    default: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Type {
+    Int,
+    Long,
+    String,
+}
+
+impl Type {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Int => "int",
+            Self::Long => "long",
+            Self::String => "string",
+        }
+    }
+
+    /// Appends the encoding of `text` as this type. Returns `None` if it is not a value of the type.
+    fn write(self, text: &str, out: &mut Vec<u8>) -> Option<()> {
+        let number = match self {
+            Self::Int => text.parse::<i32>().ok()?.into(),
+            Self::Long => text.parse::<i64>().ok()?,
+            Self::String => text.len() as i64,
+        };
+        let mut zigzag = ((number << 1) ^ (number >> 63)) as u64;
+        while zigzag >= 0x80 {
+            out.push(zigzag as u8 | 0x80);
+            zigzag >>= 7;
+        }
+        out.push(zigzag as u8);
+        out.extend(text.bytes().filter(|_| self == Self::String));
+        Some(())
+    }
+
+    /// Removes one value of this type from the front of `bytes`, and returns it as text.
+    fn read(self, bytes: &mut &[u8]) -> Option<String> {
+        let length = bytes.iter().take(10).position(|byte| *byte < 0x80)? + 1;
+        let groups = bytes.split_off(..length)?.iter().rev();
+        let zigzag = groups.fold(0_u64, |high, byte| high << 7 | u64::from(byte & 0x7f));
+        let number = (zigzag >> 1) as i64 ^ -((zigzag & 1) as i64);
+        if self != Self::String {
+            return Some(number.to_string());
+        }
+        Some(String::from_utf8_lossy(bytes.split_off(..usize::try_from(number).ok()?)?).into_owned())
+    }
+}
+
+impl Schema {
+    pub(crate) fn parse(words: &[&str]) -> Result<Self, String> {
+        if !(1..=MAX_FIELDS).contains(&words.len()) {
+            return Err(format!("write 1 to {MAX_FIELDS} fields, such as amount:int currency:string=EUR"));
+        }
+        let mut fields: Vec<Field> = Vec::new();
+        for word in words {
+            let (declared, default) = word.split_once('=').map_or((*word, None), |(it, default)| (it, Some(default)));
+            let (name, kind) = declared.split_once(':').unwrap_or((declared, ""));
+            let kind = [Type::Int, Type::Long, Type::String].into_iter().find(|known| known.name() == kind);
+            let kind = kind.ok_or_else(|| format!("{word} needs a type; write {name}:int, :long or :string"))?;
+            if default.is_some_and(|default| kind.write(default, &mut Vec::new()).is_none()) {
+                return Err(format!("the default in {word} is not of type {}", kind.name()));
+            }
+            if name.is_empty() || fields.iter().any(|field| field.name == name) {
+                return Err(format!("{word} needs a name that no other field has"));
+            }
+            fields.push(Field { name: name.into(), kind, default: default.map(String::from) });
+        }
+        Ok(Self(fields))
+    }
+
+    /// Serializes the words of `text` as the fields in order. A field without a word gets its default.
+    pub(crate) fn encode(&self, id: u32, text: &str) -> Result<Vec<u8>, String> {
+        let mut out = [&[MAGIC][..], &id.to_be_bytes()].concat();
+        let mut words = text.split_whitespace();
+        for Field { name, kind, default } in &self.0 {
+            let word = words.next().or(default.as_deref()).ok_or_else(|| format!("field {name} has no value"))?;
+            kind.write(word, &mut out).ok_or_else(|| format!("field {name} is not of type {}", kind.name()))?;
+        }
+        Ok(out)
+    }
+
+    /// Deserializes a value that was written with the schema `writer`. Returns this schema's fields, separated by spaces.
+    pub(crate) fn decode(&self, writer: &Self, value: &[u8]) -> Result<String, String> {
+        self.can_read(writer)?;
+        let mut rest = value.get(5..).unwrap_or_default();
+        let read = |field: &Field| Some((field.name.clone(), field.kind.read(&mut rest)?));
+        let written: Vec<_> = writer.0.iter().map(read).collect::<Option<_>>().ok_or("the value is truncated")?;
+        let value = |field: &Field| {
+            let found = written.iter().find(|(name, _)| *name == field.name).map(|(_, value)| value.clone());
+            found.or_else(|| field.default.clone())
+        };
+        Ok(self.0.iter().filter_map(value).collect::<Vec<_>>().join(" "))
+    }
+
+    /// Checks that a reader with this schema can read data written with `writer` (Avro: `SchemaCompatibility`). Fields
+    /// are matched by name, a missing field needs a default, and an `int` can be read as a `long`.
+    fn can_read(&self, writer: &Self) -> Result<(), String> {
+        self.0.iter().try_for_each(|Field { name, kind, default }| {
+            match writer.0.iter().find(|field| field.name == *name).map(|field| field.kind) {
+                None if default.is_none() => Err(format!("field {name} is missing and has no default")),
+                Some(written) if written != *kind && (written, *kind) != (Type::Int, Type::Long) => {
+                    Err(format!("field {name} is written as {} and read as {}", written.name(), kind.name()))
+                }
+                _ => Ok(()),
+            }
+        })
+    }
+}
+
+/// Returns the schema id at the start of a serialized value, or `None` if the value does not have the wire format.
+pub(crate) fn id_of(value: &[u8]) -> Option<u32> {
+    Some(u32::from_be_bytes(*value.strip_prefix(&[MAGIC])?.first_chunk()?))
+}
+
+impl fmt::Display for Schema {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let field = |Field { name, kind, default }: &Field| {
+            format!("{name}:{}{}", kind.name(), default.as_ref().map_or_else(String::new, |it| format!("={it}")))
+        };
+        f.write_str(&self.0.iter().map(field).collect::<Vec<_>>().join(" "))
+    }
+}
+
+/// The rule by which the schema registry compares a new schema with the subject's latest version.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Compatibility {
+    None,
+    /// Readers with the new schema can read old data, so consumers are upgraded first.
+    #[default]
+    Backward,
+    /// Readers with the old schema can read new data, so producers are upgraded first.
+    Forward,
+    Full,
+}
+
+impl Compatibility {
+    /// Parses a mode's name in any letter case. The error lists the names.
+    pub fn parse(text: &str) -> Result<Self, String> {
+        let mut all = [Self::None, Self::Backward, Self::Forward, Self::Full].into_iter();
+        let found = all.find(|mode| mode.name().eq_ignore_ascii_case(text));
+        found.ok_or_else(|| format!("compatibility={text}: expected none, backward, forward or full"))
+    }
+
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::None => "none",
+            Self::Backward => "backward",
+            Self::Forward => "forward",
+            Self::Full => "full",
+        }
+    }
+
+    pub(super) fn check(self, old: &Schema, new: &Schema) -> Result<(), String> {
+        if matches!(self, Self::Backward | Self::Full) {
+            new.can_read(old).map_err(|why| format!("a new reader cannot read old data, because {why}"))?;
+        }
+        if matches!(self, Self::Forward | Self::Full) {
+            old.can_read(new).map_err(|why| format!("an old reader cannot read new data, because {why}"))?;
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn schema(text: &str) -> Schema {
+        Schema::parse(&text.split(' ').collect::<Vec<_>>()).unwrap()
+    }
+
+    #[test]
+    fn values_have_avros_encoding_behind_the_schema_id() {
+        // The example of a record in the Avro specification.
+        let record = schema("a:long b:string");
+        let bytes = record.encode(7, "27 foo").unwrap();
+        assert_eq!(bytes, [0, 0, 0, 0, 7, 0x36, 0x06, 0x66, 0x6f, 0x6f]);
+        assert_eq!((id_of(&bytes), id_of(b"27 foo")), (Some(7), None));
+        for number in [0, -1, 64, -65, i64::MAX, i64::MIN] {
+            let text = format!("{number} x");
+            assert_eq!(record.decode(&record, &record.encode(1, &text).unwrap()), Ok(text));
+        }
+        for end in 0..bytes.len() {
+            assert!(record.decode(&record, &bytes[..end]).is_err());
+        }
+    }
+
+    #[test]
+    fn a_reader_matches_fields_by_name_and_fills_in_defaults() {
+        let (writer, reader) = (schema("note:string amount:int"), schema("amount:long currency:string=EUR"));
+        assert_eq!(reader.decode(&writer, &writer.encode(1, "hi 25").unwrap()).unwrap(), "25 EUR");
+    }
+
+    /// The expected results are those of Avro's `SchemaCompatibility`.
+    #[test]
+    fn compatibility_follows_avro() {
+        for (new, backward, forward) in [
+            ("a:int b:int=0 c:int=0", true, true),
+            ("a:int b:int=0 c:int", false, true),
+            ("a:int", true, true),
+            ("b:int=0", true, false),
+            ("a:long b:int=0", true, false),
+            ("a:string b:int=0", false, false),
+        ] {
+            let allows = |mode: Compatibility| mode.check(&schema("a:int b:int=0"), &schema(new)).is_ok();
+            let modes = [Compatibility::Backward, Compatibility::Forward, Compatibility::Full, Compatibility::None];
+            assert_eq!(modes.map(allows), [backward, forward, backward && forward, true], "{new}");
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! The events of applications that are built from processors, and of the systems outside Kafka that they use.
+
+use lab_common::id::TopicPartition;
+use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
+
+/// An event of an application's processors, the database, the queue broker or the schema registry.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "what", rename_all = "snake_case")]
+pub enum PipelineEvent {
+    /// An attempt to process a record ended with an exception.
+    Failed { partition: TopicPartition, offset: i64, key: String, attempt: u32, exception: String, then: Recovery },
+    /// A processor discarded a record without an error.
+    Dropped { partition: TopicPartition, offset: i64, key: String, why: DropReason },
+    /// A task finished reading `records` records from its changelog partition.
+    Restored { partition: TopicPartition, records: u64 },
+    /// A setting of an application or of the schema registry was changed.
+    Configured { key: String, value: String },
+    /// The database committed a row.
+    Inserted { table: String, id: String, key: String, value: String },
+    /// The database rolled back a transaction, because a row violated a unique constraint.
+    InsertRejected { table: String, id: String, key: String },
+    /// A message of a queue changed its state. `consumer` is the application concerned, or empty.
+    Queued { queue: String, number: i64, key: String, value: String, change: MessageChange, consumer: String },
+    /// The schema registry accepted a new version.
+    SchemaRegistered { subject: String, version: u32, id: u32 },
+    /// The schema registry rejected a new version as incompatible.
+    SchemaRejected { subject: String, why: String },
+}
+
+/// An application's reaction to a failed attempt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum Recovery {
+    /// Waits, and processes the same record again. Later records wait too.
+    Retry,
+    /// Returns the message to its queue.
+    Requeue,
+    /// Forwards the record to this retry topic.
+    RetryTopic(String),
+    /// Forwards the record to this dead-letter topic.
+    DeadLetter(String),
+    Skip,
+    /// Ends the application without committing the record's offset.
+    Stop,
+}
+
+/// The reason why a processor discarded a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum DropReason {
+    Filtered,
+    /// The record's window and its grace period had ended.
+    Late,
+    /// The joined table had no entry for the record's key.
+    Unmatched,
+    /// The database already had a row for the record.
+    Duplicate,
+    /// An aggregation or a join needs a key, and the record had none.
+    NoKey,
+}
+
+/// A change in the state of a queue's message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum MessageChange {
+    Published,
+    Delivered,
+    Acked,
+    Requeued,
+}
+
+impl PipelineEvent {
+    /// Describes the event in one sentence. `who` is the display name of the node on which it happened.
+    pub(super) fn text(&self, who: &str) -> String {
+        match self {
+            Self::Failed { partition, offset, attempt, exception, then, .. } => {
+                let then = match then {
+                    Recovery::Retry => "will retry it".into(),
+                    Recovery::Requeue => "returns it to the queue".into(),
+                    Recovery::RetryTopic(topic) | Recovery::DeadLetter(topic) => format!("forwards it to {topic}"),
+                    Recovery::Skip => "skips it".into(),
+                    Recovery::Stop => "stops".into(),
+                };
+                format!("{who} failed attempt {attempt} at offset {offset} of {partition} with {exception}, and {then}")
+            }
+            Self::Dropped { partition, offset, why, .. } => {
+                let why = match why {
+                    DropReason::Filtered => "it does not pass the filter",
+                    DropReason::Late => "its window has closed",
+                    DropReason::Unmatched => "the joined table has no entry for its key",
+                    DropReason::Duplicate => "the database already has it",
+                    DropReason::NoKey => "it has no key",
+                };
+                format!("{who} dropped offset {offset} of {partition}, because {why}")
+            }
+            Self::Restored { partition, records } => {
+                format!("{who} restored its state from {partition}, reading {records} of its records")
+            }
+            Self::Configured { key, value } => format!("{who} was configured with {key}={value}"),
+            Self::Inserted { table, key, .. } => format!("{who} committed a row for {key} in table {table}"),
+            Self::InsertRejected { table, key, .. } => {
+                format!("{who} rejected a duplicate row for {key} in table {table}")
+            }
+            Self::Queued { queue, value, change, consumer, .. } => match change {
+                MessageChange::Published => format!("{who} added {value} to queue {queue}"),
+                MessageChange::Delivered => format!("{who} pushed {value} to {consumer}"),
+                MessageChange::Acked => format!("{who} deleted {value}, which {consumer} acknowledged"),
+                MessageChange::Requeued => format!("{who} requeued {value}, which {consumer} did not acknowledge"),
+            },
+            Self::SchemaRegistered { subject, version, id } => {
+                format!("{who} registered version {version} of {subject} with schema id {id}")
+            }
+            Self::SchemaRejected { subject, why } => format!("{who} rejected a new version of {subject}: {why}"),
+        }
+    }
+
+    /// Returns the Kafka class or the product on which this behavior is modelled.
+    pub(super) fn rule(&self) -> &'static str {
+        match self {
+            Self::Failed { .. } => "the application's error handler, as in Spring Kafka",
+            Self::Dropped { why: DropReason::Late, .. } => "KStreamWindowAggregate (KIP-328)",
+            Self::Dropped { .. } | Self::Configured { .. } => "the application",
+            Self::Restored { .. } => "StoreChangelogReader; for a source task, KafkaOffsetBackingStore",
+            Self::Inserted { .. } | Self::InsertRejected { .. } => "a model of a relational database",
+            Self::Queued { .. } => "a model of a RabbitMQ queue",
+            Self::SchemaRegistered { .. } | Self::SchemaRejected { .. } => "a model of a schema registry for Avro",
+        }
+    }
+
+    /// Whether playback should be able to pause at this event.
+    pub(super) fn is_interesting(&self) -> bool {
+        match self {
+            Self::Dropped { why, .. } => *why != DropReason::Filtered,
+            Self::Failed { then, attempt, .. } => *then != Recovery::Retry || *attempt == 1,
+            Self::Queued { change, .. } => *change == MessageChange::Requeued,
+            Self::Inserted { .. } => false,
+            _ => true,
+        }
+    }
+}

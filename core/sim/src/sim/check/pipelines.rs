@@ -1,0 +1,139 @@
+//! Invariants of applications that are built from processors. They compare the leaders' logs with the database and the
+//! state stores, and hold once the cluster is quiescent.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lab_client::{
+    client::{Application, ApplicationConfig, FetchedRecord, event_id},
+    external::{External, Unique},
+};
+use lab_common::id::TopicPartition;
+use lab_protocol::wire::batch::EndMarker;
+use lab_runtime::view::{ExternalKind, SourceKind};
+
+use super::{Exemption, Findings};
+use crate::{program::Process, sim::World};
+
+impl World {
+    /// Checks every running application and every table. Call it only when all applications have caught up.
+    pub(in crate::sim) fn check_pipelines(&self, found: &mut Findings) {
+        for config in self.scenario.topologies() {
+            let Some(Process::Application(application)) = self.process(config.consumer.id) else { continue };
+            let view = config.topology().view();
+            if view.source == SourceKind::Topics {
+                self.check_destinations(config, found);
+                self.check_counts(config, application, found);
+            }
+        }
+        for table in self.scenario.tables.iter().filter(|table| table.unique != Unique::Off) {
+            let mut seen = BTreeSet::new();
+            let mut rows = self.database().into_iter().flat_map(|database| database.rows(&table.name));
+            if let Some(row) =
+                rows.find(|row| !seen.insert(if table.unique == Unique::Id { &row.id } else { &row.key }))
+            {
+                let detail = format!("{} has a second row with key {} and id {}", table.name, row.key, row.id);
+                found.add("a sink with a unique key has no duplicates", detail);
+            }
+        }
+    }
+
+    fn process(&self, id: lab_common::id::NodeId) -> Option<&Process> {
+        self.nodes[self.index(id)?].process.as_ref()
+    }
+
+    fn database(&self) -> Option<&External> {
+        if let Process::External(database) = self.process(ExternalKind::Database.id())? { Some(database) } else { None }
+    }
+
+    /// Checks that each input record's event is in one of the application's outputs or in its dead-letter topic.
+    fn check_destinations(&self, config: &ApplicationConfig, found: &mut Findings) {
+        let topology = config.topology();
+        let Some(destinations) = topology.destinations() else { return };
+        let rows = destinations.iter().flat_map(|table| self.database().into_iter().flat_map(|it| it.rows(table)));
+        let mut arrived: BTreeSet<String> = rows.map(|row| row.id.clone()).collect();
+        arrived.extend(destinations.iter().flat_map(|topic| self.committed_records(topic)).map(|it| event_id(&it)));
+        let mut inputs = topology.view().inputs.into_iter().flat_map(|topic| self.committed_records(&topic));
+        if let Some(lost) = inputs.find(|record| !arrived.contains(&event_id(record)))
+            && !found.waive(Exemption::Reprocessing, self.has_lost_records_of(config))
+        {
+            let (name, places) = (&config.consumer.name, destinations.join(" or "));
+            let detail = format!("{name} did not pass offset {} of {} to {places}", lost.offset, lost.partition);
+            found.add("every input ends in the output or the dead-letter topic", detail);
+        }
+    }
+
+    /// Checks that each store of an exactly-once application that counts its input holds exactly those counts.
+    fn check_counts(&self, config: &ApplicationConfig, application: &Application, found: &mut Findings) {
+        let topology = config.topology();
+        if !config.uses_transactions() || !topology.counts_all_records() {
+            return;
+        }
+        let mut expected: BTreeMap<(i32, String), u64> = BTreeMap::new();
+        for record in topology.view().inputs.iter().flat_map(|topic| self.committed_records(topic)) {
+            let Some(key) = &record.key else { continue };
+            *expected.entry((record.partition.partition, String::from_utf8_lossy(key).into())).or_default() += 1;
+        }
+        for (task, entries) in application.stores() {
+            let own = expected.iter().filter(|((partition, _), _)| *partition == task);
+            let counts: BTreeMap<String, String> =
+                own.map(|((_, key), count)| (key.clone(), count.to_string())).collect();
+            if counts != *entries && !found.waive(Exemption::Reprocessing, self.has_lost_records_of(config)) {
+                let detail = format!("task {task} of {} has {entries:?}, not {counts:?}", config.consumer.name);
+                found.add("restored state equals the fold of its input", detail);
+            }
+        }
+    }
+
+    /// Whether an unclean election may have lost records of the application's topics, offsets or transactions. Such a
+    /// loss leaves the outputs and the state different for good.
+    fn has_lost_records_of(&self, config: &ApplicationConfig) -> bool {
+        let view = config.topology().view();
+        let topics = config.main_consumer().topics.into_iter().chain(view.outputs).chain(view.dead_letter);
+        let internal = ["__consumer_offsets", "__transaction_state"].map(String::from);
+        let mut topics = topics.chain(view.changelog).chain(internal);
+        self.checks.as_ref().is_some_and(|checks| topics.any(|topic| checks.losses.affects_topic(&topic)))
+    }
+
+    /// Returns the records of `topic` that a `read_committed` consumer would get, read from the leaders' disks.
+    fn committed_records(&self, topic: &str) -> Vec<FetchedRecord> {
+        let mut records = Vec::new();
+        for node in &self.nodes {
+            let Some(Process::Broker(broker)) = &node.process else { continue };
+            for replica in
+                broker.replicas().partitions().filter(|it| it.name.topic == topic && it.leadership().is_some())
+            {
+                let mut open: BTreeMap<i64, Vec<FetchedRecord>> = BTreeMap::new();
+                let mut next = replica.log.log_start_offset();
+                while let Ok(batches @ [.., last]) = replica.log.read_batches(&node.disk, next, 1 << 20).as_deref() {
+                    next = last.header.next_offset();
+                    for batch in batches {
+                        let header = &batch.header;
+                        let own = batch.records().flatten().map(|record| fetched(&replica.name, record));
+                        if header.is_control() {
+                            let is_commit =
+                                EndMarker::read(header, &batch.records_bytes()).is_some_and(|it| it.committed);
+                            records.extend(open.remove(&header.producer_id).filter(|_| is_commit).unwrap_or_default());
+                        } else if header.is_transactional() {
+                            open.entry(header.producer_id).or_default().extend(own);
+                        } else {
+                            records.extend(own);
+                        }
+                    }
+                }
+            }
+        }
+        records
+    }
+}
+
+fn fetched(partition: &TopicPartition, record: lab_protocol::wire::batch::Record) -> FetchedRecord {
+    FetchedRecord {
+        partition: partition.clone(),
+        offset: record.offset,
+        leader_epoch: -1,
+        timestamp: record.timestamp,
+        key: record.key,
+        value: record.value,
+        headers: record.headers.into_iter().map(|header| (header.key, header.value)).collect(),
+    }
+}

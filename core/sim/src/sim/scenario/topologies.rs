@@ -1,0 +1,152 @@
+//! Checks the topologies of a scenario's applications against its topics, tables and queues, and against each other.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lab_client::client::{ApplicationConfig, Edge};
+use lab_runtime::view::SourceKind;
+
+use super::Scenario;
+use crate::goal::closest;
+
+impl Scenario {
+    /// Returns the applications that have processors or other topology settings of their own.
+    pub(in crate::sim) fn topologies(&self) -> impl Iterator<Item = &ApplicationConfig> {
+        self.applications().filter(|application| !application.topology.is_default())
+    }
+
+    /// Checks every application's topology. The error is the application's name, and a message that states the cause.
+    pub(in crate::sim) fn check_topologies(&self) -> Result<(), (String, String)> {
+        let mut next: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for application in self.topologies() {
+            let name = &application.consumer.name;
+            let invalid = |why: String| (name.clone(), format!("application {name}: {why}"));
+            self.check_topology(application).map_err(invalid)?;
+            let edges = application.topology().edges(name);
+            for Edge { from, to, .. } in edges.into_iter().filter(|it| !it.is_delayed && application.processing_ms == 0)
+            {
+                if let Some(cycle) = path(&next, &to, &from, &mut BTreeSet::new()) {
+                    return Err(invalid(format!(
+                        "records would circulate without a delay ({from} to {}); add a processor such as wait 1000",
+                        cycle.join(" to ")
+                    )));
+                }
+                next.entry(from).or_default().insert(to);
+            }
+        }
+        Ok(())
+    }
+
+    fn check_topology(&self, application: &ApplicationConfig) -> Result<(), String> {
+        let topology = application.topology();
+        topology.check(application.uses_transactions())?;
+        let view = topology.view();
+        let inputs = |source| view.inputs.iter().filter(move |_| view.source == source);
+        let topics = inputs(SourceKind::Topics).chain(&view.outputs).chain(&view.dead_letter).chain(&view.changelog);
+        let topics = topics.chain(view.retry_topics.iter().map(|(topic, _)| topic));
+        require("topic", topics, self.topics.iter().map(|it| &it.name))?;
+        require("table", inputs(SourceKind::Table).chain(&view.tables), self.tables.iter().map(|it| &it.name))?;
+        require("queue", inputs(SourceKind::Queue).chain(&view.queues), self.queues.iter())?;
+
+        // Kafka Streams has the same rule (`CopartitionedTopicsEnforcer`).
+        let copartitioned: Vec<String> = topology.stateful_topics().into_iter().chain(view.changelog.clone()).collect();
+        let mut topics = self.topics.iter().filter(|topic| copartitioned.contains(&topic.name));
+        let Some(first) = topics.next() else { return Ok(()) };
+        topics.find(|topic| topic.partitions != first.partitions).map_or(Ok(()), |other| {
+            Err(format!(
+                "its state needs co-partitioned topics, but {} has partitions={} and {} has partitions={}",
+                first.name, first.partitions, other.name, other.partitions
+            ))
+        })
+    }
+}
+
+/// Fails unless every name in `used` is among the `declared` components of this `kind`, such as `topic`.
+fn require<'a>(
+    kind: &str,
+    mut used: impl Iterator<Item = &'a String>,
+    declared: impl Iterator<Item = &'a String> + Clone,
+) -> Result<(), String> {
+    let Some(name) = used.find(|name| declared.clone().all(|known| known != *name)) else { return Ok(()) };
+    Err(match closest(name, declared.map(String::as_str)) {
+        Some(known) => format!("there is no {kind} {name:?}; did you mean {known:?}?"),
+        None => format!("there is no {kind} {name:?}; declare it with the line `{kind} {name}`"),
+    })
+}
+
+/// Returns the names along a path from `from` to `to`, including both, if `next` has one. `seen` holds the names that
+/// have been visited.
+fn path<'a>(
+    next: &'a BTreeMap<String, BTreeSet<String>>,
+    from: &'a str,
+    to: &str,
+    seen: &mut BTreeSet<&'a str>,
+) -> Option<Vec<&'a str>> {
+    if from == to {
+        return Some(vec![from]);
+    }
+    let rest = next.get(from).filter(|_| seen.insert(from))?.iter().find_map(|step| path(next, step, to, seen))?;
+    Some([vec![from], rest].concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const BASE: &str = "topic orders partitions=2\ntopic out partitions=2\ntopic small\ntable rows\nqueue jobs\n";
+
+    #[test]
+    fn an_invalid_topology_is_rejected_with_its_line_and_cause() {
+        let long = format!("steps=\"{}\"", ["parse"; 17].join(" | "));
+        for (settings, cause) in [
+            ("steps=\"to outt\"", "there is no topic \"outt\"; did you mean \"out\"?"),
+            ("steps=\"insert invoices\"", "declare it with the line `table invoices`"),
+            ("source=queue:job steps=parse", "there is no queue \"job\""),
+            ("steps=parse dead-letter=dlt", "there is no topic \"dlt\""),
+            ("steps=\"to orders\"", "without a delay (orders to orders)"),
+            ("steps=\"wait 5 if value=a | to orders\"", "without a delay"),
+            ("steps=parse dead-letter=orders", "without a delay"),
+            ("source=table:rows changelog=small steps=\"insert rows\"", "(rows to rows)"),
+            ("steps=count changelog=small", "orders has partitions=2 and small has partitions=1"),
+            ("steps=\"join small\" exactly-once=off", "co-partitioned"),
+            ("steps=count", "write changelog=TOPIC or exactly-once=off"),
+            ("steps=\"count | sum\"", "one state store"),
+            ("steps=parse retry-topics=orders", "a topic of its own"),
+            ("steps=\"fliter value>0\"", "the processors are filter, map"),
+            ("steps=\"filter value > 0\"", "without spaces"),
+            ("steps=\"map {amount}\"", "no field \"amount\""),
+            ("steps=\"parse | | to out\"", "the processor \"\" is invalid"),
+            ("steps=\"count window=0\"", "at least 1 ms"),
+            ("steps=\"wait 99999999999\"", "from 0 to 86400000"),
+            ("steps=\"encode amount:float\"", "needs a type"),
+            ("attempts=1000000", "from 1 to 1000"),
+            (&long, "at most 16 processors"),
+        ] {
+            let error = Scenario::read(&format!("{BASE}application T1 {settings}\nproducer P1")).unwrap_err();
+            assert!(error.line == 6 && error.why.contains(cause), "{settings}: {error}");
+        }
+    }
+
+    #[test]
+    fn a_cycle_through_several_applications_needs_a_delay() {
+        let with = |steps: &str| {
+            Scenario::read(&format!("{BASE}application T1 steps=\"to out\"\napplication T2 subscribe=out {steps}"))
+        };
+        let error = with("steps=\"to orders\"").unwrap_err();
+        assert!(error.line == 7 && error.why.contains("(out to orders to out)"), "{error}");
+        for steps in
+            ["steps=\"wait 1 | to orders\"", "steps=\"to orders\" processing=5", "steps=\"to orders if topic=x\""]
+        {
+            assert_eq!(with(steps).err(), None, "{steps}");
+        }
+    }
+
+    #[test]
+    fn a_topology_survives_the_builders_form() {
+        let text = format!(
+            "{BASE}rows.unique=id\ncompatibility=full\napplication T1 source=requests steps=\"encode a:int | to out\"\ntraffic T1 records=\"a=1,5; 2\""
+        );
+        let scenario = Scenario::read(&text).unwrap();
+        let again = Scenario::read(&super::super::write(&scenario.lines())).unwrap();
+        assert_eq!(Scenario { name: scenario.name.clone(), ..again }, scenario);
+    }
+}
