@@ -88,6 +88,7 @@ use crate::{
     node::{StartError, check_formatted},
     raft::Raft,
     replica::manager::ReplicaManager,
+    transaction::TransactionCoordinator,
 };
 
 /// The directory of the broker's replica of the metadata log. In a combined node, the controller has a separate one.
@@ -199,6 +200,11 @@ impl Broker {
     /// The group coordinator.
     pub fn groups(&self) -> &GroupCoordinator {
         &self.groups
+    }
+
+    /// The transaction coordinator.
+    pub fn transactions(&self) -> &TransactionCoordinator {
+        &self.transactions.coordinator
     }
 
     /// The error from a metadata record that this broker failed to replay, if any.

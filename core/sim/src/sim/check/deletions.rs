@@ -88,7 +88,8 @@ impl Deletions {
                 for (partition, offset) in offsets.of(group, true) {
                     let is_back =
                         offset.at < position.log_end_offset && deleted.as_ref().is_none_or(|it| it == partition);
-                    if is_back && !found.waive(Exemption::LostGroupState, losses.affects_group(group)) {
+                    let is_lost = || losses.affects_group_write(group, position.leader_epoch);
+                    if is_back && !found.waive(Exemption::LostGroupState, is_lost()) {
                         let detail = format!("broker {id} has offset {} of {group} in {partition}", offset.offset);
                         found.add("deleted offsets stay deleted", detail);
                     }

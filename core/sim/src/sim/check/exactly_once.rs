@@ -21,6 +21,7 @@ pub(super) struct Output {
     /// The offset of the output record.
     at: i64,
     producer_id: i64,
+    producer_epoch: i16,
 }
 
 /// Tracks the result records that consume-transform-produce applications write to one partition, until their
@@ -45,7 +46,8 @@ impl Outputs {
             let outputs = batch.records().flatten().filter_map(|record| {
                 let headers: Vec<_> = record.headers.into_iter().map(|header| (header.key, header.value)).collect();
                 let (group, input, offset) = source_of(&headers)?;
-                Some(Output { group, input, offset, at: record.offset, producer_id: header.producer_id })
+                let (producer_id, producer_epoch) = (header.producer_id, header.producer_epoch);
+                Some(Output { group, input, offset, at: record.offset, producer_id, producer_epoch })
             });
             let outputs: Vec<Output> = outputs.collect();
             if !outputs.is_empty() {
@@ -69,6 +71,9 @@ pub(super) struct ExactlyOnce {
     /// For each consumer group, the (output partition, producer id) pairs through which its application has written
     /// results.
     writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
+    /// The offset after the last input record that was processed in a producer epoch whose state the coordinator may
+    /// have lost, by group and input partition.
+    in_lost_epochs: BTreeMap<(String, TopicPartition), i64>,
     /// Deleted topics, whose names may have been reused.
     deleted: BTreeSet<String>,
     /// Groups whose offsets an administrator may have deleted, so that they process records again.
@@ -84,11 +89,15 @@ impl ExactlyOnce {
         losses: &Losses,
         found: &mut Findings,
     ) {
-        let Output { group, input, offset, at, producer_id } = output;
+        let Output { group, input, offset, at, producer_id, producer_epoch } = output;
         self.writers.entry(group.clone()).or_default().insert((partition.clone(), producer_id));
         let of = (group, input);
         let first = self.first.entry(of.clone()).or_insert(offset);
         *first = offset.min(*first);
+        if losses.affects_transaction((producer_id, producer_epoch)) {
+            let end = self.in_lost_epochs.entry(of.clone()).or_default();
+            *end = (offset + 1).max(*end);
+        }
         if !counts {
             found.cover("an application whose transaction was aborted");
             return;
@@ -98,7 +107,7 @@ impl ExactlyOnce {
             && !self.deleted.contains(&partition.topic)
             && !self.rewound.contains(&of.0);
         if let Some((where_, before)) = before.filter(|_| is_promised)
-            && !found.waive(Exemption::Reprocessing, self.has_lost(&of.0, &of.1, losses))
+            && !found.waive(Exemption::Reprocessing, offset < self.exempt_end(&of.0, &of.1, losses))
         {
             let (group, input) = of;
             let detail =
@@ -107,14 +116,20 @@ impl ExactlyOnce {
         }
     }
 
-    /// Whether an unclean election may have broken exactly-once processing for consumer group `group`. That is so if it
-    /// may have lost records of the `input` partition or the output topics, the group's committed offsets, or its
-    /// producers' transaction state.
-    fn has_lost(&self, group: &str, input: &TopicPartition, losses: &Losses) -> bool {
-        let mut writers = self.writers.get(group).into_iter().flatten();
-        losses.affects_partition(input)
-            || losses.affects_group(group)
-            || writers.any(|(output, id)| losses.affects_topic(&output.topic) || losses.affects_producer(*id))
+    /// Returns the offset of `input` below which an unclean election may have broken exactly-once processing for
+    /// `group`, or 0 if none did. The election may have lost records of `input` or the output topics, the group's
+    /// committed offsets, or its producers' transaction state.
+    fn exempt_end(&self, group: &str, input: &TopicPartition, losses: &Losses) -> i64 {
+        let is_used = |lost: &TopicPartition| {
+            let mut writers = self.writers.get(group).into_iter().flatten();
+            lost == input
+                || *lost == losses.offsets_partition(group)
+                || writers.any(|(output, id)| {
+                    output.topic == lost.topic || losses.transaction_partition(*id).as_ref() == Some(lost)
+                })
+        };
+        let in_lost_epochs = self.in_lost_epochs.get(&(group.to_owned(), input.clone()));
+        losses.end_at_loss(input, is_used).max(in_lost_epochs.copied().unwrap_or(0))
     }
 
     pub(super) fn deleted(&mut self, topic: &str) {
@@ -141,19 +156,19 @@ impl ExactlyOnce {
                 let results = self.done.get(&(group.clone(), input.clone()));
                 let has_result = |offset: i64| results.is_some_and(|results| results.get(offset).is_some());
                 let mut next = committed.next_to_read(input, reads.first_kept(input).max(*first), true);
-                while next < reached.offset && has_result(next) {
+                let exempt_end = self.exempt_end(group, input, losses);
+                while next < reached.offset
+                    && (has_result(next) || found.waive(Exemption::Reprocessing, next < exempt_end))
+                {
                     next = committed.next_to_read(input, next + 1, true);
                 }
-                let has_lost = self.has_lost(group, input, losses);
-                if next < reached.offset && !found.waive(Exemption::Reprocessing, has_lost) {
+                if next < reached.offset {
                     let detail =
                         format!("{group} has committed {} in {input}, but {next} has no result", reached.offset);
                     found.add("what an application has read has a result", detail);
                 }
-                let beyond = results.and_then(|results| results.since(reached.offset).next());
-                if let Some((offset, _)) = beyond
-                    && !found.waive(Exemption::Reprocessing, has_lost)
-                {
+                let mut beyond = results.into_iter().flat_map(|results| results.since(reached.offset));
+                if let Some((offset, _)) = beyond.find(|it| !found.waive(Exemption::Reprocessing, it.0 < exempt_end)) {
                     let detail =
                         format!("{group} has committed {} in {input}, but {offset} has a result", reached.offset);
                     found.add("what has a result was read by the application", detail);

@@ -54,8 +54,9 @@ impl Groups {
     pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
         let is_deleted = self.deleted.contains(group);
-        let generations_grow =
-            |found: &mut Findings| !is_deleted && !found.waive(Exemption::LostGroupState, losses.affects_group(group));
+        let is_unique = |generation, found: &mut Findings| {
+            !is_deleted && !found.waive(Exemption::LostGroupState, losses.affects_generation(group, generation))
+        };
         let newest = match self.newest.get_mut(group) {
             Some(newest) => newest,
             None => self.newest.entry(group.to_owned()).or_insert(generation),
@@ -72,7 +73,7 @@ impl Groups {
         // Assignments are handed out only after they are in the coordinator's log, so every coordinator knew of that
         // generation when this commit was sent, unless an unclean election lost it.
         let accepted = commits.accepted > 0 && commits.accepted == sent.0;
-        if accepted && commits.generation < sent.1 && generations_grow(found) {
+        if accepted && commits.generation < sent.1 && is_unique(commits.generation, found) {
             let (of, newest) = (commits.generation, sent.1);
             let detail = format!("{group} accepted an offset commit of generation {of} from {id}, sent in {newest}");
             found.add("offsets are committed in the current generation", detail);
@@ -91,7 +92,7 @@ impl Groups {
             let key = (group.to_owned(), generation, partition.clone());
             let owner = self.owners.entry(key).or_insert_with(|| member.to_owned());
             // An unclean election may lose a generation, whose number is then reused.
-            if owner != member && generations_grow(found) {
+            if owner != member && is_unique(generation, found) {
                 let detail = format!(
                     "consumer {id} reads {partition} as {member} in generation {generation} of {group}, and so does {owner}"
                 );
@@ -150,7 +151,8 @@ impl Groups {
                     let Some(&(epoch, furthest)) = known else { continue };
                     // After a loss in an unclean election, records must be read again.
                     let has_gone_back = *leader_epoch >= epoch && offset.offset < furthest;
-                    let has_lost = || losses.affects_partition(partition) || losses.affects_group(&group.id);
+                    let is_used = |it: &TopicPartition| it == partition || *it == losses.offsets_partition(&group.id);
+                    let has_lost = || furthest <= losses.end_at_loss(partition, is_used);
                     if has_gone_back && !found.waive(Exemption::Reprocessing, has_lost()) {
                         let (group, offset) = (&group.id, offset.offset);
                         let detail = format!(

@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 
 use lab_common::id::TopicPartition;
 use lab_server::{
+    broker::Broker,
     controller::Controller,
     coordinator::placement::partition_for,
     group::OFFSETS_TOPIC,
     metadata::registration::{PartitionRegistration, RECOVERING},
-    replica::PartitionKey,
+    replica::{PartitionKey, partition::Partition},
     transaction::TRANSACTION_STATE_TOPIC,
 };
 
@@ -29,9 +30,10 @@ pub(in crate::sim) struct Losses {
     /// The unclean elections of each partition, as (new leader epoch, offset from which records of earlier epochs may
     /// be lost).
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// For each partition name, one offset per unclean election: the first that the election may have lost. This
-    /// repeats the offsets in `cuts`, because clients and coordinators know a partition only by name.
-    lost: BTreeMap<TopicPartition, Vec<i64>>,
+    /// The unclean elections by partition name. This repeats `cuts`, because clients and coordinators know a partition
+    /// only by name.
+    lost: BTreeMap<TopicPartition, Vec<Loss>>,
+    progress: Progress,
     /// The partition counts of `__consumer_offsets` and `__transaction_state`.
     offsets_partitions: i32,
     transaction_partitions: i32,
@@ -41,7 +43,58 @@ pub(in crate::sim) struct Losses {
     pub(super) asked_for: bool,
 }
 
+/// The highest offsets, generations and producer epochs that the cluster has reached. They never decrease.
+#[derive(Clone, Debug, Default)]
+struct Progress {
+    high_watermarks: BTreeMap<TopicPartition, i64>,
+    /// By group id.
+    generations: BTreeMap<String, i32>,
+    /// By producer id.
+    producer_epochs: BTreeMap<i64, i16>,
+}
+
+/// An unclean election of one partition.
+#[derive(Clone, Debug)]
+struct Loss {
+    leader_epoch: i32,
+    /// The first offset that the election may have lost.
+    from: i64,
+    /// The cluster's progress at the election, or at the last write of a deposed leader if that is later. The loss
+    /// exempts nothing beyond it.
+    scope: Progress,
+}
+
+fn raise<K: Ord + Clone, V: Ord + Copy>(highest: &mut BTreeMap<K, V>, key: &K, value: V) {
+    match highest.get_mut(key) {
+        Some(known) => *known = value.max(*known),
+        None => _ = highest.insert(key.clone(), value),
+    }
+}
+
 impl Losses {
+    /// Records the progress of the partitions in `changed` that `broker` leads, and of its coordinators.
+    pub(super) fn broker(&mut self, broker: &Broker, changed: &[&Partition]) {
+        for partition in changed.iter().filter(|partition| partition.leadership().is_some()) {
+            raise(&mut self.progress.high_watermarks, &partition.name, partition.high_watermark());
+            if partition.name.topic == OFFSETS_TOPIC {
+                for group in broker.groups().contexts().flat_map(|(_, context)| context.shard.groups()) {
+                    raise(&mut self.progress.generations, &group.id, group.generation());
+                }
+            } else if partition.name.topic == TRANSACTION_STATE_TOPIC {
+                for (id, it) in broker.transactions().contexts().flat_map(|(_, context)| context.shard.transactions()) {
+                    self.identify(id, it.producer.id);
+                    // The log may already hold the next epoch bump, which applies only once it is replicated.
+                    raise(&mut self.progress.producer_epochs, &it.producer.id, it.producer.epoch.saturating_add(1));
+                }
+            }
+            // A deposed leader that was alone in its ISR can still commit records, which are lost too.
+            let losses = self.lost.get_mut(&partition.name).into_iter().flatten();
+            for loss in losses.filter(|loss| partition.leader_epoch() < loss.leader_epoch) {
+                loss.scope = self.progress.clone();
+            }
+        }
+    }
+
     /// Detects new unclean elections in the committed metadata of `controller`, and records them so that the other
     /// checkers permit their losses. Adds a violation to `found` if such an election passed over a replica with every
     /// committed record, unless unclean elections were enabled or requested.
@@ -86,15 +139,18 @@ impl Losses {
 
     /// Returns one offset for each unclean election of `partition`: the first offset that the election may have lost.
     pub(in crate::sim) fn lost_from(&self, partition: &TopicPartition) -> impl Iterator<Item = i64> {
-        self.lost.get(partition).into_iter().flatten().copied()
+        self.of(partition).map(|loss| loss.from)
     }
 
-    pub(super) fn affects_partition(&self, partition: &TopicPartition) -> bool {
-        self.lost.contains_key(partition)
+    fn of(&self, partition: &TopicPartition) -> impl Iterator<Item = &Loss> + use<'_> {
+        self.lost.get(partition).into_iter().flatten()
     }
 
-    pub(super) fn affects_topic(&self, topic: &str) -> bool {
-        self.lost.keys().any(|partition| partition.topic == topic)
+    /// Returns the high watermark that `input` had reached at the last unclean election of a partition for which
+    /// `matches` is true, or 0 if there was none. Those elections can affect the processing of earlier records only.
+    pub(super) fn end_at_loss(&self, input: &TopicPartition, matches: impl Fn(&TopicPartition) -> bool) -> i64 {
+        let losses = self.lost.iter().filter(|(name, _)| matches(name)).flat_map(|(_, losses)| losses);
+        losses.filter_map(|loss| loss.scope.high_watermarks.get(input).copied()).max().unwrap_or(0)
     }
 
     /// The partition of `__consumer_offsets` that stores a group.
@@ -102,25 +158,29 @@ impl Losses {
         TopicPartition::new(OFFSETS_TOPIC, partition_for(group, self.offsets_partitions))
     }
 
-    /// Whether an unclean election may have lost records of the `__consumer_offsets` partition that stores this group.
-    pub(super) fn affects_group(&self, group: &str) -> bool {
-        !self.lost.is_empty() && self.affects_partition(&self.offsets_partition(group))
+    /// Whether `group` had reached `generation` before an unclean election of its `__consumer_offsets` partition, so
+    /// that the generation may be used twice.
+    pub(super) fn affects_generation(&self, group: &str, generation: i32) -> bool {
+        let mut losses = self.of(&self.offsets_partition(group));
+        losses.any(|loss| loss.scope.generations.get(group).is_some_and(|&reached| generation <= reached))
     }
 
-    /// Whether an unclean election may have lost records of the `__transaction_state` partition that stores this
-    /// transactional id.
-    pub(in crate::sim) fn affects_transactional_id(&self, id: &str) -> bool {
-        let partition = partition_for(id, self.transaction_partitions);
-        self.affects_partition(&TopicPartition::new(TRANSACTION_STATE_TOPIC, partition))
+    /// Whether an unclean election may have lost what the coordinator of `group` wrote in `leader_epoch`.
+    pub(super) fn affects_group_write(&self, group: &str, leader_epoch: i32) -> bool {
+        self.of(&self.offsets_partition(group)).any(|loss| leader_epoch < loss.leader_epoch)
     }
 
-    /// Whether an unclean election may have lost this producer's transaction state. If its transactional id is unknown,
-    /// a loss in any `__transaction_state` partition counts.
-    pub(in crate::sim) fn affects_producer(&self, producer_id: i64) -> bool {
-        match self.transactional_ids.get(&producer_id) {
-            Some(id) => self.affects_transactional_id(id),
-            None => self.affects_topic(TRANSACTION_STATE_TOPIC),
-        }
+    /// The partition of `__transaction_state` that stores a producer's transactions, if its transactional id is known.
+    pub(super) fn transaction_partition(&self, producer_id: i64) -> Option<TopicPartition> {
+        let id = self.transactional_ids.get(&producer_id)?;
+        Some(TopicPartition::new(TRANSACTION_STATE_TOPIC, partition_for(id, self.transaction_partitions)))
+    }
+
+    /// Whether a producer had reached `epoch` before an unclean election of its `__transaction_state` partition, so
+    /// that the coordinator may have lost the transaction of that epoch, or may use the epoch twice.
+    pub(in crate::sim) fn affects_transaction(&self, (producer_id, epoch): (i64, i16)) -> bool {
+        let had_reached = |loss: &Loss| loss.scope.producer_epochs.get(&producer_id).is_some_and(|&it| epoch <= it);
+        !self.lost.is_empty() && self.transaction_partition(producer_id).is_some_and(|it| self.of(&it).any(had_reached))
     }
 
     /// Records the transactional id that a producer id belongs to.
@@ -135,7 +195,8 @@ impl Losses {
     }
 
     pub(super) fn cut(&mut self, name: &TopicPartition, key: PartitionKey, epoch: i32, at: i64) {
-        self.lost.entry(name.clone()).or_default().push(at);
+        let loss = Loss { leader_epoch: epoch, from: at, scope: self.progress.clone() };
+        self.lost.entry(name.clone()).or_default().push(loss);
         self.pending.remove(&key);
         self.cuts.entry(key).or_default().push((epoch, at));
     }
@@ -149,5 +210,51 @@ impl Losses {
     /// true while the leader chosen by an unclean election has not been observed yet.
     pub(super) fn may_have_lost(&self, key: PartitionKey, offset: i64) -> bool {
         self.pending.contains_key(&key) || self.covers(key, -1, offset)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lab_common::id::NodeId;
+    use lab_runtime::view::Action;
+
+    use super::*;
+    use crate::sim::{Scenario, World};
+
+    /// Returns the application's (producer id, epoch), its group's generation, and the end offset of `input`.
+    fn reached(world: &World, input: &TopicPartition) -> ((i64, i16), i32, i64) {
+        let view = world.view();
+        let (_, transaction) = view.transactions().into_iter().next().unwrap();
+        let end = view.replica(NodeId(1), input).unwrap().high_watermark;
+        ((transaction.producer_id, transaction.producer_epoch), view.groups()[0].generation, end)
+    }
+
+    #[test]
+    fn an_exemption_ends_where_the_cluster_was_at_the_loss() {
+        let mut world = World::new(Scenario::parse("exactly-once,brokers=1,rf=1,min=1").unwrap(), 1);
+        world.run_for(15_000);
+        let input = TopicPartition::new("orders", 0);
+        let (old_transaction, old_generation, old_end) = reached(&world, &input);
+        let group = world.view().groups()[0].id.clone();
+
+        // Leader epoch 0 marks the current leader as the elected one, so that its writes do not extend the scope.
+        let losses = &mut world.checks.as_mut().unwrap().losses;
+        assert!(!losses.affects_transaction(old_transaction) && !losses.affects_generation(&group, old_generation));
+        let key = *losses.decided.keys().next().unwrap();
+        for name in [losses.offsets_partition(&group), losses.transaction_partition(old_transaction.0).unwrap()] {
+            losses.cut(&name, key, 0, i64::MAX);
+        }
+
+        let application = world.view().applications().next().unwrap().consumer.id;
+        world.act(&Action::Kill { node: application }).unwrap();
+        world.act(&Action::AddConsumer { consumer: Some(application) }).unwrap();
+        world.run_for(70_000);
+        let (transaction, generation, end) = reached(&world, &input);
+        let losses = &world.checks.as_ref().unwrap().losses;
+        assert!(losses.affects_transaction(old_transaction) && !losses.affects_transaction(transaction));
+        assert!(losses.affects_generation(&group, old_generation) && !losses.affects_generation(&group, generation));
+        assert!(losses.affects_group_write(&group, -1) && !losses.affects_group_write(&group, 0));
+        assert!(0 < old_end && old_end < end);
+        assert_eq!(losses.end_at_loss(&input, |_| true), old_end);
     }
 }

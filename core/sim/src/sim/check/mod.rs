@@ -255,6 +255,7 @@ impl Checks {
             self.groups.sought(&partition);
             self.exactly_once.deleted(&partition.topic);
         }
+        self.losses.broker(broker, &changed);
         self.accept_unclean_losses(id, &changed, disk, found);
         self.leadership.broker(id, &changed, found);
         for partition in &changed {

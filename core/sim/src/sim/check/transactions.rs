@@ -32,7 +32,7 @@ impl Verdicts {
         found: &mut Findings,
     ) {
         let differs = self.0.insert(of, committed).is_some_and(|before| before != committed);
-        if differs && !found.waive(Exemption::LostTransactionState, losses.affects_producer(of.0)) {
+        if differs && !found.waive(Exemption::LostTransactionState, losses.affects_transaction(of)) {
             let detail = format!("producer {}, epoch {}: for {who} committed is {committed}", of.0, of.1);
             found.add("a transaction has one verdict", detail);
         }

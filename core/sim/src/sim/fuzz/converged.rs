@@ -56,7 +56,7 @@ fn replication_problem(view: &ClusterView) -> Option<String> {
 /// allows it. Returns `None` if there is none.
 fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     for (_, it) in view.transactions() {
-        if it.state.starts_with("Prepare") && !exemptions.may_stay_prepared(&it.transactional_id) {
+        if it.state.starts_with("Prepare") && !exemptions.may_stay_prepared(it) {
             return Some(format!("{} is in {} for {:?}", it.transactional_id, it.state, it.partitions));
         }
     }

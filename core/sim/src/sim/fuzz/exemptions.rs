@@ -7,7 +7,7 @@ use lab_client::client::ConsumerConfig;
 use lab_common::id::TopicPartition;
 use lab_runtime::{
     command::AdminCommand,
-    view::{Action, ClusterView, ConsumerView, PositionView, ReplicaView},
+    view::{Action, ClusterView, ConsumerView, PositionView, ReplicaView, TransactionView},
 };
 
 use crate::{
@@ -62,33 +62,33 @@ impl<'a> Exemptions<'a> {
         let (name, losses) = (&replica.name, &self.checks.losses);
         let began_before = |from: i64| replica.last_stable_offset <= from.max(replica.log_start_offset);
         let lost_marker = losses.lost_from(name).any(began_before);
-        let applies = lost_marker || self.open_producers(name).any(|id| losses.affects_producer(id));
+        let applies = lost_marker || self.open_producers(name).any(|it| losses.affects_transaction(it));
         if applies {
             self.blocked.insert(name.clone());
         }
         self.grant(Exemption::HangingTransaction, applies)
     }
 
-    /// Returns the ids of the producers that have an open transaction in any replica of partition `name`. An id may
+    /// Returns the (id, epoch) of each producer with an open transaction in any replica of partition `name`. One may
     /// appear more than once.
-    fn open_producers(&self, name: &TopicPartition) -> impl Iterator<Item = i64> {
+    fn open_producers(&self, name: &TopicPartition) -> impl Iterator<Item = (i64, i16)> {
         let brokers = self.world.nodes.iter().filter_map(|node| match &node.process {
             Some(Process::Broker(broker)) => Some(broker),
             _ => None,
         });
         let replicas = brokers.flat_map(|broker| broker.replicas().partitions()).filter(move |it| it.name == *name);
         let producers = replicas.flat_map(|replica| replica.log.producers().iter());
-        producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, _)| id)
+        producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, it)| (id, it.producer_epoch))
     }
 
-    /// Whether the liveness check must tolerate the transaction of `transactional_id` staying in PrepareCommit or
-    /// PrepareAbort forever. Returns `true` if an unclean election may have lost records of its `__transaction_state`
-    /// partition. The coordinator can then fall back to an old transaction, and keep resending a marker that partition
+    /// Whether the liveness check must tolerate `transaction` staying in PrepareCommit or
+    /// PrepareAbort forever. Returns `true` if an unclean election may have lost the state of its producer
+    /// epoch. The coordinator can then fall back to an old transaction, and keep resending a marker that partition
     /// leaders reject (see the scripted test `sim/marker-of-a-lost-past.txt`).
-    pub(super) fn may_stay_prepared(&mut self, transactional_id: &str) -> bool {
-        let applies = self.checks.losses.affects_transactional_id(transactional_id);
+    pub(super) fn may_stay_prepared(&mut self, transaction: &TransactionView) -> bool {
+        let applies = self.checks.losses.affects_transaction((transaction.producer_id, transaction.producer_epoch));
         if applies {
-            self.stuck.insert(transactional_id.to_owned());
+            self.stuck.insert(transaction.transactional_id.clone());
         }
         self.grant(Exemption::StuckCoordinator, applies)
     }
