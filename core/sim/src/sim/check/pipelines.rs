@@ -53,9 +53,11 @@ impl World {
         let mut arrived: BTreeSet<String> = rows.map(|row| row.id.clone()).collect();
         arrived.extend(destinations.iter().flat_map(|topic| self.committed_records(topic)).map(|it| event_id(&it)));
         let mut inputs = topology.view().inputs.into_iter().flat_map(|topic| self.committed_records(&topic));
-        if let Some(lost) = inputs.find(|record| !arrived.contains(&event_id(record)))
-            && !found.waive(Exemption::Reprocessing, self.has_lost_records_of(config))
-        {
+        let is_lost = |record: &FetchedRecord| {
+            !arrived.contains(&event_id(record))
+                && !found.waive(Exemption::Reprocessing, record.offset < self.exempt_end(config, &record.partition))
+        };
+        if let Some(lost) = inputs.find(is_lost) {
             let (name, places) = (&config.consumer.name, destinations.join(" or "));
             let detail = format!("{name} did not pass offset {} of {} to {places}", lost.offset, lost.partition);
             found.add("every input ends in the output or the dead-letter topic", detail);
@@ -77,21 +79,25 @@ impl World {
             let own = expected.iter().filter(|((partition, _), _)| *partition == task);
             let counts: BTreeMap<String, String> =
                 own.map(|((_, key), count)| (key.clone(), count.to_string())).collect();
-            if counts != *entries && !found.waive(Exemption::Reprocessing, self.has_lost_records_of(config)) {
+            // A count that a loss has changed stays wrong.
+            let is_exempt = |topic: &String| self.exempt_end(config, &TopicPartition::new(topic, task)) > 0;
+            if counts != *entries && !found.waive(Exemption::Reprocessing, topology.view().inputs.iter().any(is_exempt)) {
                 let detail = format!("task {task} of {} has {entries:?}, not {counts:?}", config.consumer.name);
                 found.add("restored state equals the fold of its input", detail);
             }
         }
     }
 
-    /// Whether an unclean election may have lost records of the application's topics, offsets or transactions. Such a
-    /// loss leaves the outputs and the state different for good.
-    fn has_lost_records_of(&self, config: &ApplicationConfig) -> bool {
-        let view = config.topology().view();
-        let topics = config.main_consumer().topics.into_iter().chain(view.outputs).chain(view.dead_letter);
-        let internal = ["__consumer_offsets", "__transaction_state"].map(String::from);
-        let mut topics = topics.chain(view.changelog).chain(internal);
-        self.checks.as_ref().is_some_and(|checks| topics.any(|topic| checks.losses.affects_topic(&topic)))
+    /// Returns the offset of `input` below which an unclean election may have lost the application's records, offsets or
+    /// transactions, or 0 if none did.
+    fn exempt_end(&self, config: &ApplicationConfig, input: &TopicPartition) -> i64 {
+        let Some(losses) = self.checks.as_ref().map(|checks| &checks.losses) else { return 0 };
+        let (view, consumer) = (config.topology().view(), config.main_consumer());
+        let offsets = consumer.group_id.as_ref().map(|group| losses.offsets_partition(group));
+        let mut topics = [consumer.topics, view.outputs].concat();
+        topics.extend(view.dead_letter.into_iter().chain(view.changelog));
+        topics.extend(config.uses_transactions().then(|| "__transaction_state".into()));
+        losses.end_at_loss(input, |lost| topics.contains(&lost.topic) || offsets.as_ref() == Some(lost))
     }
 
     /// Returns the records of `topic` that a `read_committed` consumer would get, read from the leaders' disks.
