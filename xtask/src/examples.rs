@@ -1,5 +1,7 @@
 //! Runs the Python and Java examples under `kafka-lab dev`, and lints the code that is not Rust.
 
+pub mod applications;
+
 use std::path::Path;
 
 use anyhow::Result;
@@ -20,7 +22,7 @@ pub const CHECKS: [(&str, &[&str], Check); 5] = [
     ("the Java example", &["java", "javac", "mvn"], java),
     ("the JavaScript lint", &["npx"], javascript),
     ("the shell lint", &["shellcheck"], |sh, _| {
-        Ok(cmd!(sh, "shellcheck .ci/run xtask/failover/measure.sh").quiet().run()?)
+        Ok(cmd!(sh, "shellcheck .ci/run xtask/failover/measure.sh examples/connect-files/run.sh").quiet().run()?)
     }),
     ("the workflow lint", &["actionlint"], |sh, _| Ok(cmd!(sh, "actionlint").quiet().run()?)),
 ];

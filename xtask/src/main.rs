@@ -42,6 +42,7 @@ cargo xtask tidy                               run only the file and architectur
 cargo xtask compat   [--record]                check that no released command, flag or Rust path was removed, or record the current ones
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their directory)
 cargo xtask snippets                           compile the lessons' Java against kafka-clients and Spring Kafka
+cargo xtask examples [NAME]                    run the Spring, Streams and Connect examples against `kafka-lab dev`
 cargo xtask compare [--seeds N] [--start N]    send the same requests to Apache Kafka and the lab, and print how the responses differ
 cargo xtask hammer [KIND] [--inputs N] [--seed N]   fuzz with malformed requests, responses, batches, snapshots and files
 cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   run the simulation fuzzer on 100,000 seeds, with all assertions
@@ -79,6 +80,7 @@ fn run() -> Result<()> {
         Some("compat") => compat::compat(rest),
         Some("schemas") => schemas::run(rest),
         Some("snippets") => snippets::compile().map(drop),
+        Some("examples") => examples::applications::examples(rest),
         Some("hammer") => hammer::hammer(rest),
         Some("compare") => compare::compare(rest),
         Some("peers") => peers::peers(rest),

@@ -1,9 +1,11 @@
-//! The lessons that `cargo xtask test` checks without `--full`.
+//! The lessons and the example application that `cargo xtask test` checks without `--full`.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use anyhow::Result;
 use xshell::{Shell, cmd};
+
+use crate::examples::applications::Application;
 
 /// Number of recently edited lessons in the sample. `OTHERS` more are added.
 const RECENT: usize = 6;
@@ -22,16 +24,27 @@ pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
     Ok(sample)
 }
 
-/// Chooses the sample. `edited` lists paths, newest first.
+/// One of `all`, which depends on the commit, so that successive commits cover every application.
+pub(super) fn application<'a>(sh: &Shell, all: &'a [Application]) -> Result<&'a [Application]> {
+    let commit = cmd!(sh, "git rev-parse HEAD").quiet().read()?;
+    println!("checking 1 of {} example applications; --full checks all", all.len());
+    let chosen = all.iter().min_by_key(|application| rank(application.name, &commit));
+    Ok(chosen.map(std::slice::from_ref).unwrap_or_default())
+}
+
+/// Returns a sort key that shuffles names differently for each commit.
+fn rank(name: &str, commit: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (name, commit).hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Chooses the sample of lessons. `edited` lists paths, newest first.
 fn choose(mut names: Vec<String>, edited: &str, commit: &str) -> Vec<String> {
     let age = |name: &String| edited.find(&format!("lessons/{name}/")).unwrap_or(usize::MAX);
     names.sort_by_key(age);
     let mut others = names.split_off(RECENT.min(names.len()));
-    others.sort_by_cached_key(|name| {
-        let mut hasher = DefaultHasher::new();
-        (name, commit).hash(&mut hasher);
-        hasher.finish()
-    });
+    others.sort_by_cached_key(|name| rank(name, commit));
     names.extend(others.into_iter().take(OTHERS));
     names
 }

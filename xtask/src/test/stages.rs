@@ -119,6 +119,15 @@ pub(super) fn examples(sh: &Shell) -> Result<Vec<Skip>> {
         }
         skips.extend(missing);
     }
+    let all = &examples::applications::APPLICATIONS;
+    let applications = if sh.var_os(FULL).is_some() { all } else { sample::application(sh, all)? };
+    for application in applications {
+        let missing = missing(&format!("the example {}", application.name), application.programs);
+        if missing.is_empty() {
+            application.check(sh, &Build::Checked.binary())?;
+        }
+        skips.extend(missing);
+    }
     Ok(skips)
 }
 

@@ -1,0 +1,140 @@
+//! `cargo xtask examples [NAME]`: runs the Spring, Streams and Connect examples under `kafka-lab dev`, and checks what
+//! they print.
+
+use std::path::Path;
+
+use anyhow::{Context, Result, bail, ensure};
+use xshell::{Shell, cmd};
+
+use crate::{
+    lab::{self, Build},
+    peer,
+    tools::{self, print_status, which},
+};
+
+/// An example that ends by itself and prints its results.
+pub struct Application {
+    /// The directory under `examples`.
+    pub name: &'static str,
+    /// The programs that must be installed.
+    pub programs: &'static [&'static str],
+    /// The command, as `examples/README.md` gives it.
+    command: &'static str,
+    /// Sequences of text in the output. The order within a sequence is checked, but sequences may interleave.
+    expected: &'static [&'static [&'static str]],
+}
+
+pub const APPLICATIONS: [Application; 3] = [
+    Application {
+        name: "spring-retry",
+        programs: &["java", "javac", "mvn"],
+        command: "mvn -q -f examples/spring-retry spring-boot:run",
+        expected: &[
+            &[
+                "billing: order-1 created processed on attempt 3",
+                "billing: order-1 paid processed on attempt 1",
+                "billing: order-2 corrupt failed on attempt 3",
+                "billing-dlt: order-2 corrupt is a dead letter",
+                "kafka_dlt-original-topic = billing",
+            ],
+            &[
+                "shipping: order-1 paid processed on attempt 1",
+                "shipping-retry-2000: order-1 created processed on attempt 3",
+                "shipping-dlt: order-2 corrupt is a dead letter",
+                "kafka_original-topic = shipping",
+            ],
+        ],
+    },
+    Application {
+        name: "streams-word-count",
+        programs: &["java", "javac", "mvn"],
+        command: "mvn -q -f examples/streams-word-count compile exec:exec",
+        expected: &[
+            &["records = 1\n", "records = 2\n", "records = 3\n"],
+            &["kafka = 1\n"],
+            &["stores = 1\n"],
+            &["streams = 1\n"],
+            &["count = 1\n"],
+            &["stay = 1\n"],
+        ],
+    },
+    Application {
+        name: "connect-files",
+        programs: &["java", "mvn", "curl"],
+        command: "examples/connect-files/run.sh",
+        expected: &[&[
+            "output.txt: first line\noutput.txt: second line\noutput.txt: third line\nsource position",
+            r#""position":34}"#,
+            r#""kafka_offset":3}"#,
+        ]],
+    },
+];
+
+/// Runs the application named in `args`, or all of them.
+pub fn examples(args: &[String]) -> Result<()> {
+    let selected = select(args)?;
+    for Application { name, programs, .. } in &selected {
+        if let Some(program) = programs.iter().find(|program| which(program).is_none()) {
+            bail!("the example {name} needs {program}; install it and run the command again");
+        }
+    }
+    let (sh, binary) = (tools::shell()?, lab::build_for_clients(Build::Checked)?);
+    selected.iter().try_for_each(|application| application.check(&sh, &binary))
+}
+
+fn select(args: &[String]) -> Result<Vec<&'static Application>> {
+    let names = APPLICATIONS.map(|application| application.name).join(", ");
+    match args {
+        [] => Ok(APPLICATIONS.iter().collect()),
+        [name] => {
+            let found = APPLICATIONS.iter().find(|application| application.name == name);
+            Ok(vec![found.with_context(|| format!("unknown example {name}; choose from {names}"))?])
+        }
+        _ => bail!("examples takes at most one name; choose from {names}"),
+    }
+}
+
+impl Application {
+    /// Runs the application against a new cluster, and fails unless it succeeds and prints the expected results.
+    pub fn check(&self, sh: &Shell, binary: &Path) -> Result<()> {
+        let name = self.name;
+        print_status(&format!("running examples/{name}"));
+        let run = cmd!(sh, "{binary} dev --port 0 --").args(self.command.split(' '));
+        let output = run.env("CONNECT_PORT", peer::free_port()?.to_string()).quiet().ignore_status().output()?;
+        let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+        ensure!(output.status.success(), "the example {name} failed with {}:\n{stdout}{stderr}", output.status);
+        if let Some(text) = self.expected.iter().find_map(|sequence| first_missing(&stdout, sequence)) {
+            bail!("the example {name} did not print {text:?} in the expected order:\n{stdout}{stderr}");
+        }
+        Ok(())
+    }
+}
+
+/// Returns the first text of `sequence` that does not follow its predecessor in `output`.
+fn first_missing<'a>(mut output: &str, sequence: &[&'a str]) -> Option<&'a str> {
+    for text in sequence {
+        let Some((_, rest)) = output.split_once(text) else { return Some(text) };
+        output = rest;
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn missing_or_reordered_output_is_detected() {
+        assert_eq!(first_missing("created, retried, paid", &["created", "paid"]), None);
+        assert_eq!(first_missing("paid, created", &["created", "paid"]), Some("paid"));
+        assert_eq!(first_missing("paid", &["created", "paid"]), Some("created"));
+    }
+
+    #[test]
+    fn the_readme_gives_the_commands_that_are_checked() {
+        let readme = std::fs::read_to_string(crate::root().join("examples/README.md")).unwrap();
+        for Application { command, .. } in APPLICATIONS {
+            assert!(readme.contains(&format!("kafka-lab dev --port 0 -- {command}\n")), "{command}");
+        }
+    }
+}
