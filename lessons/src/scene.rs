@@ -82,9 +82,22 @@ impl Scene {
                 "key",
                 "consumer",
             ],
-            Self::Pipeline => {
-                &["producer", "topic", "last-stable-offset", "application", "code", "external", "consumer", "key"]
-            }
+            Self::Pipeline => &[
+                "producer",
+                "topic",
+                "last-stable-offset",
+                "application",
+                "code",
+                "external",
+                "consumer",
+                "key",
+                "record",
+                "headers",
+                "store",
+                "table",
+                "queue",
+                "registry",
+            ],
         }
     }
 }
