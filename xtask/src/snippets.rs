@@ -1,4 +1,5 @@
-//! `cargo xtask snippets`: compiles the Java that lessons show against the real Kafka client and Spring Kafka.
+//! `cargo xtask snippets`: compiles the Java that lessons show against the real Kafka client, Kafka Streams and
+//! Spring Kafka.
 //!
 //! The snippets are the entries of `[code]` in each `lesson.toml`, and the `code` of each question that contains Java.
 //! One run of `javac` compiles them all, each in its own file. Without a JDK or Maven, the check is skipped with a
@@ -42,9 +43,13 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.header.*;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.streams.*;
+import org.apache.kafka.streams.kstream.*;
 import org.springframework.kafka.annotation.*;
 import org.springframework.kafka.core.*;
+import org.springframework.kafka.listener.*;
 import org.springframework.kafka.support.*;
+import org.springframework.util.backoff.FixedBackOff;
 ";
 
 /// Java base classes that declare the variables and methods that lesson snippets assume. The `[code]` entries of
@@ -55,6 +60,7 @@ abstract class Step {
     KafkaProducer<String, String> producer;
     KafkaConsumer<String, String> consumer;
     Admin admin;
+    StreamsBuilder builder;
     Duration timeout;
     ProducerRecord<String, String> order, payment;
     TopicPartition partition;
@@ -111,6 +117,7 @@ pub fn compile() -> Result<bool> {
     }
     let artifacts = [
         ["org.apache.kafka", "kafka-clients", peer::VERSION],
+        ["org.apache.kafka", "kafka-streams", peer::VERSION],
         ["org.springframework.kafka", "spring-kafka", SPRING_KAFKA_VERSION],
     ];
     let directory = format!("target/peer/snippets-{}-{SPRING_KAFKA_VERSION}/libs", peer::VERSION);
