@@ -2,6 +2,7 @@
 //! which avoids re-rendering.
 
 mod api;
+pub(crate) mod application;
 pub mod group;
 pub(crate) mod health;
 pub(crate) mod key;
@@ -18,13 +19,13 @@ use lab_core::{
     id::NodeId,
     trace::Names,
     view::{
-        BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline, NodeView, PartitionView, ProcessState,
-        TransactionPhase,
+        ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline,
+        NodeView, PartitionView, ProcessState, TransactionPhase,
     },
 };
 
 pub use self::{
-    api::{Family, api_mark},
+    api::{Family, api_mark, external_end},
     lifecycle::lifecycle,
     pending::{needs_time, summarize},
     record::{Record, RecordId, transaction_description},
@@ -74,15 +75,17 @@ pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
     active.is_some_and(|active| active.brokers.iter().any(|b| b.id == broker && b.fenced))
 }
 
-/// Whether every node is alive and unfenced, and no link is cut or slowed.
+/// Whether every node is alive and unfenced, every system outside Kafka runs, and no link is cut or slowed.
 pub fn is_fault_free(view: &ClusterView) -> bool {
     let runs = |node: &NodeView| node.process == ProcessState::Alive && !fenced(view, node.id);
-    view.nodes.iter().all(runs) && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
+    view.nodes.iter().all(runs)
+        && view.externals.iter().all(|it| it.process == ProcessState::Alive)
+        && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
 }
 
 /// Whether the cluster is quiescent, meaning that no pending work will complete on its own. This requires that no fault
-/// is active, no producer has records waiting, no transaction is open, and every running group consumer has joined a
-/// stable group.
+/// is active, no producer has records waiting, no transaction is open, no application has a record to process or
+/// retry, and every running group consumer has joined a stable group.
 pub fn is_quiescent(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
     // A live producer with an open transaction will still commit or abort it.
@@ -98,7 +101,14 @@ pub fn is_quiescent(view: &ClusterView) -> bool {
     };
     let all_joined =
         view.consumers().filter(|c| c.process == ProcessState::Alive && c.group_id.is_some()).all(is_member);
+    // An application leaves a record in a retry topic unread until it is due.
+    let is_busy = |it: &ApplicationView| {
+        let has_work = it.phase != ApplicationPhase::Polling
+            || it.consumer.positions.iter().any(|p| p.position < p.high_watermark);
+        it.topology.is_some() && it.consumer.process == ProcessState::Alive && has_work
+    };
     is_fault_free(view)
+        && !view.applications().any(is_busy)
         && nobody_waits
         && all_joined
         && replicas.all(|replica| replica.last_stable_offset >= replica.high_watermark)
@@ -168,24 +178,28 @@ fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
     found
 }
 
-/// Returns the consumers without a group, including killed ones but not those that never ran.
+/// Returns the consumers without a group, including killed ones but not those that never ran. An application counts
+/// only if it reads topics.
 pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
-    let ran = |c: &ConsumerView| c.process != ProcessState::Down || !c.positions.is_empty();
+    let is_application = |c: &ConsumerView| view.applications().any(|it| it.consumer.id == c.id);
+    let ran = |c: &ConsumerView| c.process != ProcessState::Down && !is_application(c) || !c.positions.is_empty();
     let alone = |c: &&ConsumerView| c.group_id.is_none() && ran(c);
     view.consumers().filter(alone).cloned().collect()
 }
 
-/// Returns (node id, display name) for each client in the cluster.
+/// Returns (node id, display name) for each client and each system outside Kafka. A name is one word, such as `A` or
+/// `queue-broker`, so that console commands can use it.
 pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
-    view.clients.iter().map(ClientView::who).map(|client| (client.id, client.name.to_owned())).collect()
+    let clients = view.clients.iter().map(ClientView::who).map(|client| (client.id, client.name.to_owned()));
+    clients.chain(view.externals.iter().map(|it| (it.id, it.kind.name().replace(' ', "-")))).collect()
 }
 
 /// Replaces client ids in `text` with their names: `remove-consumer 1102` becomes `remove-consumer B`.
 pub fn with_names(view: &ClusterView, text: &str) -> String {
+    let names = client_names(view);
     let named = |word: &str| {
-        let id = word.parse().ok().map(NodeId);
-        let client = view.clients.iter().map(ClientView::who).find(|client| Some(client.id) == id);
-        client.map_or_else(|| word.to_owned(), |client| client.name.to_owned())
+        let client = names.iter().find(|(id, _)| word.parse() == Ok(id.0));
+        client.map_or(word, |(_, name)| name).to_owned()
     };
     text.split(' ').map(named).collect::<Vec<_>>().join(" ")
 }

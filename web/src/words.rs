@@ -20,16 +20,19 @@ consumer ID seek TOPIC-N OFFSET · consumer ID pause TOPIC-N · consumer ID resu
 produce TOPIC [KEY] VALUE · load TOPIC RECORDS_PER_SECOND · topics create NAME [PARTITIONS] [REPLICATION_FACTOR]
 admin grow TOPIC PARTITIONS · admin config TOPIC KEY VALUE · admin delete-topic TOPIC · admin delete-records TOPIC-N OFFSET
 admin reassign TOPIC-N BROKER,BROKER · admin elect TOPIC-N
+configure ID KEY VALUE: change a client's setting for its next start, as in: configure T1 on-error skip
+produce also takes a table, a queue or an application that serves requests in place of TOPIC
 wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// The command names, for tab completion.
 pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
-                         produce load topics admin play wait until help";
+                         produce configure load topics admin play wait until help";
 
 pub fn help(view: &ClusterView) -> String {
     let clients = model::client_names(view).into_iter().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
+    let kinds = if view.externals.is_empty() { "clients" } else { "clients and other systems" };
     let controllers = ids(model::controllers(view).map(|node| node.id));
-    format!("{HELP}\nBrokers are {}; controllers {controllers}; clients {clients}.", brokers(view))
+    format!("{HELP}\nBrokers are {}; controllers {controllers}; {kinds} {clients}.", brokers(view))
 }
 
 fn brokers(view: &ClusterView) -> String {
@@ -79,13 +82,7 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
         "cut" | "reset" => format!("{verb} needs the ids of two nodes, as in: {verb} 1 2"),
         _ => format!("{verb} needs the id of a node, as in: {verb} 1"),
     };
-    let node = |i: usize| -> Result<NodeId, String> {
-        let word = rest.get(i).ok_or(&*needs)?;
-        // Clients can be referred to by the names shown on the stage.
-        let named = || model::client_names(view).into_iter().find(|(_, name)| name == word).map(|(id, _)| id);
-        let unknown = || format!("{word:?} is not a node id or a client name; brokers are {}", brokers(view));
-        word.parse().ok().map(NodeId).or_else(named).ok_or_else(unknown)
-    };
+    let node = |i: usize| node_named(rest.get(i).ok_or(&*needs)?, view);
     let take = |n: usize, action: Action| match rest.get(n) {
         Some(extra) => Err(format!("{verb} does not take {extra:?}")),
         None => Ok(action),
@@ -118,6 +115,12 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
             [topic, key, value @ ..] if !value.is_empty() => Ok(produce(topic, Some(key), &value.join(" "))),
             _ => Err("produce needs a topic and a value, as in: produce orders alice \"paid 12.40\"".into()),
         },
+        "configure" => match rest {
+            [_, key, value @ ..] if !value.is_empty() && !key.contains('=') => {
+                Ok(Action::Configure { node: node(0)?, key: (*key).into(), value: value.join(" ") })
+            }
+            _ => Err("configure needs a client, a setting and a value, as in: configure T1 on-error skip".into()),
+        },
         "load" => {
             let rate = rest.get(1).and_then(|rate| rate.parse().ok());
             let records_per_second = rate.ok_or("load needs a topic and a rate, as in: load orders 5")?;
@@ -134,6 +137,18 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
         other if VERBS.split_whitespace().any(|known| known == other) => read_action(&words.join(" ")),
         other => Err(format!("there is no command {other:?}; type help to list the commands")),
     }
+}
+
+/// Resolves a node id, or the name of a client or of a system outside Kafka. `registry` is short for `schema-registry`.
+pub(crate) fn node_named(word: &str, view: &ClusterView) -> Result<NodeId, String> {
+    let names = model::client_names(view);
+    let wanted = if word == "registry" { "schema-registry" } else { word };
+    let named = || names.iter().find(|(_, name)| name == wanted).map(|(id, _)| *id);
+    word.parse().ok().map(NodeId).or_else(named).ok_or_else(|| {
+        let names: Vec<&str> = names.iter().map(|(_, name)| name.as_str()).collect();
+        let names = if names.is_empty() { String::new() } else { format!("; names are {}", names.join(", ")) };
+        format!("{word:?} is not a node id or a client name; brokers are {}{names}", brokers(view))
+    })
 }
 
 /// Parses the words after `admin` in a console command, and rejects a reassignment that names an unknown or duplicate
@@ -244,6 +259,22 @@ mod tests {
         assert_eq!(read("kill B"), Ok(Action::Kill { node: NodeId(1001) }));
         let command = AdminCommand::Grow { topic: "orders".into(), partitions: 6 };
         assert_eq!(read("admin grow orders 6"), Ok(Action::Admin { command }));
+    }
+
+    #[test]
+    fn systems_outside_kafka_have_names_and_a_configured_value_may_have_spaces() {
+        let scenario =
+            "topic orders\ntopic out\ntable rows\nqueue jobs\napplication T1 steps=\"encode a:int | to out\"";
+        let view = crate::backend::Sim::after(scenario, &["configure registry compatibility full"]).view();
+        assert_eq!(view.externals[2].compatibility, "full");
+        for (name, id) in [("database", 1301), ("queue-broker", 1302), ("schema-registry", 1303)] {
+            assert_eq!(parse(&format!("kill {name}"), &view), Ok(Action::Kill { node: NodeId(id) }));
+        }
+        for (typed, value) in [("parse | to out", "parse | to out"), ("\"to out\"", "to out"), ("\"\"", "")] {
+            let action = Action::Configure { node: NodeId(1201), key: "steps".into(), value: value.into() };
+            assert_eq!(parse(&format!("configure T1 steps {typed}"), &view), Ok(action));
+        }
+        assert!(parse("configure T1 steps=to out", &view).unwrap_err().contains("as in"));
     }
 
     #[test]

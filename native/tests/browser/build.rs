@@ -114,3 +114,28 @@ async fn a_broken_text_names_line_and_cure() {
     page.screenshot("build-phone-racks").await;
     page.close().await;
 }
+
+#[tokio::test]
+async fn an_application_is_built_with_a_table_and_its_database_is_killed() {
+    let Some(server) = Server::serve() else { return };
+    let page = Page::open(&server.url("/#sandbox"), 1440, 900).await;
+    page.press_button("Build").await;
+    page.press_button("Add application").await;
+    choose(&page, "textbox", "steps of application T1", "insert invoices").await;
+    let why = page.until("a refusal", REFUSED, |why| why != "").await;
+    assert!(why.as_str().is_some_and(|why| why.starts_with("line ") && why.contains("no table")), "{why}");
+    page.press_button("Add table").await;
+    wait_for_scenario_line(&page, "table invoices").await;
+    page.press_button("Start this cluster").await;
+    page.press_button("Kill database 1301").await;
+    let health = "document.querySelector('[aria-label=\"Cluster health\"]')?.innerText ?? ''";
+    page.run_until("the outage", health, |text| {
+        text.as_str().is_some_and(|text| text.contains("the database is down"))
+    })
+    .await;
+    page.act("start database; produce invoices ana 25; wait 1s").await;
+    page.find("button", "Kill database 1301").await;
+    assert_eq!(page.axe_violations().await, Vec::<String>::new());
+    assert_eq!(page.console_errors().await, Vec::<String>::new());
+    page.close().await;
+}

@@ -180,13 +180,13 @@ impl Live {
 
     /// Sends the action. A rejection is reported later by [`Self::take_rejections`].
     pub fn act(&mut self, action: &Action) -> Result<(), String> {
-        self.shared.borrow_mut().send(LiveRequest::Act(action.clone())).map(|_| ())
+        self.shared.borrow_mut().send(request_for(action)?).map(|_| ())
     }
 
     /// Like [`Self::act`], but calls `done` with the result.
     pub fn act_then(&mut self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
         let mut shared = self.shared.borrow_mut();
-        match shared.send(LiveRequest::Act(action.clone())) {
+        match request_for(action).and_then(|request| shared.send(request)) {
             Ok(id) => drop(shared.waiting.insert(id, Box::new(done))),
             Err(error) => done(Err(error)),
         }
@@ -200,6 +200,16 @@ impl Live {
 
     pub fn take_rejections(&mut self) -> Vec<String> {
         std::mem::take(&mut self.shared.borrow_mut().refused)
+    }
+}
+
+/// Returns the request that asks the server to perform `action`. Fails for `configure`, which only a simulation has.
+fn request_for(action: &Action) -> Result<LiveRequest, String> {
+    match action {
+        Action::Configure { .. } => Err("configure works only in the Sandbox, because a real cluster's clients are \
+            separate programs. For a topic or a broker, use kafka-configs"
+            .into()),
+        action => Ok(LiveRequest::Act(action.clone())),
     }
 }
 

@@ -1,7 +1,9 @@
 //! The cluster builder: a form with a field for each scenario key, next to the scenario text. A scenario is validated
 //! with a trial run before it is shown, and gets its own URL.
 
+mod mistake;
 mod part;
+mod processors;
 
 use gloo::timers::callback::Timeout;
 use web_sys::HtmlTextAreaElement;
@@ -20,9 +22,10 @@ use crate::{
 
 /// The sections of the cluster builder's form, as (kinds of scenario line shown, title, kinds that the user can add). A
 /// kind says what a line declares, such as `topic`. The empty kind is the line of cluster-wide settings.
-const SECTIONS: [(&[&str], &str, &[&str]); 7] = [
+const SECTIONS: [(&[&str], &str, &[&str]); 8] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),
+    (&["table", "queue"], "Tables and queues", &["table", "queue"]),
     (&["producer"], "Producers", &["producer"]),
     (&["consumer"], "Consumers", &["consumer"]),
     (&["application"], "Applications", &["application"]),
@@ -39,7 +42,7 @@ pub struct BuilderProps {
 pub fn Builder(props: &BuilderProps) -> Html {
     let lab = use_lab();
     let draft = use_state(|| Draft::new(&opening_text(&lab)));
-    let is_phone = use_is_phone();
+    let (is_phone, textarea) = (use_is_phone(), use_node_ref());
     let (trying, refused) = (use_state_eq(|| false), use_state_eq(|| None::<String>));
     let change = {
         let (lab, draft, refused) = (lab.clone(), draft.clone(), refused.setter());
@@ -86,11 +89,12 @@ pub fn Builder(props: &BuilderProps) -> Html {
             <fieldset class="parts" disabled={draft.is_behind()} aria-label="Components">
                 { for SECTIONS.iter().map(|section| self::section(&draft, section, &change)) }
             </fieldset>
-            <Text text={draft.text().to_owned()} change={change} />
+            <Text text={draft.text().to_owned()} change={change} textarea={textarea.clone()} />
             <div class="foot">
                 if let Some(why) = wrong { <p class="warn" role="alert">{ why }</p> } else {
                     <p class="mid" role="status">{ if *trying { "Checking the cluster …" } else { "Your edits are kept when you close this dialog. Compare replays your actions on the new cluster." } }</p>
                 }
+                { mistake::show_button(&draft, &textarea) }
                 if lab.scenario().is_some() {
                     <button class="btn tall" disabled={draft.wrong().is_some() || *trying} onclick={oncompare}>{ "Compare with current cluster" }</button>
                 }
@@ -142,11 +146,14 @@ fn section(
         html! { <button key={kind} type="button" class="btn low" {onclick}><Icon name="plus" class="s" />{ format!("Add {kind}") }</button> }
     };
     let lines = draft.lines().iter().enumerate().filter(|(_, line)| kinds.contains(&line.kind));
+    let invalid = mistake::component(draft);
+    let error = |line: usize| draft.wrong().filter(|_| invalid == Some(line)).map(str::to_owned);
     html! {
         <section key={*title} aria-label={*title}>
             <h2>{ *title }</h2>
-            { for lines.map(|(i, line)| html! { <Part key={format!("{i} {}", line.kind)} line={line.clone()} put={put(i)} /> }) }
+            { for lines.map(|(i, line)| html! { <Part key={format!("{i} {}", line.kind)} line={line.clone()} put={put(i)} error={error(i)} /> }) }
             { for addable.iter().copied().map(add) }
+            if kinds.contains(&"application") { { processors::help() } }
         </section>
     }
 }
@@ -185,6 +192,7 @@ fn Starts(props: &StartsProps) -> Html {
 struct TextProps {
     text: String,
     change: Change,
+    textarea: NodeRef,
 }
 
 #[component]
@@ -197,7 +205,7 @@ fn Text(props: &TextProps) -> Html {
     html! {
         <label class="text">
             <b>{ "Scenario text" }</b>
-            <textarea class="mono" spellcheck="false" value={props.text.clone()} {oninput} />
+            <textarea ref={props.textarea.clone()} class="mono" spellcheck="false" value={props.text.clone()} {oninput} />
         </label>
     }
 }

@@ -21,17 +21,30 @@ pub enum LineEdit {
 pub struct PartProps {
     pub line: Line,
     pub put: Callback<LineEdit>,
+    /// The scenario's error, if it is in this line.
+    pub error: Option<String>,
 }
 
-/// Whether the form shows a field for `key` even if the scenario does not set it. `kind` is the type of the scenario
-/// line, such as `topic` or `producer`.
-fn is_always_shown(kind: &str, key: &str) -> bool {
-    let keys: &[&str] = match kind {
+/// Whether the form shows a field for `key` even if the scenario's `line` does not set it.
+fn is_always_shown(line: &Line, key: &str) -> bool {
+    let keys: &[&str] = match line.kind {
         "broker" => &["broker.rack"],
         "topic" => &["min.insync.replicas"],
         "producer" => &["acks"],
         "consumer" => &["group.id", "runs"],
-        "application" => &["exactly-once"],
+        "table" => &["unique"],
+        "application" if line.get("steps").is_empty() => &["steps", "source", "exactly-once"],
+        "application" => &[
+            "steps",
+            "source",
+            "exactly-once",
+            "group.id",
+            "on-error",
+            "attempts",
+            "retry-topics",
+            "dead-letter",
+            "changelog",
+        ],
         "traffic" | "load" => &["keys"],
         "accident" => &["at"],
         _ => &[],
@@ -39,13 +52,23 @@ fn is_always_shown(kind: &str, key: &str) -> bool {
     keys.contains(&key)
 }
 
+/// Whether the setting `key` has an effect, given the other settings of an application's `line`.
+fn applies(line: &Line, key: &str) -> bool {
+    match (line.kind, key) {
+        ("application", "into") => line.get("steps").is_empty(),
+        ("application", "subscribe" | "exactly-once") => line.get("source") == "topics",
+        _ => true,
+    }
+}
+
 #[component]
 pub fn Part(props: &PartProps) -> Html {
-    let PartProps { line, put } = props;
+    let PartProps { line, put, error } = props;
     // Keys that were picked from the drop-down list but have no value yet.
     let wanted = use_state(Vec::<&'static str>::new);
-    let is_shown = |c: &&Choice| c.said || is_always_shown(line.kind, c.key) || wanted.contains(&c.key);
-    let (shown, others): (Vec<&Choice>, Vec<&Choice>) = line.choices.iter().partition(is_shown);
+    let is_shown = |c: &&Choice| c.said || is_always_shown(line, c.key) || wanted.contains(&c.key);
+    let (shown, others): (Vec<&Choice>, Vec<&Choice>) =
+        line.choices.iter().filter(|c| applies(line, c.key)).partition(is_shown);
     let whose = if line.kind.is_empty() { "the cluster".into() } else { format!("{} {}", line.kind, line.name) };
     let onmore = {
         let (wanted, keys) = (wanted.clone(), others.iter().map(|choice| choice.key).collect::<Vec<_>>());
@@ -58,42 +81,45 @@ pub fn Part(props: &PartProps) -> Html {
     };
     let onremove = put.reform(|_: MouseEvent| LineEdit::Nothing);
     html! {
-        <div class={classes!("part", line.kind)} role="group" aria-label={whose.clone()}>
+        <div class={classes!("part", line.kind, error.is_some().then_some("invalid"))} role="group" aria-label={whose.clone()}>
             { name_field(line, put) }
             { for shown.into_iter().map(|choice| field(choice, &whose, put)) }
-            <select class="field more" aria-label={format!("Add a setting to {whose}")} onchange={onmore}>
+            <select class="field more" hidden={line.choices.is_empty()} aria-label={format!("Add a setting to {whose}")} onchange={onmore}>
                 <option value="" selected=true>{ "more …" }</option>
                 { for others.iter().map(|choice| html! { <option key={choice.key} value={choice.key} title={choice.words()}>{ choice.key }</option> }) }
             </select>
             if !["", "broker"].contains(&line.kind) {
                 <button type="button" class="btn quiet low icon" aria-label={format!("Remove {whose}")} onclick={onremove}><Icon name="cross" class="s" /></button>
             }
+            if let Some(error) = error { <p class="warn">{ error }</p> }
         </div>
     }
 }
 
-/// Renders the name in a scenario line, such as a topic's name or a producer's ID. For topic, traffic, load and fault
-/// lines the name is an input field, whose edits are sent to the `put` callback. Renders nothing for the cluster-wide
-/// line.
+/// Renders the name in a scenario line, such as a topic's name or a producer's ID. Except for clients and brokers, the
+/// name is an input field, whose edits are sent to the `put` callback. Renders nothing for the cluster-wide line.
 fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
     let label = match line.kind {
         "" => return Html::default(),
         "topic" => "name",
+        "table" | "queue" => line.kind,
         "traffic" | "load" => "to topic",
         "accident" => "fault",
         kind => return html! { <b class="name">{ format!("{kind} {}", line.name) }</b> },
     };
     let onchange = put.reform(|event: Event| LineEdit::Name(event.target_unchecked_into::<HtmlInputElement>().value()));
+    let what = if label == line.kind { "name" } else { label };
     html! {
         <label class="named"><span>{ label }</span>
-            <input class="field" aria-label={format!("{label} of {} {}", line.kind, line.name)} value={line.name.clone()} {onchange} /></label>
+            <input class="field" aria-label={format!("{what} of {} {}", line.kind, line.name)} value={line.name.clone()} {onchange} /></label>
     }
 }
 
 /// The unit of a setting whose name does not include it.
 fn unit(key: &str) -> Option<&'static str> {
     match key {
-        "at" | "every" | "from" | "fsync" | "jitter" | "latency" | "opens" | "processing" | "transaction" => Some("ms"),
+        "at" | "backoff" | "retry-delay" | "every" | "from" | "fsync" | "jitter" | "latency" | "opens"
+        | "processing" | "transaction" => Some("ms"),
         "size" | "batch.size" => Some("bytes"),
         "rate" => Some("records/s"),
         _ => None,
@@ -127,5 +153,5 @@ fn field(choice: &Choice, whose: &str, put: &Callback<LineEdit>) -> Html {
         let option = |value: &str| html! { <option value={value.to_owned()} selected={choice.value == value}>{ value }</option> };
         html! { <select class="field" aria-label={name} ~value={choice.value.clone()} {onchange}>{ for other.into_iter().chain(values.iter().copied()).map(option) }</select> }
     };
-    html! { <label key={key} data-tells={format!("{label}\n{}{by_default}", choice.words())}><span>{ label }{ unit(key).map(|unit| format!(" ({unit})")) }</span>{ input }</label> }
+    html! { <label key={key} class={(key == "steps").then_some("steps-field")} data-tells={format!("{label}\n{}{by_default}", choice.words())}><span>{ label }{ unit(key).map(|unit| format!(" ({unit})")) }</span>{ input }</label> }
 }

@@ -5,7 +5,7 @@ use std::{cell::RefCell, rc::Rc};
 use lab_core::{
     command::AdminCommand,
     tool::{END_OF_INPUT, INTERRUPT, is_tool},
-    view::{Action, TerminalCommand},
+    view::{Action, ClientView, TerminalCommand},
 };
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
@@ -54,6 +54,11 @@ fn execute(lab: &Lab, command: &str) -> Line {
 /// Returns the text that the console prints after it accepts `action`. If the action sends a request, the text says
 /// "Requested" instead of "done", because the cluster may still reject it.
 fn confirmation(lab: &Lab, action: &Action) -> String {
+    if let Action::Configure { node, key, value } = action
+        && let Some(client) = lab.view().clients.iter().map(ClientView::who).find(|client| client.id == *node)
+    {
+        return format!("Set {key}={value}. It applies from the next start of {}.", client.name);
+    }
     let Some(request) = model::needs_time(action) else { return "done".into() };
     let when = if lab.is_live() { "" } else { " It is sent when the simulation runs." };
     match action {

@@ -1,6 +1,11 @@
 //! The abbreviation and shape of each API on a message chip.
 
-use lab_core::wire::api::ApiKey;
+use lab_core::{trace::FrameFacts, view::ExternalKind, wire::api::ApiKey};
+
+/// Returns the system outside Kafka that sent or receives a message, or `None` for a message of Kafka's protocol.
+pub fn external_end(facts: &FrameFacts) -> Option<ExternalKind> {
+    ExternalKind::ALL.into_iter().find(|kind| facts.api_key < 0 && [facts.from, facts.to].contains(&kind.id()))
+}
 
 /// Returns the two-character abbreviation and the family of the API with key `api_key`. The diagrams draw a message as
 /// a marker with that abbreviation, in a shape that depends on the family. An unknown API is abbreviated as `··`.

@@ -6,7 +6,7 @@ use lab_core::{
     view::{ClusterView, GroupState, GroupView, NodeView, PartitionView, ProcessState},
 };
 
-use super::{brokers, controllers, headlines, is_internal};
+use super::{application, brokers, controllers, headlines, is_internal};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Level {
@@ -51,10 +51,12 @@ impl Health {
             Cluster::waiting_for_follower,
             Cluster::no_active_controller,
             Cluster::stalled_group,
+            Cluster::application_outage,
             Cluster::network_fault,
             Cluster::under_replicated,
             Cluster::reassignment,
             Cluster::node_down,
+            Cluster::application_problem,
         ];
         // An outage of the partition on screen comes before a worse one elsewhere.
         let is_of_focus = |health: &Self| health.level == Level::Outage && health.partition.as_ref() == focus;
@@ -65,7 +67,7 @@ impl Health {
         })
     }
 
-    fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
+    pub(super) fn new(level: Level, symptom: impl Into<String>, cause: impl Into<String>) -> Self {
         Self { level, symptom: symptom.into(), cause: cause.into(), countdown: None, partition: None }
     }
 
@@ -236,6 +238,16 @@ impl Cluster<'_> {
             _ => return None,
         };
         Some(Health::new(Level::Outage, format!("Group {} is rebalancing", group.id), cause))
+    }
+
+    fn application_outage(&self) -> Option<Health> {
+        self.application_problem().filter(|health| health.level == Level::Outage)
+    }
+
+    fn application_problem(&self) -> Option<Health> {
+        // The home page has no applications, and does not load their code.
+        let has_any = self.view.applications().next().is_some() || !self.view.externals.is_empty();
+        has_any.then(|| application::problem(self.view)).flatten()
     }
 
     fn network_fault(&self) -> Option<Health> {

@@ -20,7 +20,8 @@ use crate::{
     model,
     shell::TopBar,
     stage::{
-        Caption, Editing, Legend, Mirror, ProcessButtons, ProduceForm, StatusRow, Symbols,
+        Caption, Editing, Legend, Mirror, ProcessButtons, ProduceForm, StatusRow, Symbols, application_cards,
+        external_cards,
         groups::{GroupCard, use_groups},
         links, slow_button,
     },
@@ -41,7 +42,7 @@ pub struct PhoneProps {
 pub fn Phone(props: &PhoneProps) -> Html {
     let (snapshot, ui) = (&props.snapshot, &props.ui);
     let view = &snapshot.view;
-    let groups = use_groups(snapshot);
+    let (groups, lab) = (use_groups(snapshot), use_lab());
     // Internal topics come after the groups.
     let partitions = |internal: bool| {
         let headlines =
@@ -64,6 +65,7 @@ pub fn Phone(props: &PhoneProps) -> Html {
                     <Nodes view={view.clone()} />
                     { links(view) }
                     if let Some(trouble) = trouble { <p style="padding:12px 14px" role="status">{ trouble }</p> }
+                    <div class="sb-processes">{ application_cards(view, &lab) }{ external_cards(view) }</div>
                     { for partitions(false) }
                     { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row=true /> }) }
                     { for partitions(true) }
@@ -84,7 +86,8 @@ pub fn Phone(props: &PhoneProps) -> Html {
 
 /// Renders the phone layout's client list: a row for each producer, and for each consumer without a group.
 fn clients(view: &ClusterView) -> Html {
-    let producers = view.writers().map(|p| {
+    let has_card = |p: &ProducerView| model::application::topologies(view).any(|(it, _)| it.producer.id == p.id);
+    let producers = view.writers().filter(|p| !has_card(p)).map(|p| {
         let kind = if view.producers().any(|it| it.id == p.id) { "producer" } else { "application" };
         html! {
             <p key={p.id.0} class="small mid sb-client" role="group" aria-label={format!("Producer {}", p.name)}>

@@ -3,10 +3,10 @@
 
 use lab_core::{
     id::NodeId,
-    view::{ClusterView, ProcessState},
+    view::{ApplicationView, ClusterView, ProcessState},
 };
 
-use super::{applications, groups, producers};
+use super::{applications, groups, pipelines, producers};
 use crate::model::{self, group::Group};
 
 const CARD_WIDTH: f64 = 220.0;
@@ -45,6 +45,11 @@ impl Rect {
     pub(super) fn style_within(&self, parent: &Self) -> String {
         Self { left: self.left - parent.left, top: self.top - parent.top, ..*self }.style()
     }
+}
+
+/// Returns the height in pixels of the producers' card.
+pub(super) fn producers_height(view: &ClusterView) -> f64 {
+    CLIENTS_HEIGHT + producers::more_height(view)
 }
 
 /// Returns the card width and the gap between cards with which `count` brokers best fit into `width`.
@@ -132,11 +137,15 @@ impl Geometry {
         let (card_width, card_gap) = card_spacing(count, room.0 - margins - MIN_CARD_GAP);
         let width = count * card_width + (count - 1.0) * card_gap + margins;
         let alone = if model::without_group(view).is_empty() { 0.0 } else { CLIENTS_HEIGHT };
+        let card = |it: &ApplicationView| {
+            if it.topology.is_some() { pipelines::APPLICATION_HEIGHT } else { applications::HEIGHT }
+        };
+        let applications: f64 = view.applications().map(card).sum();
+        let left_column = producers_height(view) + pipelines::externals_height(view);
         let height = |density: &Density| {
             let card = |group| groups::height(group, density.rows, width - CONSUMERS_LEFT) + groups::GAP;
-            let applications = view.applications().count() as f64 * applications::HEIGHT;
             let readers = groups.iter().map(card).sum::<f64>() + applications + alone;
-            density.clients_top() + rack_header + readers.max(CLIENTS_HEIGHT + producers::more_height(view)) + 6.0
+            density.clients_top() + rack_header + readers.max(left_column) + 6.0
         };
         let densities = densities(wanted);
         let fits = densities.into_iter().find(|density| height(density) <= room.1);

@@ -49,7 +49,7 @@ pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
         }
         pairs.extend(view.producers().filter(|c| c.leaders.is_empty()).map(|c| (c.id, leader)));
         let reads = |c: &&ConsumerView| {
-            let none = c.group_id.is_none();
+            let none = c.group_id.is_none() && view.applications().all(|it| it.consumer.id != c.id);
             c.process != ProcessState::Down && (none || c.positions.iter().any(|q| q.name == p.name))
         };
         pairs.extend(view.consumers().filter(|c| c.leaders.is_empty()).filter(reads).map(|c| (c.id, leader)));

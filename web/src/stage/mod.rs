@@ -21,6 +21,7 @@ mod member;
 mod metadata;
 mod mirror;
 mod partitions;
+mod pipelines;
 mod process_buttons;
 mod producers;
 mod rack;
@@ -44,6 +45,7 @@ pub(crate) use edit::{AddBroker, Editing, MAX_BROKER_CARDS, ProcessingForm, slow
 pub(crate) use legend::{Legend, Symbols};
 pub use links::links;
 pub use mirror::{Mirror, WholeMirror};
+pub(crate) use pipelines::{application_cards, external_cards};
 pub use process_buttons::ProcessButtons;
 pub use producers::ProduceForm;
 pub(crate) use rack::RackGroup;
@@ -67,7 +69,7 @@ use crowns::Crowns;
 use drag::ReplicaDrag;
 use fleet::Fleet;
 use flights::Flights;
-use geometry::{CONSUMERS_LEFT, Geometry};
+use geometry::{CONSUMERS_LEFT, Geometry, PRODUCERS_WIDTH};
 use groups::{GroupCard, use_groups};
 use lanes::{Delays, Lanes, LanesProps};
 use partitions::Partitions;
@@ -175,9 +177,11 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
             <Controllers view={view.clone()} selection={ui.selection.clone()} width={geometry.width} />
             { broker_cards(view, &headlines, &geometry, ui, &feet) }
             <Producers {top} producers={view.producers().cloned().collect::<Vec<_>>()} topic={ui.partition.topic.clone()} live={snapshot.live.is_some()} />
+            <div class="sb-externals" style={format!("top:{}px;width:{PRODUCERS_WIDTH}px", top + geometry::producers_height(view))}>{ external_cards(view) }</div>
             <div class="readers" style={format!("left:{CONSUMERS_LEFT}px;top:{top}px;width:{width}px")}>
                 { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row={geometry.density.rows} /> }) }
-                { for view.applications().map(|application| html! { <ApplicationCard key={application.consumer.id.0} application={application.clone()} /> }) }
+                { for view.applications().filter(|it| it.topology.is_none()).map(|application| html! { <ApplicationCard key={application.consumer.id.0} application={application.clone()} /> }) }
+                { application_cards(view, &lab) }
                 if groups.is_empty() || !alone.is_empty() {
                     <Consumers consumers={alone} bootstrap={snapshot.live.as_ref().map(|live| live.bootstrap.clone())} {width} />
                 }

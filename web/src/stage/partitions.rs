@@ -24,7 +24,7 @@ use super::{
     strip::LogStrip,
 };
 use crate::{
-    context::use_choose,
+    context::{use_choose, use_lab},
     icon::{Crown, Icon},
     lab::Snapshot,
     model::{self, Role, Strip, rack::Rack},
@@ -357,10 +357,11 @@ pub struct ClientsProps {
 #[component]
 pub fn Clients(props: &ClientsProps) -> Html {
     let view = &props.snapshot.view;
-    let groups = use_groups(&props.snapshot);
+    let (groups, lab) = (use_groups(&props.snapshot), use_lab());
     html! {
         <>
         { for groups.iter().enumerate().map(|(i, group)| html! { <GroupCard key={group.id.clone()} group={group.clone()} first={i == 0} row=true /> }) }
+        <div class="sb-processes">{ super::application_cards(view, &lab) }{ super::external_cards(view) }</div>
         <section class="card row sb-clients" role="group" aria-label="Clients">
             { for view.producers().map(|p| html! {
                 <span key={p.id.0} class="small" style="display:flex;gap:5px;align-items:center"><Icon name="producer" /><b>{ &p.name }</b>{ format!("{} acked,", p.acked) }

@@ -60,6 +60,10 @@ pub fn ProcessButtons(props: &ProcessButtonsProps) -> Html {
         let word = (verb == "Kill" && has_room).then_some("Kill");
         html! { <button key={label.clone()} class={classes!("act", class, word.map(|_| "worded"))} aria-label={label} {title} {onclick}><Icon name={icon} class="s" />{ word }</button> }
     };
+    let stop_title = match props.kind {
+        "broker" | "controller" => "Shut down cleanly: it hands over leadership first (SIGTERM)",
+        _ => "Shut down cleanly (SIGTERM)",
+    };
     let buttons = match props.process {
         ProcessState::Down => button("Start", "play", "", "Restart it with its data", Action::Start { node }),
         process => html! {
@@ -70,7 +74,7 @@ pub fn ProcessButtons(props: &ProcessButtonsProps) -> Html {
                     { button("Pause", "pause", "", "Pause the process without warning (SIGSTOP)", Action::Pause { node }) }
                 }
                 if process != ProcessState::Stopping {
-                    { button("Stop", "power", "", "Shut down cleanly: it hands over leadership first (SIGTERM)", Action::Stop { node }) }
+                    { button("Stop", "power", "", stop_title, Action::Stop { node }) }
                 }
                 { button("Kill", "bolt", "fault", "Kill it: no handover (SIGKILL)", Action::Kill { node }) }
             </>

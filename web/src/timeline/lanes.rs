@@ -5,7 +5,7 @@ use std::rc::Rc;
 use lab_core::{
     id::{NodeId, TopicPartition},
     seam::Time,
-    trace::{Event, EventKind, leaders},
+    trace::{Event, EventKind, PipelineEvent, leaders},
     view::PartitionView,
 };
 use yew::prelude::*;
@@ -128,14 +128,14 @@ impl ActionMark {
     /// Whether this user action is a recovery (such as a restart) or a console or admin command, as opposed to an
     /// injected fault.
     fn is_benign(&self) -> bool {
-        ["started", "resumed", "healed", "disk free", ""].contains(&self.verb)
+        ["started", "resumed", "healed", "disk free", "configured", ""].contains(&self.verb)
     }
 }
 
 fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMark> {
     let mut acts: Vec<ActionMark> = Vec::new();
     // Nodes that start at time zero were not started by the user.
-    let is_done = |e: &&Event| e.kind.is_action() && (e.at > Time::ZERO || !matches!(e.kind, EventKind::Started));
+    let is_done = |e: &&Event| e.at > Time::ZERO || !matches!(e.kind, EventKind::Started);
     for event in events.iter().filter(is_done) {
         let named = |node: NodeId| {
             let client = clients.iter().find(|(id, _)| *id == node);
@@ -158,6 +158,7 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
                 let words: Vec<&str> = line.split(' ').collect();
                 ("", if words[0] == "config" { words[2] } else { words[0] }.to_owned())
             }
+            EventKind::Pipeline(PipelineEvent::Configured { .. }) => ("configured", node()),
             EventKind::LinkReset { a, b } => ("reset", format!("{}–{}", named(*a), named(*b))),
             EventKind::DiskFull { full: true } => ("disk full", node()),
             EventKind::DiskFull { full: false } => ("disk free", node()),
@@ -391,7 +392,7 @@ fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
 }
 
 /// Renders the timeline row of client activity at height `y`: a green tick for an acknowledged batch, and a broken
-/// orange tick for a retry, a failed batch or a refused connection.
+/// orange tick for a retry, a failed batch, a refused connection or a processor's exception.
 fn clients(events: &[Event], scale: &Scale, y: f64) -> Html {
     let (mut good, mut bad) = (String::new(), String::new());
     let (mut last_good, mut last_bad) = (-9.0, -9.0);
@@ -402,7 +403,10 @@ fn clients(events: &[Event], scale: &Scale, y: f64) -> Html {
                 good.push_str(&format!("M{x:.1} {y}v8"));
                 last_good = x;
             }
-            EventKind::BatchRetried { .. } | EventKind::BatchFailed { .. } | EventKind::ConnectRefused { .. }
+            EventKind::BatchRetried { .. }
+            | EventKind::BatchFailed { .. }
+            | EventKind::ConnectRefused { .. }
+            | EventKind::Pipeline(PipelineEvent::Failed { .. })
                 if x - last_bad >= 4.0 =>
             {
                 bad.push_str(&format!("M{x:.1} {y}v5m0 2.2v1"));

@@ -38,6 +38,7 @@ const DEFERRED: &[Paths] = &[
     ("lab_lessons", "answers cause exercise handbook interview model output quiz raw"),
     ("lab_web", "app::Desk build charts console frame inspector lesson phone quiz stage timeline words"),
     ("lab_web", "backend::bench backend::live memory::file memory::recall model::lifecycle model::strip"),
+    ("lab_web::model", "application"),
     ("lab_web::lab", "interview question replay"),
     ("lab_web::scene", "flow group log pipeline quorum replication::draw"),
     ("lab_web::shell", "progress reset topbar"),

@@ -22,6 +22,7 @@ use crate::{
     context::{use_choose, use_click, use_lab},
     icon::{Hotkey, Icon},
     lab::{Lab, Snapshot},
+    model::external_end,
     pace,
     stage::chip::Chip,
     ui::UiAction,
@@ -60,7 +61,7 @@ pub fn Wire(props: &WireProps) -> Html {
                     <div style="display:flex;gap:10px;align-items:center">
                         <svg width="40" height="18" aria-hidden="true"><Chip api_key={facts.api_key} response={facts.response} records={facts.records} hot=true x=18.0 y=9.0 /></svg>
                         <h3 style="margin:0">{ title(&facts) }</h3>
-                        <span class="badge push">{ format!("correlation {}", facts.correlation_id) }</span>
+                        { badge(&facts) }
                     </div>
                     <p class="small mid" style="margin-top:4px">{ format!("{} to {}, sent {}, {} bytes. {}", props.snapshot.view.name(facts.from), props.snapshot.view.name(facts.to), pace::seconds(at), facts.bytes, facts.label) }</p>
                     <div class="strip-row" style="padding:0;margin-top:6px">
@@ -68,7 +69,7 @@ pub fn Wire(props: &WireProps) -> Html {
                         <button class="btn low wide-only" onclick={widen} title="Request and response, side by side (X)"><Icon name="widen" class="s" />{ "Side by side" } <Hotkey name="X" /></button>
                     </div>
                 </section>
-                { match lab.frame(chosen) {
+                { match bytes_of(&lab, chosen, &facts) {
                     Ok(bytes) => html! { <BytesOf key={chosen.0} {bytes} {facts} row={ROW} /> },
                     Err(why) => html! { <p class="block mid">{ why }</p> },
                 } }
@@ -85,7 +86,27 @@ pub fn Wire(props: &WireProps) -> Html {
     }
 }
 
+/// Renders a message's correlation id. A message of a system outside Kafka has none, and is marked as a model instead.
+fn badge(facts: &FrameFacts) -> Html {
+    let text = external_end(facts).map_or_else(|| format!("correlation {}", facts.correlation_id), |_| "model".into());
+    html! { <span class="badge push">{ text }</span> }
+}
+
+/// Returns the bytes of the message whose `Sent` event has this `id`, or the reason why they cannot be shown.
+fn bytes_of(lab: &Lab, id: EventId, facts: &FrameFacts) -> Result<::bytes::Bytes, String> {
+    match external_end(facts) {
+        Some(kind) => Err(format!(
+            "The {} is a model that does not use Kafka's protocol, so there are no bytes to decode.",
+            kind.name()
+        )),
+        None => lab.frame(id),
+    }
+}
+
 pub fn title(facts: &FrameFacts) -> String {
+    if let Some(kind) = external_end(facts) {
+        return format!("Message {} the {}", if facts.response { "from" } else { "to" }, kind.name());
+    }
     let name =
         ApiKey::from_code(facts.api_key).map_or_else(|| format!("API {}", facts.api_key), |key| format!("{key:?}"));
     format!("{name} {} v{}", if facts.response { "response" } else { "request" }, facts.api_version)
@@ -130,6 +151,7 @@ fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFact
     let other = if facts.response { pair.question } else { pair.answer };
     match other {
         Some(half) => html! { <Other id={half.id} response={facts.response} /> },
+        None if external_end(facts).is_some() => Html::default(),
         None if facts.response => {
             html! { <p class="small dim">{ "Its request was background traffic: press B to show it." }</p> }
         }

@@ -6,7 +6,10 @@ use lab_core::{
     trace::{EventKind, FrameFacts},
 };
 
-use crate::lab::{Lab, Snapshot};
+use crate::{
+    lab::{Lab, Snapshot},
+    model::external_end,
+};
 
 /// A request or a response, as one half of a `Pair`.
 #[derive(Clone, Debug, PartialEq)]
@@ -29,7 +32,9 @@ pub struct Pair {
 /// and correlation id.
 pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Pair {
     let fits = |other: &FrameFacts| {
-        other.correlation_id == facts.correlation_id
+        // A message of a system outside Kafka has no correlation id.
+        external_end(facts).is_none()
+            && other.correlation_id == facts.correlation_id
             && other.response != facts.response
             && other.api_key == facts.api_key
             && (other.from, other.to) == (facts.to, facts.from)

@@ -3,12 +3,16 @@
 
 use std::rc::Rc;
 
-use lab_core::trace::{EventKind, Names};
+use lab_core::{
+    id::EventId,
+    trace::{EventKind, FrameFacts, Names},
+};
 use yew::prelude::*;
 
 use super::{
+    badge,
     bytes::BytesOf,
-    listed,
+    bytes_of, listed,
     pair::{self, Half},
     sequence::Sequence,
     title,
@@ -18,6 +22,7 @@ use crate::{
     icon::{Hotkey, Icon},
     inspector::Tabs,
     lab::{Lab, Snapshot},
+    model::external_end,
     stage::chip::Chip,
     ui::{Ui, UiAction},
 };
@@ -38,7 +43,8 @@ pub fn Room(props: &RoomProps) -> Html {
     let snapshot = &props.snapshot;
     let frames = listed(&lab, snapshot);
     // Default to the newest complete pair.
-    let newest = frames.iter().rev().find(|(_, facts)| facts.response).or(frames.last());
+    let newest =
+        frames.iter().rev().find(|(_, facts)| facts.response && external_end(facts).is_none()).or(frames.last());
     let chosen = props.ui.frame.or(newest.map(|(id, _)| *id));
     let found = chosen.and_then(|id| {
         lab.event(id).and_then(|event| match event.kind {
@@ -70,23 +76,29 @@ pub fn Room(props: &RoomProps) -> Html {
             </header>
             <div class="room" role="tabpanel" id="inspected">
                 if let Some((id, facts)) = found {
-                    { {
-                        let pair = pair::of(&lab, snapshot, id, &facts);
-                        html! {
-                            <>
-                                <div class="way"><Sequence pair={pair.clone()} view={snapshot.view.clone()} now={snapshot.now} /></div>
-                                <div class="halves">
-                                    { half(&lab, pair.question.as_ref(), "The request was background traffic: press B to show it.") }
-                                    { half(&lab, pair.answer.as_ref(), "There is no response yet. Press → until it is sent.") }
-                                </div>
-                            </>
-                        }
-                    } }
+                    { exchange(&lab, snapshot, id, &facts) }
                 } else {
                     <p class="mid" style="padding:16px 20px">{ "No message has been sent here yet. Press Play, or step to the next event." }</p>
                 }
             </div>
         </aside>
+    }
+}
+
+/// Renders the message whose `Sent` event has this `id`, together with its request or response.
+fn exchange(lab: &Lab, snapshot: &Snapshot, id: EventId, facts: &FrameFacts) -> Html {
+    let pair = pair::of(lab, snapshot, id, facts);
+    if external_end(facts).is_some() {
+        return half(lab, pair.question.or(pair.answer).as_ref(), "");
+    }
+    html! {
+        <>
+            <div class="way"><Sequence pair={pair.clone()} view={snapshot.view.clone()} now={snapshot.now} /></div>
+            <div class="halves">
+                { half(lab, pair.question.as_ref(), "The request was background traffic: press B to show it.") }
+                { half(lab, pair.answer.as_ref(), "There is no response yet. Press → until it is sent.") }
+            </div>
+        </>
     }
 }
 
@@ -99,9 +111,9 @@ fn half(lab: &Lab, half: Option<&Half>, none: &str) -> Html {
             <header>
                 <svg width="36" height="18" aria-hidden="true"><Chip api_key={half.facts.api_key} response={half.facts.response} records={half.facts.records} hot={half.facts.response} x=17.0 y=9.0 /></svg>
                 <h3>{ title(&half.facts) }</h3><span class="dim">{ format!("{} bytes", half.facts.bytes) }</span>
-                <span class="badge push">{ format!("correlation {}", half.facts.correlation_id) }</span>
+                { badge(&half.facts) }
             </header>
-            { match lab.frame(half.id) {
+            { match bytes_of(lab, half.id, &half.facts) {
                 Ok(bytes) => html! { <BytesOf {bytes} facts={half.facts.clone()} row={ROW} roomy=true /> },
                 Err(why) => html! { <p class="mid" style="padding:4px 20px">{ why }</p> },
             } }

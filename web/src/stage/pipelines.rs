@@ -1,0 +1,96 @@
+//! Cards for applications that are built from processors, and for the systems outside Kafka that they use.
+
+use lab_core::{
+    id::NodeId,
+    trace::{EventKind, PipelineEvent},
+    view::{ClusterView, ExternalView, ProcessState},
+};
+use yew::prelude::*;
+
+use super::ProcessButtons;
+use crate::{
+    lab::Lab,
+    model::application::{self, contents, topologies},
+};
+
+/// The height in pixels of a card without its lines of text, including the gap to the next card.
+const FRAME_HEIGHT: f64 = 52.0;
+const LINE_HEIGHT: f64 = 20.0;
+/// The height in pixels of an application's card, which has three lines of text.
+pub(super) const APPLICATION_HEIGHT: f64 = FRAME_HEIGHT + 3.0 * LINE_HEIGHT;
+
+/// Returns the total height in pixels of the cards that [`external_cards`] renders.
+pub(super) fn externals_height(view: &ClusterView) -> f64 {
+    view.externals.iter().map(|external| FRAME_HEIGHT + contents(external).len() as f64 * LINE_HEIGHT).sum()
+}
+
+/// Renders a card for each application that is built from processors.
+pub(crate) fn application_cards(view: &ClusterView, lab: &Lab) -> Html {
+    let cards = topologies(view).map(|(it, topology)| {
+        let consumer = &it.consumer;
+        let has_failed = application::failed_attempts(topology) > 0;
+        let exception = has_failed.then(|| last_exception(lab, view, consumer.id)).flatten();
+        let error = match consumer.last_error.as_ref().or(exception.as_ref()) {
+            Some(error) => format!("Last error: {error}"),
+            None if has_failed => "Its last error is no longer in the event history".into(),
+            None => "No errors since its start".into(),
+        };
+        html! {
+            <Card key={consumer.id.0} node={consumer.id} kind="application" process={consumer.process} state={application::state(it)}
+                title={format!("Application {}", consumer.name)} tag={it.exactly_once.then_some("transactional")}
+                lines={vec![application::flow(topology), application::counters(topology), error]} />
+        }
+    });
+    cards.collect()
+}
+
+/// Returns the exception of the application's latest failed attempt, up to the time of `view`.
+fn last_exception(lab: &Lab, view: &ClusterView, node: NodeId) -> Option<String> {
+    lab.story(|story| {
+        story.until(view.at).iter().rev().filter(|event| event.node == node).find_map(|event| match &event.kind {
+            EventKind::Pipeline(PipelineEvent::Failed { exception, .. }) => Some(exception.clone()),
+            _ => None,
+        })
+    })
+}
+
+/// Renders a card for each of the database, the queue broker and the schema registry that the scenario uses.
+pub(crate) fn external_cards(view: &ClusterView) -> Html {
+    let card = |external: &ExternalView| {
+        let (kind, process) = (external.kind.name(), external.process);
+        let title = kind[..1].to_uppercase() + &kind[1..];
+        html! { <Card key={kind} node={external.id} {kind} {process} state={application::process_state(process)} {title} lines={contents(external)} /> }
+    };
+    view.externals.iter().map(card).collect()
+}
+
+#[derive(Properties, PartialEq)]
+struct CardProps {
+    node: NodeId,
+    /// The noun used in the labels of the card's buttons, such as `database`.
+    kind: &'static str,
+    process: ProcessState,
+    /// The state as a word, and whether it is a fault.
+    state: (&'static str, bool),
+    title: String,
+    /// A short remark after the state.
+    #[prop_or_default]
+    tag: Option<&'static str>,
+    lines: Vec<String>,
+}
+
+#[component]
+fn Card(props: &CardProps) -> Html {
+    let (state, is_fault) = props.state;
+    html! {
+        <section class="card sb-process" role="group" aria-label={props.title.clone()} data-node={props.node.to_string()} data-state={state}>
+            <header>
+                <h2>{ &props.title }</h2>
+                <span class={classes!("badge", is_fault.then_some("fault"))}>{ state }</span>
+                if let Some(tag) = props.tag { <span class="badge line">{ tag }</span> }
+                <ProcessButtons node={props.node} kind={props.kind} process={props.process} narrow=true />
+            </header>
+            { for props.lines.iter().map(|line| html! { <p title={line.clone()}>{ line }</p> }) }
+        </section>
+    }
+}
