@@ -52,7 +52,7 @@ pub struct Comparison {
 /// Converts a course module's name to the form used in URLs and file names, such as `consumer-groups` for "Consumer
 /// groups".
 pub fn slug(module: &str) -> String {
-    module.to_lowercase().replace(' ', "-")
+    module.to_lowercase().replace(',', "").replace(' ', "-")
 }
 
 /// Parses the handbook page of every course module. `files` maps each file name in the `handbook` directory to its
