@@ -6,6 +6,8 @@
   <version>1</version>
 
   <properties>
+    <!-- The class to run. -Dexample=LateClicks selects the other one. -->
+    <example>WordCount</example>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
@@ -45,7 +47,7 @@
             <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=error</argument>
             <argument>-classpath</argument>
             <classpath/>
-            <argument>example.WordCount</argument>
+            <argument>example.${example}</argument>
           </arguments>
         </configuration>
       </plugin>
