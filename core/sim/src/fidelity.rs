@@ -190,6 +190,14 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Clients,
+        "Applications with processors are models of Spring Kafka, Kafka Streams and Kafka Connect that run on the lab's own producer and consumer. Each has one thread, one state store and no record cache. A failed source task moves after the session timeout, whereas Connect also waits for scheduled.rebalance.max.delay.ms. The real frameworks run unmodified on a native cluster.",
+    ),
+    of(
+        Area::Clients,
+        "The simulated database, queue broker and schema registry are small models with a protocol of their own. The registry supports flat Avro records, and does not store its schemas in a topic.",
+    ),
+    of(
+        Area::Clients,
         "Sixteen of Kafka's command-line tools are implemented. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
     ),
     of(

@@ -48,7 +48,8 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
     if !IS_ENABLED {
         return Err(Failure::usage("this build cannot switch mutations on").next(HOW_TO_BUILD));
     }
-    for scenario in SCENARIOS {
+    let is_in_application = BUGS.iter().any(|&(bug, of, _)| of == "applications" && lab_core::zoo::has(bug));
+    for &scenario in if is_in_application { &[fuzz::PIPELINES][..] } else { &SCENARIOS } {
         for seed in args.start..args.start.saturating_add(seeds) {
             if let Some(wrong) = first_violation(seed, scenario) {
                 println!("{seed}\t{scenario}\t{wrong}");

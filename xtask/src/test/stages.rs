@@ -38,9 +38,9 @@ pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
     let binary = Build::Checked.binary();
     let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
-    for (scenario, start, seeds) in [("all", "0", 100_u32), ("any", "0", 400), ("built", "0", 1000), ("pipelines", "0", 40)] {
+    for (scenario, seeds) in [("all", 100_u32), ("any", 400), ("built", 1000), ("pipelines,T3.aborts=25", 40)] {
         let seeds = seeds.div_ceil(divisor).to_string();
-        cmd!(sh, "{binary} fuzz --scenario {scenario} --start {start} --seeds {seeds}").run()?;
+        cmd!(sh, "{binary} fuzz --scenario {scenario} --seeds {seeds}").run()?;
     }
     Ok(Vec::new())
 }

@@ -148,6 +148,7 @@ fn broker_summary(broker: &BrokerView) -> BrokerView {
         controller: broker.controller,
         storage_error: broker.storage_error.clone(),
         groups: broker.groups.clone(),
+        transactions: broker.transactions.clone(),
         parked: broker.parked.clone(),
         ..BrokerView::default()
     }

@@ -2,7 +2,7 @@
 
 use lab_common::id::TopicPartition;
 
-use crate::trace::EventKind;
+use crate::trace::{EventKind, PipelineEvent};
 
 impl EventKind {
     /// Whether the event records something that a user did, such as killing a node, cutting a link or running a CLI
@@ -23,6 +23,7 @@ impl EventKind {
                 | Self::DiskFull { .. }
                 | Self::Typed { .. }
                 | Self::AdminAsked { .. }
+                | Self::Pipeline(PipelineEvent::Configured { .. })
         )
     }
 

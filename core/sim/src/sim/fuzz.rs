@@ -82,6 +82,10 @@ pub const BUILT: &str = "built";
 /// and one of the consumer group scenarios in [`GROUPS`].
 pub const ALL: &str = "all";
 
+/// The scenario that fuzzes applications with retry topics, a database and state stores. One instance also aborts some
+/// transactions, because faults alone rarely do.
+pub const PIPELINES: &str = "pipelines,T3.aborts=25";
+
 /// Consumer group scenarios, modelled on Kafka's console consumer and on typical applications.
 pub const GROUPS: [&str; 5] = [
     "groups",

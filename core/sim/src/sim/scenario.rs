@@ -191,6 +191,12 @@ impl Scenario {
             excess = scenario.check_totals().err().map(|why| ScenarioError { line, why });
         }
         excess.map_or(Ok(()), Err)?;
+        // A table, queue or application may be declared after the traffic that it receives.
+        for i in 0..scenario.traffic.len() {
+            if scenario.direct_receiver(&scenario.traffic[i].topic).is_some() {
+                scenario.traffic[i].producers.clear();
+            }
+        }
         scenario.check_topologies().map_err(|(name, why)| {
             let (declaration, setting) = (["application", &name], format!("{name}."));
             let is_about =

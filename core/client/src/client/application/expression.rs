@@ -93,6 +93,9 @@ impl Condition {
             let (name, rest) = text.split_at(text.find(['!', '<', '>', '=', '~']).ok_or_else(usage)?);
             let operator = OPERATORS.into_iter().find(|it| rest.starts_with(it)).ok_or_else(usage)?;
             let literal = &rest[operator.len()..];
+            if literal.starts_with(['=', '\'', '‘', '“']) {
+                return Err(format!("{text}: compare with one = and no quotes, as in key=ana"));
+            }
             if operator.starts_with(['<', '>']) && decimal(literal).is_none() {
                 return Err(format!("{text}: {operator} compares numbers"));
             }

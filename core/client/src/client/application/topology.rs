@@ -130,6 +130,13 @@ impl Topology {
         let own: Vec<String> = config.retry_topics.iter().chain(&config.changelog).cloned().collect();
         Err(match () {
             () if reads_topics && self.inputs.is_empty() => "it reads nothing; write subscribe=TOPIC".into(),
+            () if !reads_topics && config.steps.is_empty() => "it has no processors; write steps=\"to TOPIC\"".into(),
+            () if self.joined_topic().is_some() && self.inputs.len() == 1 => {
+                "a join needs two topics; subscribe to the stream, and join the table's topic".into()
+            }
+            () if self.joined_topic().is_none() && config.steps.contains("{joined}") => {
+                "{joined} has no value; add join TOPIC before it".into()
+            }
             () if !reads_topics && (is_stateful || !config.retry_topics.is_empty()) => {
                 "aggregations, joins and retry topics need source=topics".into()
             }

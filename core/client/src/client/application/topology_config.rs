@@ -122,6 +122,7 @@ impl TopologyConfig {
         match (name, value.split_once(':').unwrap_or((value, ""))) {
             ("source", ("topics", "")) => self.source = Source::Topics,
             ("source", ("requests", "")) => self.source = Source::Requests,
+            ("source", (kind @ ("table" | "queue"), "")) => return Err(expected(&format!("{kind}:NAME"))),
             ("source", ("table", table)) => self.source = Source::Table(table.into()),
             ("source", ("queue", queue)) => self.source = Source::Queue(queue.into()),
             ("source", _) => return Err(expected("topics, requests, table:NAME or queue:NAME")),

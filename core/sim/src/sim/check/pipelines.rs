@@ -81,7 +81,8 @@ impl World {
                 own.map(|((_, key), count)| (key.clone(), count.to_string())).collect();
             // A count that a loss has changed stays wrong.
             let is_exempt = |topic: &String| self.exempt_end(config, &TopicPartition::new(topic, task)) > 0;
-            if counts != *entries && !found.waive(Exemption::Reprocessing, topology.view().inputs.iter().any(is_exempt)) {
+            if counts != *entries && !found.waive(Exemption::Reprocessing, topology.view().inputs.iter().any(is_exempt))
+            {
                 let detail = format!("task {task} of {} has {entries:?}, not {counts:?}", config.consumer.name);
                 found.add("restored state equals the fold of its input", detail);
             }

@@ -71,6 +71,9 @@ impl Scenario {
                 let (key, value) = pair(option)?;
                 self.set_option(key, value)
             }
+            [name, ..] if self.topics.iter().any(|topic| topic.name == name) => Err(format!(
+                "the topic {name} is not a statement; put a list in double quotes, as in subscribe=\"a,{name}\""
+            )),
             _ => Err(unknown(statement)),
         }
     }

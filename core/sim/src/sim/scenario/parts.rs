@@ -67,6 +67,14 @@ impl Scenario {
                 return Err(format!("there is no broker {name}; the brokers are 1 to {most}, and brokers=N adds more"));
             }
         };
+        let is_unquoted = |steps: &str| {
+            !steps.contains(' ')
+                && (steps.starts_with(['\'', '‘', '“'])
+                    || settings.iter().any(|it| !it.contains('=') || it.starts_with("window=")))
+        };
+        if settings.iter().filter_map(|setting| setting.strip_prefix("steps=")).any(is_unquoted) {
+            return Err("put the processors in straight double quotes, as in steps=\"parse | to payments\"".into());
+        }
         settings
             .iter()
             .try_for_each(|setting| pair(setting).and_then(|(key, value)| self.set_of_part(part, key, value)))?;
@@ -83,7 +91,7 @@ impl Scenario {
         Part::Client(self.clients.len() - 1)
     }
 
-    fn kind_of(&self, part: Part) -> &'static str {
+    pub(super) fn kind_of(&self, part: Part) -> &'static str {
         match part {
             Part::Topic(_) => "topic",
             Part::Client(i) => self.clients[i].kind().name(),
@@ -93,7 +101,7 @@ impl Scenario {
         }
     }
 
-    fn part(&self, name: &str) -> Option<Part> {
+    pub(super) fn part(&self, name: &str) -> Option<Part> {
         let client = || self.clients.iter().position(|c| c.name() == name).map(Part::Client);
         let broker = || self.brokers.iter().copied().find(|id| id.to_string() == name).map(Part::Broker);
         let topic = || self.topics.iter().position(|t| t.name == name).map(Part::Topic);

@@ -43,9 +43,24 @@ impl Scenario {
         let inputs = |source| view.inputs.iter().filter(move |_| view.source == source);
         let topics = inputs(SourceKind::Topics).chain(&view.outputs).chain(&view.dead_letter).chain(&view.changelog);
         let topics = topics.chain(view.retry_topics.iter().map(|(topic, _)| topic));
-        require("topic", topics, self.topics.iter().map(|it| &it.name))?;
-        require("table", inputs(SourceKind::Table).chain(&view.tables), self.tables.iter().map(|it| &it.name))?;
-        require("queue", inputs(SourceKind::Queue).chain(&view.queues), self.queues.iter())?;
+        self.require("topic", topics, self.topics.iter().map(|it| &it.name))?;
+        self.require("table", inputs(SourceKind::Table).chain(&view.tables), self.tables.iter().map(|it| &it.name))?;
+        self.require("queue", inputs(SourceKind::Queue).chain(&view.queues), self.queues.iter())?;
+
+        let is_rival = |other: &&ApplicationConfig| {
+            let theirs = other.topology().view();
+            // Table sources can share a topic, because each stores its position under its table's name.
+            let are_table_sources = view.source == SourceKind::Table && theirs.source == SourceKind::Table;
+            other.consumer.group_id != application.consumer.group_id
+                && theirs.changelog.is_some()
+                && theirs.changelog == view.changelog
+                && !are_table_sources
+        };
+        if let Some(other) = self.topologies().take_while(|it| it.consumer.id != application.consumer.id).find(is_rival)
+        {
+            let name = &other.consumer.name;
+            return Err(format!("{name} has the same changelog; give each its own, or give both the same group.id"));
+        }
 
         // Kafka Streams has the same rule (`CopartitionedTopicsEnforcer`).
         let copartitioned: Vec<String> = topology.stateful_topics().into_iter().chain(view.changelog.clone()).collect();
@@ -58,19 +73,24 @@ impl Scenario {
             ))
         })
     }
-}
 
-/// Fails unless every name in `used` is among the `declared` components of this `kind`, such as `topic`.
-fn require<'a>(
-    kind: &str,
-    mut used: impl Iterator<Item = &'a String>,
-    declared: impl Iterator<Item = &'a String> + Clone,
-) -> Result<(), String> {
-    let Some(name) = used.find(|name| declared.clone().all(|known| known != *name)) else { return Ok(()) };
-    Err(match closest(name, declared.map(String::as_str)) {
-        Some(known) => format!("there is no {kind} {name:?}; did you mean {known:?}?"),
-        None => format!("there is no {kind} {name:?}; declare it with the line `{kind} {name}`"),
-    })
+    /// Fails unless every name in `used` is among the `declared` components of this `kind`, such as `topic`.
+    fn require<'a>(
+        &self,
+        kind: &str,
+        mut used: impl Iterator<Item = &'a String>,
+        declared: impl Iterator<Item = &'a String> + Clone,
+    ) -> Result<(), String> {
+        let Some(name) = used.find(|name| declared.clone().all(|known| known != *name)) else { return Ok(()) };
+        Err(match (self.part(name), closest(name, declared.map(String::as_str))) {
+            (Some(part), _) => format!(
+                "{name} is a {}, not a {kind}; `to` writes to a topic, `insert` to a table and `publish` to a queue",
+                self.kind_of(part)
+            ),
+            (None, Some(known)) => format!("there is no {kind} {name:?}; did you mean {known:?}?"),
+            (None, None) => format!("there is no {kind} {name:?}; declare it with the line `{kind} {name}`"),
+        })
+    }
 }
 
 /// Returns the names along a path from `from` to `to`, including both, if `next` has one. `seen` holds the names that
@@ -118,6 +138,15 @@ mod tests {
             ("steps=\"count window=0\"", "at least 1 ms"),
             ("steps=\"wait 99999999999\"", "from 0 to 86400000"),
             ("steps=\"encode amount:float\"", "needs a type"),
+            ("steps=\"to rows\"", "rows is a table, not a topic"),
+            ("steps=\"filter value==25\"", "one = and no quotes"),
+            ("steps=\"join orders\" exactly-once=off", "a join needs two topics"),
+            ("steps=\"map {joined}\"", "add join TOPIC"),
+            ("source=table", "expected table:NAME"),
+            ("steps=count changelog=out, application T2 steps=sum changelog=out", "T1 has the same changelog"),
+            ("steps=parse | to out", "double quotes"),
+            ("steps='parse | to out'", "double quotes"),
+            ("retry-topics=out,small", "double quotes"),
             ("attempts=1000000", "from 1 to 1000"),
             (&long, "at most 16 processors"),
         ] {
@@ -138,6 +167,12 @@ mod tests {
         {
             assert_eq!(with(steps).err(), None, "{steps}");
         }
+    }
+
+    #[test]
+    fn traffic_may_come_before_the_table_that_receives_it() {
+        let scenario = Scenario::read("producer P1\ntraffic rows\ntable rows").unwrap();
+        assert_eq!((scenario.warnings(), &scenario.traffic[0].producers), (Vec::new(), &Vec::new()));
     }
 
     #[test]
