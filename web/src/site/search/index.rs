@@ -181,6 +181,12 @@ mod tests {
             ("NotEnoughReplicasException", "#lesson=min-insync"),
             ("duplicate messages", "#lesson=timed-out-and-stored"),
             ("What is a consumer group?", "#lesson=groups-share-partitions"),
+            ("poison pill", "#lesson=poison-pill"),
+            ("dead-letter queue", "#lesson=poison-pill"),
+            ("retry topic", "#lesson=poison-pill"),
+            ("RabbitMQ", "#lesson=queue-or-log"),
+            ("schema registry", "#lesson=schema-registry"),
+            ("Avro", "#lesson=schema-registry"),
         ]);
     }
 
