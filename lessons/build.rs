@@ -61,7 +61,7 @@ fn main() {
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
     let code = code + &paths(&course) + &search_data(&root, &course) + &interview_questions(&root);
-    let code = code + &exercises(&root, &course, with_files) + &handbook(&root);
+    let code = code + &exercises(&root, &course, with_files) + &handbook(&root) + &designs(&root);
     fs::write(out.join("library.rs"), code).expect("OUT_DIR is writable");
 }
 
@@ -83,6 +83,20 @@ fn handbook(root: &Path) -> String {
     let paths = entries.map(|entry| (entry.file_name(), entry.path()));
     let rows: BTreeSet<String> = paths.map(|(name, path)| format!("({name:?}, include_str!({path:?})),")).collect();
     format!("pub(crate) const HANDBOOK: &[(&str, &str)] = &[{}];\n", String::from_iter(rows))
+}
+
+/// The source of `DESIGNS`: the system-design exercises without their content, which the page downloads separately.
+fn designs(root: &Path) -> String {
+    let row = |path: PathBuf| {
+        let (name, file) = (path.file_stem()?.to_str()?, Value::Table(read(&path)));
+        let (title, summary, terms) = (text(&file, "title"), text(&file, "summary"), strings(&file, "terms"));
+        let fields = format!("name: {name:?}, title: {title:?}, summary: {summary:?}, terms: &{terms:?}");
+        Some((file.get("number")?.as_integer()?, format!("crate::design::Listing {{ {fields} }},")))
+    };
+    let entries = fs::read_dir(root.join("designs")).into_iter().flatten().flatten();
+    let rows: BTreeSet<_> = entries.filter_map(|entry| row(entry.path())).collect();
+    let rows: String = rows.into_iter().map(|(_, row)| row).collect();
+    format!("pub(crate) const DESIGNS: &[crate::design::Listing] = &[{rows}];\n")
 }
 
 /// The source of `PATHS`.

@@ -8,7 +8,7 @@
 //! - Questions: `quiz` (computed from a cluster), `cause` (the event that decided an answer), `reply` (answer formats),
 //!   `output` (the output of Kafka's tools), `stand_in` (questions about a cluster that cannot be forked).
 //! - Interviews: `interview` (questions across lessons), `answers` (model answers), `coverage` (how much of them the
-//!   lessons teach).
+//!   lessons teach), `design` (system-design exercises).
 //! - Validation: `check`.
 #![forbid(unsafe_code)]
 
@@ -17,6 +17,7 @@ pub mod cause;
 pub mod check;
 pub mod course;
 pub mod coverage;
+pub mod design;
 mod diagnostic;
 pub mod exercise;
 mod fill;

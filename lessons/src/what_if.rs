@@ -75,12 +75,13 @@ impl Figure {
     }
 
     fn number_text(&self, number: i64) -> String {
-        match number {
-            _ if !self.is_duration => number.to_string(),
-            ..1000 => format!("{number} ms"),
-            _ => format!("{:.1} s", number as f64 / 1000.0),
-        }
+        if self.is_duration { duration_text(number) } else { number.to_string() }
     }
+}
+
+/// Formats a measured duration, such as `250 ms` or `1.5 s`.
+pub(crate) fn duration_text(ms: i64) -> String {
+    if ms < 1000 { format!("{ms} ms") } else { format!("{:.1} s", ms as f64 / 1000.0) }
 }
 
 impl WhatIf {

@@ -21,7 +21,7 @@ impl Section {
         match address.split_once('=').map_or(address, |(name, _)| name) {
             "" if address.is_empty() => Self::Home,
             "course" | "lesson" | "live&lesson" => Self::Course,
-            "interview" | "question" => Self::Interview,
+            "interview" | "question" | "design" => Self::Interview,
             "handbook" => Self::Handbook,
             _ => Self::Sandbox,
         }
@@ -32,6 +32,7 @@ impl Section {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Document {
     Course(String),
+    Design(String),
     Handbook(String),
 }
 
@@ -40,6 +41,7 @@ impl Document {
         let address = address.trim_start_matches('#');
         match address.split_once('=').unwrap_or((address, "")) {
             ("course", place) => Some(Self::Course(place.into())),
+            ("design", name) => Some(Self::Design(name.into())),
             ("handbook", place) => Some(Self::Handbook(place.into())),
             _ => None,
         }

@@ -3,6 +3,7 @@
 
 mod cause;
 mod choices;
+mod design;
 mod interview;
 mod number;
 mod offered;
@@ -15,6 +16,7 @@ use wasm_bindgen::JsCast;
 use web_sys::{HtmlElement, ScrollIntoViewOptions, ScrollLogicalPosition};
 use yew::prelude::*;
 
+pub(crate) use design::{DesignPage, design_address};
 pub(crate) use interview::InterviewPage;
 pub use offered::Questions;
 

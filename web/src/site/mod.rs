@@ -14,7 +14,10 @@ pub(crate) use articles::ArticleList;
 pub(crate) use header::SiteHeader;
 pub(crate) use reference::{Chapter, aliases};
 
-use crate::route::{Document, Section};
+use crate::{
+    quiz::DesignPage,
+    route::{Document, Section},
+};
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct DocumentProps {
@@ -25,6 +28,7 @@ pub(crate) struct DocumentProps {
 pub(crate) fn DocumentPage(props: &DocumentProps) -> Html {
     let (section, page) = match &props.document {
         Document::Course(path) => (Section::Course, html! { <course::CoursePage path={path.clone()} /> }),
+        Document::Design(name) => (Section::Interview, html! { <DesignPage name={name.clone()} /> }),
         Document::Handbook(place) => (Section::Handbook, html! { <handbook::Handbook place={place.clone()} /> }),
     };
     html! { <div class="ui-site"><SiteHeader {section} has_search={section != Section::Course} />{ page }</div> }

@@ -35,7 +35,7 @@ const DEFERRED: &[Paths] = &[
     ("lab_client", "client::application external tool"),
     ("lab_sim", "fidelity goal program::_ recording"),
     ("lab_sim::sim", "action check::pipelines compare outcome trial what_if"),
-    ("lab_lessons", "answers cause exercise handbook interview model output quiz raw"),
+    ("lab_lessons", "answers cause design exercise handbook interview model output quiz raw"),
     ("lab_web", "app::Desk build charts console frame inspector lesson phone quiz stage timeline words"),
     ("lab_web", "backend::bench backend::live memory::file memory::recall model::lifecycle model::strip"),
     ("lab_web::model", "application"),

@@ -15,8 +15,8 @@ use crate::lab::Build;
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 
-/// Writes each lesson, the model answers and the handbook to `folder` as JSON files with content-hashed names. Returns
-/// the HTML `page` with an embedded JSON index of those file names.
+/// Writes each lesson, the model answers, the handbook and the design exercises to `folder` as JSON files with
+/// content-hashed names. Returns the HTML `page` with an embedded JSON index of those file names.
 pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let mut names = serde_json::Map::new();
     for entry in std::fs::read_dir(crate::root().join("lessons"))? {
@@ -41,21 +41,23 @@ pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     let name = hashed_name(Path::new("answers.json"), answers.as_bytes())?;
     std::fs::write(folder.join(&name), answers)?;
     names.insert("asked.md".into(), name.into());
-    names.insert("handbook/".into(), write_handbook(folder)?.into());
+    for directory in ["handbook", "designs"] {
+        names.insert(format!("{directory}/"), write_directory(directory, folder)?.into());
+    }
     let (begin, end) = page.rsplit_once("</body>").context("index.html has no </body>")?;
     let names = serde_json::Value::Object(names);
     Ok(format!("{begin}<script type=\"application/json\" id=\"lessons\">{names}</script></body>{end}"))
 }
 
-/// Writes the files of `lessons/handbook` as one JSON object, and returns its file name.
-fn write_handbook(folder: &Path) -> Result<String> {
+/// Writes the files of a `directory` of `lessons` to `folder` as one JSON object, and returns its file name.
+fn write_directory(directory: &str, folder: &Path) -> Result<String> {
     let mut files = std::collections::BTreeMap::new();
-    for entry in std::fs::read_dir(crate::root().join("lessons/handbook"))? {
+    for entry in std::fs::read_dir(crate::root().join("lessons").join(directory))? {
         let entry = entry?;
         files.insert(entry.file_name().to_string_lossy().into_owned(), std::fs::read_to_string(entry.path())?);
     }
     let content = json!(files).to_string();
-    let name = hashed_name(Path::new("handbook.json"), content.as_bytes())?;
+    let name = hashed_name(Path::new(&format!("{directory}.json")), content.as_bytes())?;
     std::fs::write(folder.join(&name), content)?;
     Ok(name)
 }

@@ -11,6 +11,7 @@ use std::rc::Rc;
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
+use super::design::exercise_links;
 use crate::{
     context::use_lab,
     icon::Glyph,
@@ -39,8 +40,8 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
     // Each question starts with fresh form state.
     let key = format!("{}-{}", interview.sitting.at, interview.sitting.second);
     let (question, has_scene) = match &interview.place {
-        Place::Choosing => return page(html! { <setup::Setup {interview} /> }, false),
-        Place::Done => return page(html! { <results::Results {interview} /> }, false),
+        Place::Choosing => return page(html! { <><setup::Setup {interview} />{ system_design() }</> }, false),
+        Place::Done => return page(html! { <><results::Results {interview} />{ system_design() }</> }, false),
         Place::Open(id) => {
             (html! { <open::OpenQuestion {key} id={id.clone()} interview={interview.clone()} /> }, false)
         }
@@ -74,6 +75,11 @@ fn page(body: Html, has_scene: bool) -> Html {
             </main>
         </div>
     }
+}
+
+/// Renders the card that links to the system-design exercises.
+fn system_design() -> Html {
+    html! { <section class="ui-card iv-card sd-offer"><h2>{ "System design" }</h2>{ exercise_links() }</section> }
 }
 
 /// The placeholder for a question whose lesson or model answer could not be loaded.
@@ -130,7 +136,7 @@ fn Footer(FooterProps { sitting, follow_up, children }: &FooterProps) -> Html {
 /// Returns a ref for a screen's heading. When the screen opens, the heading gets the focus and the window scrolls to
 /// the top.
 #[hook]
-fn use_heading() -> NodeRef {
+pub(super) fn use_heading() -> NodeRef {
     let heading = use_node_ref();
     use_effect_with(heading.clone(), |heading| {
         heading.cast::<HtmlElement>().iter().for_each(|heading| drop(heading.focus()));

@@ -4,15 +4,19 @@ use lab_lessons::{
     Entry,
     answers::Answer,
     coverage,
+    design::{LISTINGS, Listing},
     handbook::{Comparison, Page},
 };
 
 use super::text::{Token, tokens, without_stop_words};
-use crate::site::{
-    Chapter,
-    handbook::{answer_address, comparison_address, module_address},
-    lesson_address,
-    reference::Article,
+use crate::{
+    quiz::design_address,
+    site::{
+        Chapter,
+        handbook::{answer_address, comparison_address, module_address},
+        lesson_address,
+        reference::Article,
+    },
 };
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +27,7 @@ pub(super) enum Kind {
     Setting,
     Error,
     Question,
+    Design,
 }
 
 impl Kind {
@@ -34,6 +39,7 @@ impl Kind {
             Self::Setting => "Setting",
             Self::Error => "Error",
             Self::Question => "Question",
+            Self::Design => "Design",
         }
     }
 
@@ -45,7 +51,7 @@ impl Kind {
             Self::Handbook => 80,
             Self::Term => 72,
             Self::Setting | Self::Error => 62,
-            Self::Question => 66,
+            Self::Question | Self::Design => 66,
         }
     }
 }
@@ -107,6 +113,7 @@ pub(super) fn items(lessons: &[Entry], pages: &[Page], answers: &[Answer]) -> Ve
         .chain(comparisons)
         .chain(articles)
         .chain(questions)
+        .chain(LISTINGS.iter().map(design))
         .collect()
 }
 
@@ -163,6 +170,11 @@ fn question(asked: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
     let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);
     Item::new(Kind::Question, &asked.text.replace('`', ""), "Model answer".into(), answer_address(asked.id))
         .with(Source::Context, texts)
+}
+
+fn design(listing: &Listing) -> Item {
+    Item::new(Kind::Design, listing.title, listing.summary.into(), design_address(listing))
+        .with(Source::Term, listing.terms.iter().copied().chain(["system design exercise"]))
 }
 
 fn split_camel_case(name: &str) -> String {

@@ -1,0 +1,74 @@
+//! Checks that the outcome of each system-design exercise depends on the learner's choices.
+
+use std::{fs, path::Path};
+
+use lab_core::sim::Scenario;
+use lab_lessons::design::{Exercise, LISTINGS, Report, Trial};
+
+fn exercises() -> Vec<(&'static str, Exercise)> {
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("designs");
+    assert_eq!(fs::read_dir(&directory).unwrap().count(), LISTINGS.len(), "each file needs valid TOML and a `number`");
+    let read = |name| Exercise::parse(&fs::read_to_string(directory.join(format!("{name}.toml"))).unwrap());
+    LISTINGS.iter().map(|it| (it.name, read(it.name).unwrap_or_else(|why| panic!("{}: {why}", it.name)))).collect()
+}
+
+fn run(exercise: &Exercise, design: &[usize], seed: u64) -> Report {
+    let mut trial = Trial::new(exercise, design, seed).unwrap();
+    loop {
+        if let Some(report) = trial.advance().unwrap_or_else(|why| panic!("design {design:?}: {why}")) {
+            return report;
+        }
+    }
+}
+
+/// Returns the designs that differ from the reference design in exactly one choice.
+fn single_changes(exercise: &Exercise) -> Vec<Vec<usize>> {
+    let (reference, mut designs) = (exercise.reference(), Vec::new());
+    for (index, choice) in exercise.choices.iter().enumerate() {
+        for option in (0..choice.options.len()).filter(|option| *option != reference[index]) {
+            designs.push([&reference[..index], &[option], &reference[index + 1..]].concat());
+        }
+    }
+    designs
+}
+
+#[test]
+fn the_reference_design_meets_every_requirement() {
+    for (name, exercise) in exercises() {
+        for seed in [exercise.seed, exercise.seed + 1] {
+            let report = run(&exercise, &exercise.reference(), seed);
+            for (requirement, verdict) in exercise.requirements.iter().zip(report.verdicts) {
+                assert!(verdict.has_held, "{name}, seed {seed}: {} Measured: {:?}", requirement.text, verdict.measured);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_single_change_breaks_each_requirement() {
+    for (name, exercise) in exercises() {
+        let mut unbroken: Vec<_> = exercise.requirements.iter().map(|it| &it.text).enumerate().collect();
+        for design in single_changes(&exercise) {
+            if !unbroken.is_empty() {
+                let report = run(&exercise, &design, exercise.seed);
+                unbroken.retain(|(index, _)| report.verdicts[*index].has_held);
+            }
+        }
+        assert!(unbroken.is_empty(), "{name}: no single change breaks {unbroken:?}");
+    }
+}
+
+#[test]
+fn every_combination_of_options_is_a_valid_scenario() {
+    for (name, exercise) in exercises() {
+        let mut designs = vec![Vec::new()];
+        for choice in &exercise.choices {
+            let extended = |option| designs.iter().map(move |design| [&design[..], &[option]].concat());
+            designs = (0..choice.options.len()).flat_map(extended).collect();
+        }
+        for design in designs {
+            let error = Scenario::parse(&exercise.scenario(&design).unwrap()).err();
+            assert_eq!(error, None, "{name}, design {design:?}");
+        }
+    }
+}
