@@ -61,7 +61,7 @@ fn a_single_change_breaks_each_requirement() {
 #[test]
 fn every_combination_of_options_is_a_valid_scenario() {
     for (name, exercise) in exercises() {
-        let mut designs = vec![Vec::new()];
+        let mut designs: Vec<Vec<usize>> = vec![Vec::new()];
         for choice in &exercise.choices {
             let extended = |option| designs.iter().map(move |design| [&design[..], &[option]].concat());
             designs = (0..choice.options.len()).flat_map(extended).collect();
