@@ -8,7 +8,7 @@ use lab_core::{
 use crate::markdown::{code, code_list, escape, examples, table};
 
 /// One statement of each kind with as few settings as possible, so that its values are the defaults.
-const MINIMAL: &str = "topic orders, producer P1, consumer A subscribe=orders, application T1, traffic orders, \
+const MINIMAL: &str = "topic orders, producer P1, consumer A subscribe=orders, application T1, table rows, traffic orders, \
                        load orders, accident \"kill 1\"";
 
 #[test]
@@ -23,7 +23,7 @@ fn the_page_is_current() {
         ("topic", settings("topic", choices("topic").filter(|choice| key(Scope::Topic, choice.key).is_none()))),
         ("broker", choices("broker").map(|choice| format!("- {}\n", code(choice.key))).collect()),
     ];
-    for kind in ["producer", "consumer", "application", "traffic", "load", "accident"] {
+    for kind in ["producer", "consumer", "application", "table", "traffic", "load", "accident"] {
         sections.push((kind, settings(kind, choices(kind))));
     }
     crate::check_page("scenarios.md", &sections);
