@@ -264,10 +264,14 @@ impl State {
     /// has not ended, or at the first error.
     fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
-        while let Some(action) =
+        while let Some(next) =
             self.course.as_mut().filter(|_| self.what_if.is_none()).and_then(|course| course.next_action(now))
         {
-            self.act(&action?)?;
+            let (action, is_optional) = next?;
+            let result = self.act(&action);
+            if !is_optional {
+                result?;
+            }
         }
         Ok(())
     }

@@ -147,9 +147,9 @@ impl Course {
         has_settled
     }
 
-    /// Removes and returns the next action of the lesson step's queued script, or an error for an invalid line. Returns
-    /// `None` if the queue is empty or a wait has not ended by `now`.
-    pub(super) fn next_action(&mut self, now: Time) -> Option<Result<Action, String>> {
+    /// Removes and returns the next action of the lesson step's queued script, and whether it is optional (`try`).
+    /// Returns an error for an invalid line, and `None` if the queue is empty or a wait has not ended by `now`.
+    pub(super) fn next_action(&mut self, now: Time) -> Option<Result<(Action, bool), String>> {
         loop {
             let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
             let is_waiting = match &line {
@@ -165,7 +165,8 @@ impl Course {
             self.stepper.queue.pop_front();
             self.stepper.wait_until = None;
             match line {
-                Ok(Line::Act(action) | Line::Try(action)) => return Some(Ok(action)),
+                Ok(Line::Act(action)) => return Some(Ok((action, false))),
+                Ok(Line::Try(action)) => return Some(Ok((action, true))),
                 Err(why) => return Some(Err(why)),
                 Ok(_) => {}
             }
