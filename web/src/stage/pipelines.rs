@@ -30,10 +30,12 @@ pub(crate) fn application_cards(view: &ClusterView, lab: &Lab) -> Html {
         let consumer = &it.consumer;
         let has_failed = application::failed_attempts(topology) > 0;
         let exception = has_failed.then(|| last_exception(lab, view, consumer.id)).flatten();
-        let error = match consumer.last_error.as_ref().or(exception.as_ref()) {
+        // A running consumer's errors are routine and retried, such as COORDINATOR_NOT_AVAILABLE at its start.
+        let fatal = consumer.last_error.as_ref().filter(|_| consumer.process == ProcessState::Down);
+        let error = match fatal.or(exception.as_ref()) {
             Some(error) => format!("Last error: {error}"),
             None if has_failed => "Its last error is no longer in the event history".into(),
-            None => "No errors since its start".into(),
+            None => "No processing errors since its start".into(),
         };
         html! {
             <Card key={consumer.id.0} node={consumer.id} kind="application" process={consumer.process} state={application::state(it)}
