@@ -130,7 +130,8 @@ fn Add(props: &AddProps) -> Html {
     if lab.no_faults().is_some() {
         return Html::default();
     }
-    let like = props.group.members.iter().find_map(|member| member.consumer);
+    // The simulator can copy a consumer, but not an application.
+    let like = props.group.members.iter().filter(|member| !member.is_application).find_map(|member| member.consumer);
     let another = match props.group.spare {
         Some(id) => Some(Action::AddConsumer { consumer: Some(id) }),
         // A lesson fixes the number of consumers.
