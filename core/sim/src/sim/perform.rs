@@ -196,6 +196,9 @@ impl World {
         let is_free = |name: &String| self.scenario.clients.iter().all(|client| client.name() != name);
         config.name = ('A'..='Z').map(String::from).find(is_free).ok_or("all consumer names from A to Z are in use")?;
         config.id = NodeId(self.nodes.iter().map(|node| node.id.0).max().expect("there is one like it") + 1);
+        while ExternalKind::ALL.iter().any(|kind| kind.id() == config.id) && !self.scenario.externals().is_empty() {
+            config.id.0 += 1;
+        }
         // Two consumers with the same instance id would fence each other.
         config.group_instance_id = None;
         let (id, role) = (config.id, Role::Client(NodeKind::Consumer, self.scenario.clients.len()));

@@ -100,8 +100,8 @@ pub struct Application {
 
     /// The numbers of (successful, failed) attempts for each topic.
     counts: BTreeMap<String, (u64, u64)>,
-    /// The record that is being retried in each partition, as (offset, number of failed attempts).
-    failures: BTreeMap<TopicPartition, (i64, u32)>,
+    /// The failures of the records that may still be processed again, by (partition, offset).
+    failures: BTreeMap<(TopicPartition, i64), recovery::Failures>,
     /// The time at which the back-off after a failed attempt ends.
     poll_at_ms: u64,
     /// The paused partitions of retry topics, with the time at which each is resumed.

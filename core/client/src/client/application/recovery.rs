@@ -24,17 +24,27 @@ pub(super) const ATTEMPTS: &str = "attempts";
 /// The header with the Unix time, in milliseconds, before which a record in a retry topic must not be processed.
 const RETRY_AT: &str = "retry-at";
 
+/// The failed attempts at one record in its current topic.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Failures {
+    count: u32,
+    /// The exception of a last attempt whose writes had to be aborted. The next transaction forwards or skips the record
+    /// without running the processors again (`DefaultAfterRollbackProcessor`).
+    rolled_back: Option<String>,
+}
+
 impl Application {
-    /// Returns the number of failed attempts at `record` at its current place.
     fn failures_in_place(&self, record: &FetchedRecord) -> u32 {
-        self.failures
-            .get(&record.partition)
-            .filter(|(offset, _)| *offset == record.offset)
-            .map_or(0, |(_, count)| *count)
+        self.failures.get(&(record.partition.clone(), record.offset)).map_or(0, |failures| failures.count)
     }
 
-    /// Returns the number of the next attempt at `record`. Attempts from earlier places count only in the application's
-    /// own retry topics and queue.
+    /// Returns the exception with which `record` has failed for good in a transaction that was then aborted, if it has.
+    pub(super) fn rolled_back_failure(&self, record: &FetchedRecord) -> Option<String> {
+        self.failures.get(&(record.partition.clone(), record.offset))?.rolled_back.clone()
+    }
+
+    /// Returns the number of the next attempt to process `record`, from 1. If the record comes from one of this
+    /// application's retry topics or from its source queue, the attempts in its `attempts` header are included.
     pub(super) fn next_attempt(&self, record: &FetchedRecord) -> u32 {
         let config = &self.topology.config;
         let is_own = config.retry_topics.contains(&record.partition.topic) || matches!(config.source, Source::Queue(_));
@@ -46,9 +56,15 @@ impl Application {
     pub(super) fn recover(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let FetchedRecord { partition, offset, key, .. } = run.input.clone();
         let failures = self.failures_in_place(&run.input).saturating_add(1);
-        self.failures.insert(partition.clone(), (offset, failures));
-        self.counts.entry(partition.topic.clone()).or_default().1 += 1;
         let mut then = self.choose_recovery(&partition.topic, failures);
+        let known = self.failures.entry((partition.clone(), offset)).or_default();
+        if self.exactly_once && run.has_written && !matches!(then, Recovery::Retry | Recovery::Stop) {
+            known.rolled_back.clone_from(&run.exception);
+            self.given.clear();
+            return self.finish(ctx, false);
+        }
+        known.count = failures;
+        self.counts.entry(partition.topic.clone()).or_default().1 += 1;
         if let Recovery::RetryTopic(topic) | Recovery::DeadLetter(topic) = &then
             && self.producer.send(ctx, self.forwarded(ctx, run, topic)).is_err()
         {
@@ -64,7 +80,6 @@ impl Application {
             Recovery::Retry => self.retry(ctx, run),
             _ => {
                 self.requeues = then == Recovery::Requeue;
-                self.failures.remove(&run.input.partition);
                 self.next_record(ctx.ms());
             }
         }
@@ -109,6 +124,12 @@ impl Application {
     /// back to it (`SeekUtils.seekOrRecover`).
     fn retry(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let retry_at = ctx.ms() + self.topology.config.backoff_ms;
+        if self.topology.config.source != Source::Topics && self.closing {
+            // A table source keeps its earlier position, and the queue broker requeues the message.
+            self.given.clear();
+            self.doing = State::Polling;
+            return;
+        }
         if self.topology.config.source != Source::Topics {
             self.doing = State::Working { done_ms: retry_at + self.processing_ms };
             return;

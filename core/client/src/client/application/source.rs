@@ -121,6 +121,7 @@ impl Application {
 
     /// Tells the source whether the polled records were processed and their output was acknowledged.
     pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>, is_done: bool) {
+        self.failures.clear();
         let requeue = std::mem::take(&mut self.requeues) || !is_done;
         match (self.topology.config.source.clone(), self.given_to) {
             (Source::Table(table), last) if is_done => {

@@ -96,6 +96,11 @@ impl Application {
             return true;
         };
         let Restoration { partitions, is_reading } = restoration;
+        if let Some(name) = partitions.keys().find(|name| consumer.lacks(name)) {
+            let why = format!("the changelog has no partition {name}; it needs as many partitions as the input");
+            self.fail(ctx, why);
+            return false;
+        }
         if !*is_reading {
             for (name, (end, _)) in partitions.iter_mut() {
                 let Some(position) = consumer.position(name) else { return false };

@@ -135,6 +135,7 @@ impl Application {
 
     fn poll_topics(&mut self, ctx: &mut Ctx<'_>) -> bool {
         self.resume_retries(ctx);
+        self.failures.retain(|(name, offset), _| self.consumer.position(name).is_some_and(|next| next <= *offset));
         let mut records = self.consumer.poll(ctx);
         if let (true, Some(why)) = (records.is_empty(), self.consumer.unreadable()) {
             self.fail(ctx, why);
@@ -180,7 +181,10 @@ impl Application {
         };
         let unfinished = self.run.take().filter(|run| !run.is_finished());
         let mut run = unfinished.unwrap_or_else(|| Run::new(record.clone(), self.next_attempt(record)));
-        let result = self.run_processors(ctx, &mut run);
+        let result = match self.rolled_back_failure(&run.input) {
+            Some(exception) => Err(Interruption::Exception(exception)),
+            None => self.run_processors(ctx, &mut run),
+        };
         let can_continue = !matches!(result, Err(Interruption::Send(_)));
         match result {
             Ok(()) => {
@@ -190,7 +194,7 @@ impl Application {
             Err(Interruption::Wait(ms)) => self.doing = State::Working { done_ms: ctx.ms() + ms },
             Err(Interruption::Call(kind)) => self.doing = State::Calling(kind),
             // In Java, `send` would block.
-            Err(Interruption::Send(SendError::BufferFull)) => {}
+            Err(Interruption::Send(SendError::BufferFull)) => self.doing = State::Working { done_ms: ctx.ms() + 5 },
             Err(Interruption::Send(error)) => self.fail(ctx, error.to_string()),
             Err(Interruption::Exception(exception)) => {
                 run.exception = Some(exception);
@@ -208,7 +212,6 @@ impl Application {
         self.effects_again += u64::from(offset < *worked_to);
         *worked_to = (*worked_to).max(offset + 1);
         self.counts.entry(partition.topic.clone()).or_default().0 += 1;
-        self.failures.retain(|name, (failed, _)| (name, *failed) != (&partition, offset));
         ctx.out.trace(|| EventKind::RecordProcessed { partition, offset });
     }
 

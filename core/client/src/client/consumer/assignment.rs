@@ -30,6 +30,13 @@ impl Consumer {
         self.drive(ctx);
     }
 
+    /// Whether the metadata shows that the partition's topic exists, but has too few partitions to include it.
+    pub(in crate::client) fn lacks(&self, name: &TopicPartition) -> bool {
+        self.metadata
+            .topic(&name.topic)
+            .is_some_and(|topic| (1..=name.partition as usize).contains(&topic.partitions.len()))
+    }
+
     /// Returns the assigned partitions whose starting point has been determined.
     pub(in crate::client) fn assigned(&self) -> impl Iterator<Item = &TopicPartition> {
         self.positions.keys()

@@ -17,10 +17,13 @@ impl Scenario {
     /// Checks every application's topology. The error is the application's name, and a message that states the cause.
     pub(in crate::sim) fn check_topologies(&self) -> Result<(), (String, String)> {
         let mut next: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        for application in self.topologies() {
+        // A scenario in which no application has a topology stays valid as in earlier releases, even with a cycle.
+        for application in self.applications().filter(|_| self.topologies().next().is_some()) {
             let name = &application.consumer.name;
             let invalid = |why: String| (name.clone(), format!("application {name}: {why}"));
-            self.check_topology(application).map_err(invalid)?;
+            if !application.topology.is_default() {
+                self.check_topology(application).map_err(invalid)?;
+            }
             let edges = application.topology().edges(name);
             for Edge { from, to, .. } in edges.into_iter().filter(|it| !it.is_delayed && application.processing_ms == 0)
             {
@@ -50,7 +53,8 @@ impl Scenario {
         let is_rival = |other: &&ApplicationConfig| {
             let theirs = other.topology().view();
             // Table sources can share a topic, because each stores its position under its table's name.
-            let are_table_sources = view.source == SourceKind::Table && theirs.source == SourceKind::Table;
+            let are_table_sources =
+                view.source == SourceKind::Table && theirs.source == SourceKind::Table && view.inputs != theirs.inputs;
             other.consumer.group_id != application.consumer.group_id
                 && theirs.changelog.is_some()
                 && theirs.changelog == view.changelog
@@ -144,6 +148,7 @@ mod tests {
             ("steps=\"map {joined}\"", "add join TOPIC"),
             ("source=table", "expected table:NAME"),
             ("steps=count changelog=out, application T2 steps=sum changelog=out", "T1 has the same changelog"),
+            ("into=out, application T2 subscribe=out steps=\"to orders\"", "(out to orders to out)"),
             ("steps=parse | to out", "double quotes"),
             ("steps='parse | to out'", "double quotes"),
             ("retry-topics=out,small", "double quotes"),
