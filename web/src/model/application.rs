@@ -28,15 +28,18 @@ fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
     let is_rewound = || consumer.positions.iter().any(|it| it.name == record.partition && it.position <= record.offset);
     let is_retried = match record.exception {
         Some(_) => is_rewound(),
-        None => record.attempt > 1 && consumer.working_on.is_some(),
+        None => {
+            record.attempt > 1 && application.phase == ApplicationPhase::Processing && consumer.working_on.is_some()
+        }
     };
     (is_retried && !is_retry_topic && topology.source != SourceKind::Queue).then_some(record)
 }
 
-/// Returns the exception that ended the application, as with `on-error=stop`.
-fn fatal_exception(application: &ApplicationView) -> Option<&str> {
-    let exception = application.topology.as_ref()?.record.as_ref()?.exception.as_deref();
-    exception.filter(|_| exception == application.consumer.last_error.as_deref())
+/// Returns the error that ended the application in the middle of a record, as with `on-error=stop`. A clean shutdown
+/// finishes its records first.
+fn fatal_error(application: &ApplicationView) -> Option<&str> {
+    let is_interrupted = application.phase == ApplicationPhase::Closing && application.consumer.working_on.is_some();
+    application.consumer.last_error.as_deref().filter(|_| is_interrupted)
 }
 
 /// Returns the application's state as a lowercase word, and whether that state is a fault.
@@ -140,16 +143,16 @@ fn blocked(view: &ClusterView) -> Option<Health> {
     })
 }
 
-/// Reports an application that an exception has ended, unless another instance of its group still runs.
+/// Reports an application that an error has ended, unless another instance of its group still runs.
 fn failed(view: &ClusterView) -> Option<Health> {
     topologies(view).find_map(|(application, _)| {
-        let (consumer, exception) = (&application.consumer, fatal_exception(application)?);
+        let (consumer, error) = (&application.consumer, fatal_error(application)?);
         let is_replaced = running(view).any(|(other, _)| {
             other.consumer.id != consumer.id
                 && consumer.group_id.is_some()
                 && other.consumer.group_id == consumer.group_id
         });
-        let cause = format!("{} stopped with {exception}", view.name(consumer.id));
+        let cause = format!("{} has failed ({error})", view.name(consumer.id));
         (!is_replaced).then(|| Health::new(Level::Outage, format!("{} is not advancing", subject(application)), cause))
     })
 }
@@ -201,7 +204,7 @@ mod tests {
             ("processing=50", blocked),
             ("dead-letter=other", healthy),
             ("retry-topics=other on-error=skip", healthy),
-            ("on-error=stop", "Application T1 is not advancing: application T1 stopped with IllegalStateException"),
+            ("on-error=stop", "Application T1 is not advancing: application T1 has failed (IllegalStateException)"),
         ] {
             assert_eq!(
                 health_lines(&format!("steps=fail {settings}"), &["produce orders ana x"]),
