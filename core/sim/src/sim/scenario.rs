@@ -159,6 +159,12 @@ impl Scenario {
     /// Parses a scenario like [`Self::parse`], but its error holds the line number in a separate field. A caller that
     /// embeds the scenario in a larger file can then adjust that number.
     pub fn read(text: &str) -> Result<Self, ScenarioError> {
+        let scenario = Self::read_statements(text)?;
+        scenario.topology_error(text).map_or(Ok(scenario), Err)
+    }
+
+    /// Applies the statements of `text`, without checking the applications' topologies.
+    fn read_statements(text: &str) -> Result<Self, ScenarioError> {
         if text.len() > MAX_SCENARIO_BYTES {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
             return Err(ScenarioError { line: 1, why });
@@ -197,12 +203,6 @@ impl Scenario {
                 scenario.traffic[i].producers.clear();
             }
         }
-        scenario.check_topologies().map_err(|(name, why)| {
-            let (declaration, setting) = (["application", &name], format!("{name}."));
-            let is_about =
-                |it: &&Statement| it.text.starts_with(&setting) || it.text.split_whitespace().take(2).eq(declaration);
-            said.iter().rfind(is_about).or(said.last()).unwrap_or(&first).error(why)
-        })?;
         Ok(scenario)
     }
 

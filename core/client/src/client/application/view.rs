@@ -82,7 +82,8 @@ impl Application {
             failed,
         };
         // A record's processing time passes before its first processor runs.
-        let waiting = self.given.front().filter(|_| self.run.as_ref().is_none_or(Run::is_finished));
+        let waiting =
+            self.given.front().filter(|_| self.failed.is_none() && self.run.as_ref().is_none_or(Run::is_finished));
         let waiting = waiting.map(|record| Run::new(record.clone(), self.next_attempt(record)));
         TopologyView {
             record: waiting.as_ref().or(self.run.as_ref()).map(record),

@@ -45,10 +45,13 @@ impl Draft {
     /// its earlier content and the error is stored.
     pub fn write(&mut self, text: String) {
         self.behind = false;
-        match Scenario::read(&text) {
+        match Scenario::read_statements(&text) {
             Ok(scenario) => {
                 self.lines = scenario.lines();
-                self.wrong = scenario.missing_topic_error().or_else(|| scenario.conflicting_settings(&text));
+                let in_topology = scenario.topology_error(&text).map(|error| error.to_string());
+                self.wrong = in_topology
+                    .or_else(|| scenario.missing_topic_error())
+                    .or_else(|| scenario.conflicting_settings(&text));
             }
             Err(mistake) => {
                 self.wrong = Some(mistake.to_string());

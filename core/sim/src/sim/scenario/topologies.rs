@@ -5,7 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use lab_client::client::{ApplicationConfig, Edge};
 use lab_runtime::view::SourceKind;
 
-use super::Scenario;
+use super::{
+    Scenario, ScenarioError,
+    text::{Statement, statements},
+};
 use crate::goal::closest;
 
 impl Scenario {
@@ -37,6 +40,16 @@ impl Scenario {
             }
         }
         Ok(())
+    }
+
+    /// Returns the first error in a topology, at the line of `text` that last mentions the application. `text` is this
+    /// scenario's source.
+    pub(super) fn topology_error(&self, text: &str) -> Option<ScenarioError> {
+        let (name, why) = self.check_topologies().err()?;
+        let (said, declaration, setting) = (statements(text), ["application", &name], format!("{name}."));
+        let is_about =
+            |it: &&Statement| it.text.starts_with(&setting) || it.text.split_whitespace().take(2).eq(declaration);
+        Some(said.iter().rfind(is_about).or(said.last())?.error(why))
     }
 
     fn check_topology(&self, application: &ApplicationConfig) -> Result<(), String> {
@@ -172,6 +185,16 @@ mod tests {
         {
             assert_eq!(with(steps).err(), None, "{steps}");
         }
+    }
+
+    #[test]
+    fn the_builder_can_add_what_a_topology_lacks() {
+        let mut draft =
+            super::super::Draft::new("topic orders\napplication T1 steps=\"insert invoices | publish jobs\"");
+        draft.add("table");
+        assert!(draft.wrong().is_some_and(|why| why.contains("there is no queue")));
+        draft.add("queue");
+        assert_eq!(draft.wrong(), None);
     }
 
     #[test]
