@@ -21,6 +21,7 @@ use yew::prelude::*;
 
 use self::{inspect::Inspect, pane::Pane, picker::Picker, playback::Playback};
 use crate::{
+    context::use_lab,
     lab::Snapshot,
     route::Section,
     scene::{SceneView, Subject},
@@ -36,7 +37,7 @@ pub(crate) struct FrameProps {
 
 #[component]
 pub(crate) fn Frame(props: &FrameProps) -> Html {
-    let FrameProps { snapshot, ui } = props;
+    let (FrameProps { snapshot, ui }, lab) = (props, use_lab());
     let (pointed, group) = (use_state_eq(|| None::<Part>), use_state_eq(|| None::<String>));
     let Some(course) = &snapshot.course else { return Html::default() };
     let step = &course.scene;
@@ -56,6 +57,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     };
     let chosen = group.iter().map(|name| Part { kind: "group".into(), name: Some(name.clone()) });
     let highlights: Vec<Part> = chosen.chain(step.highlights.clone()).filter(|_| snapshot.watching.is_none()).collect();
+    let code = lab.lesson().and_then(|lesson| lesson.steps.get(course.step)?.scene.as_ref()?.code.clone());
     let ongroup = Callback::from({
         let group = group.setter();
         move |name| group.set(name)
@@ -67,7 +69,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
                 if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
                 <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
-                    verbs={step.verbs.clone()} targets={step.targets.clone()} />
+                    verbs={step.verbs.clone()} targets={step.targets.clone()} {code} />
                 <Playback snapshot={snapshot.clone()} is_covered={ui.inspecting} />
             </main>
             if ui.inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }

@@ -92,7 +92,11 @@ fn icon_and_tone(kind: &str) -> (&'static str, Option<&'static str>) {
         "policy" => ("sliders", None),
         "active-segment" => ("log", Some("is-active")),
         "application" | "code" => ("app", None),
-        "external" => ("external", None),
+        "external" | "table" => ("external", None),
+        "queue" => ("menu", None),
+        "registry" => ("book", None),
+        "store" => ("copy", None),
+        "record" | "headers" => ("tag", None),
         _ => ("log", None),
     }
 }

@@ -19,6 +19,7 @@ impl KeyStyle {
     /// other key by its initial.
     pub(crate) fn of(key: Option<&str>) -> Self {
         let Some(key) = key else { return Self { class: "key-none", letter: "–".into() } };
+        let key = split_window(key).0;
         let digits = &key[key.trim_end_matches(|c: char| c.is_ascii_digit()).len()..];
         let digits = &digits[digits.len().saturating_sub(2)..];
         if let Ok(number) = digits.parse::<usize>() {
@@ -29,6 +30,12 @@ impl KeyStyle {
         let colour = by_table.map_or(initial as usize % CLASSES.len(), |digit| usize::from(digit - b'0'));
         Self { class: CLASSES[colour], letter: initial.into() }
     }
+}
+
+/// Splits a windowed key, such as `ana@10000`, into the record's key and the window's start in milliseconds. Any other
+/// key is returned whole.
+pub(crate) fn split_window(key: &str) -> (&str, Option<i64>) {
+    key.rsplit_once('@').and_then(|(name, start)| Some((name, Some(start.parse().ok()?)))).unwrap_or((key, None))
 }
 
 #[cfg(test)]

@@ -25,6 +25,8 @@ pub(super) struct Canvas {
     /// A sentence for the status line that describes what the diagram is animating, such as "A record is on the way to
     /// orders-0."
     pub note: Option<String>,
+    /// The width of the diagram in CSS pixels, if it can exceed the available width.
+    pub width: Option<f64>,
 }
 
 /// A box in a lesson diagram, such as a broker, a partition or a producer: its position, CSS class and accessible name.
@@ -59,6 +61,8 @@ pub(super) enum Line {
     Idle,
     /// A connection that is currently carrying traffic.
     Flowing,
+    /// A connection that carries the records that an application failed to process.
+    Failure,
     Broken,
 }
 
@@ -97,6 +101,7 @@ impl Canvas {
         match line {
             Line::Idle => [wire, &wire.arrowhead()].into_iter().for_each(|part| self.path(part, "is-idle")),
             Line::Flowing => [wire, &wire.arrowhead()].into_iter().for_each(|part| self.path(part, "is-flowing")),
+            Line::Failure => [wire, &wire.arrowhead()].into_iter().for_each(|part| self.path(part, "is-failure")),
             Line::Broken => self.path(wire, "is-broken"),
         }
     }

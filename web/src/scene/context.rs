@@ -1,6 +1,9 @@
 //! The input of a scene: the view, the events up to now, the flights, and the parts to highlight.
 
-use std::{cell::OnceCell, collections::BTreeMap};
+use std::{
+    cell::{OnceCell, RefCell},
+    collections::BTreeMap,
+};
 
 use lab_core::{
     goal::ProcessingAnomaly,
@@ -8,16 +11,17 @@ use lab_core::{
     trace::{Event, EventKind},
     view::{ClusterView, ConsumerView, Headline, PartitionView, RecordPreview, RecordView, ReplicaView},
 };
-use lab_lessons::Part;
+use lab_lessons::{Part, Snippet};
 
 use super::{
     Subject,
     flight::{Flight, Hop},
+    history::History,
     record::Chip,
 };
 use crate::{
     lab::Lab,
-    model::{self, RecordId, health::is_cut},
+    model::{self, RecordId, health::is_cut, key::split_window},
 };
 
 pub(super) struct Cx<'a> {
@@ -41,6 +45,9 @@ pub(super) struct Cx<'a> {
     pub mishaps: &'a [ProcessingAnomaly],
     pub has_motion: bool,
     pub lab: &'a Lab,
+    /// The lesson step's Java code.
+    pub code: Option<&'a Snippet>,
+    pub history: &'a RefCell<History>,
     pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
 }
 
@@ -78,7 +85,8 @@ impl<'a> Cx<'a> {
     /// Returns the record tile `chip` with key highlighting applied. The tile is emphasized while the user hovers over
     /// its key, and faded if the lesson step highlights only other keys.
     pub(super) fn styled(&self, chip: Chip) -> Chip {
-        let is_its = |part: &Part| part.kind == "key" && part.name.is_some() && part.name == chip.key;
+        let key = chip.key.as_deref().map(|key| split_window(key).0);
+        let is_its = |part: &Part| part.kind == "key" && key.is_some() && part.name.as_deref() == key;
         let mut keys = self.highlights.iter().filter(|part| part.kind == "key").peekable();
         let is_faded = chip.is_faded || keys.peek().is_some() && !keys.any(is_its);
         Chip { is_faded, is_lit: self.pointed.is_some_and(is_its), ..chip }

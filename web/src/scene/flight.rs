@@ -7,7 +7,7 @@
 use lab_core::{
     id::{NodeId, TopicPartition},
     trace::{Event, EventKind, FrameFacts},
-    view::{ClusterView, Payload},
+    view::{ClusterView, ExternalKind, Payload},
     wire::api::ApiKey,
 };
 use lab_lessons::Scene;
@@ -36,10 +36,16 @@ pub(super) enum Hop {
     Election,
     Membership,
     Commit,
+    /// A message between an application and a system outside Kafka.
+    External,
 }
 
 impl Hop {
     fn of(frame: &FrameFacts, brokers: &[NodeId]) -> Option<Self> {
+        if ExternalKind::ALL.iter().any(|kind| [frame.from, frame.to].contains(&kind.id())) {
+            // A plain confirmation is left out, because the new row or message already shows it.
+            return (!frame.background && frame.label != "OK").then_some(Self::External);
+        }
         Some(match (ApiKey::from_code(frame.api_key)?, frame.response) {
             (ApiKey::Produce, false) => Self::Produce,
             (ApiKey::Produce, true) => Self::Ack,
@@ -65,7 +71,7 @@ impl Subject {
             Scene::Group => &[&[Hop::Consume, Hop::Membership]],
             Scene::Quorum => &[&[Hop::Metadata, Hop::Election]],
             Scene::Log => &[&[Hop::Produce], &[Hop::Consume]],
-            Scene::Pipeline => &[&[Hop::Produce, Hop::Commit], &[Hop::Consume]],
+            Scene::Pipeline => &[&[Hop::Produce, Hop::Commit, Hop::External], &[Hop::Consume]],
         }
     }
 

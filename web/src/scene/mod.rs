@@ -8,6 +8,7 @@ mod context;
 mod controls;
 mod flight;
 mod geometry;
+mod history;
 mod links;
 mod mirror;
 mod producers;
@@ -26,10 +27,10 @@ mod replication;
 use std::{cell::OnceCell, rc::Rc};
 
 use lab_core::id::{NodeId, TopicPartition};
-use lab_lessons::{Part, Scene};
+use lab_lessons::{Part, Scene, Snippet};
 use yew::prelude::*;
 
-use self::{canvas::Canvas, context::Cx};
+use self::{canvas::Canvas, context::Cx, history::History};
 pub(crate) use self::{group::pauses, pipeline::java};
 use crate::{
     context::{use_lab, use_marked},
@@ -83,6 +84,9 @@ pub(crate) struct SceneViewProps {
     /// as brokers, get buttons.
     #[prop_or_default]
     pub targets: Vec<NodeId>,
+    /// The lesson step's Java code, which the pipeline scene draws if it has room.
+    #[prop_or_default]
+    pub code: Option<Snippet>,
     /// Whether the one-line summary of the cluster's health is shown above the diagram.
     #[prop_or(true)]
     pub has_status: bool,
@@ -97,6 +101,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         let lab = lab.clone();
         move || lab.pace_for(None)
     });
+    let history = use_mut_ref(History::default);
     let full_height = if subject.is_overview { overview::HEIGHT } else { FULL_SIZE.1 };
     let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (full_height + 2.0 * MARGIN)).max(1.0);
     let (is_live, mut is_flying, mut note) = (snapshot.live.is_some(), false, None);
@@ -121,14 +126,17 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             mishaps: &marked.mishaps,
             has_motion: !less_motion(),
             lab: &lab,
+            code: props.code.as_ref(),
+            history: &history,
             produced: OnceCell::new(),
         };
         is_flying = !cx.flights.is_empty() && cx.has_motion;
         let mut canvas = Canvas::default();
         let height = draw(&cx, &mut canvas);
         note = canvas.note.take();
-        let (mirror, style) = (mirror::mirror(&cx, &canvas.nodes), format!("width:{}px;height:{height}px;zoom:{zoom:.3}", cx.width));
-        html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(cx.width, height) }</div></> }
+        let width = canvas.width.unwrap_or(cx.width);
+        let (mirror, style) = (mirror::mirror(&cx, &canvas.nodes), format!("width:{width}px;height:{height}px;zoom:{zoom:.3}"));
+        html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }</div></> }
     });
     // A live cluster publishes a snapshot only when something changes, which is too seldom to animate messages.
     let redraw = use_callback(lab, |_, lab| lab.redraw());
@@ -143,6 +151,9 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
 
 /// Draws the kind of lesson diagram that `cx.subject` selects onto `canvas`. Returns its height in CSS pixels.
 fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
+    if cx.subject.scene == Scene::Pipeline && pipeline::topology::applies(cx.view) {
+        return pipeline::topology::draw(cx, canvas);
+    }
     let needs_partition = cx.subject.scene != Scene::Quorum;
     if cx.view.nodes.is_empty() || needs_partition && cx.partition(&cx.subject.partition).is_none() {
         return empty(cx, canvas, "This scene needs a topic, and the cluster has none yet.");

@@ -14,6 +14,8 @@ use crate::{
 /// The maximum number of characters of a record's key or value that are kept for drawing. More would never fit on its
 /// tile.
 const MAX_CHARS: usize = 32;
+/// The label of a record that an application failed to process. It is drawn as an exclamation mark.
+pub(super) const FAILED: &str = "failed";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Look {
@@ -58,9 +60,17 @@ impl Chip {
         Self::new(record.key.as_deref(), record.value.as_deref())
     }
 
-    fn new(key: Option<&str>, value: Option<&str>) -> Self {
+    /// Creates the tile of a record. A `value` of `None` is a tombstone, and a serialized value is shown by its schema id.
+    pub(super) fn new(key: Option<&str>, value: Option<&str>) -> Self {
         let short = |text: &str| text.chars().take(MAX_CHARS).collect();
-        Self { key: key.map(short), value: short(value.unwrap_or("null")), ..Self::default() }
+        let value = value.unwrap_or("null");
+        let value = schema_id(value).map_or_else(|| short(value), |id| format!("schema {id}"));
+        Self { key: key.map(short), value, ..Self::default() }
+    }
+
+    /// Returns the approximate number of characters with which a tile shows `value`.
+    pub(super) fn value_length(value: &str) -> usize {
+        if schema_id(value).is_some() { "schema 1".len() } else { value.len() }
     }
 
     /// Creates a placeholder tile that shows only the record `count`, for a batch that is too large to preview or is
@@ -119,7 +129,7 @@ impl Chip {
             <>
                 if has_key { <span class="sc-key" aria-hidden={hidden}><i>{ &key.letter }</i>if let Some(name) = name { <span>{ name }</span> }</span> }
                 if let Some(value) = value { <b aria-hidden={hidden}>{ value }</b> }
-                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if shape == Shape::Letter { &tag[..1] } else { tag } }</em> }
+                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if tag == FAILED { "!" } else if shape == Shape::Letter { &tag[..1] } else { tag } }</em> }
             </>
         }
     }
@@ -131,6 +141,12 @@ impl Chip {
         let part = self.key.as_ref().map(|key| format!("key:{key}"));
         html! { <span class={self.classes(shape, &key)} data-part={part}>{ self.content(shape, &key, false) }</span> }
     }
+}
+
+/// Returns the schema id of a value in the schema registry's wire format: a zero byte, then the id in four bytes. Views
+/// hold values as text, which preserves only ids below 128.
+fn schema_id(value: &str) -> Option<u8> {
+    if let [0, 0, 0, 0, id @ 1..128, ..] = value.as_bytes() { Some(*id) } else { None }
 }
 
 /// The layout of the tile that represents a record, which determines how much of its key and value is shown.

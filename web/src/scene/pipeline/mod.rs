@@ -1,8 +1,12 @@
 //! The pipeline scene: topics above, applications below them, and at the bottom the external system and the code.
+//!
+//! This module draws the application that turns orders into payments. `topology` draws applications that are built from
+//! processors, and `direct` draws a cluster without applications.
 
 mod code;
 mod direct;
 mod topic;
+pub(super) mod topology;
 
 use lab_core::{
     id::TopicPartition,

@@ -1,0 +1,195 @@
+//! The box of an application, with its attempts, processors and counters, and the box of a plain consumer.
+
+use lab_core::{
+    id::TopicPartition,
+    view::{ApplicationPhase, ProcessState, RecordInProgress, SourceKind, TransactionPhase},
+};
+use yew::prelude::*;
+
+use super::plan::Client;
+use crate::{
+    icon::Glyph,
+    model::health::count,
+    scene::{
+        canvas::{Canvas, Card},
+        context::Cx,
+        controls,
+        geometry::Rect,
+        record::{Chip, Shape},
+        widgets,
+    },
+};
+
+/// The width, in pixels, below which a box uses short labels.
+const SLIM_BELOW: f64 = 170.0;
+/// The width, in pixels, from which an application's name and state share a line.
+const ONE_LINE_FROM: f64 = 330.0;
+
+/// Returns the number of lines for the processors in a box of this width: one if they fit side by side.
+fn lines(client: &Client<'_>, width: f64, is_narrow: bool) -> usize {
+    let steps = &client.topology.steps;
+    let needed: f64 = steps.iter().map(|step| step.len() as f64 * 6.8 + 30.0).sum();
+    if needed <= width - 24.0 { steps.len().min(1) } else { steps.len().min(if is_narrow { 3 } else { 4 }) }
+}
+
+/// Returns the height that a client's box needs at this width, in pixels.
+pub(super) fn height(client: &Client<'_>, width: f64, is_narrow: bool) -> f64 {
+    let footer = if width < ONE_LINE_FROM { 42.0 } else { 30.0 };
+    let (padding, counters) = if client.stages() > 1 { (22.0, 56.0) } else { (22.0, 30.0) };
+    padding + counters + lines(client, width, is_narrow) as f64 * 22.0 + footer - if is_narrow { 10.0 } else { 0.0 }
+}
+
+/// Returns the application's state in a few words, and the CSS class that colours it.
+fn state(client: &Client<'_>) -> (&'static str, &'static str) {
+    let (consumer, topology) = (client.consumer, &*client.topology);
+    let is_fenced = client.application.is_some_and(|it| it.producer.transaction == TransactionPhase::Fenced);
+    match (consumer.process, client.phase()) {
+        (ProcessState::Paused, _) => ("Paused", "sc-warning"),
+        (_, None) if has_run(client) => ("Down", "sc-warning"),
+        (_, None) => ("Not started", ""),
+        _ if is_fenced => ("Fenced", "sc-warning"),
+        (_, Some(ApplicationPhase::Restoring)) => ("Restoring", "sc-active"),
+        (_, Some(ApplicationPhase::BackingOff)) => ("Backing off", "sc-warning"),
+        (_, Some(ApplicationPhase::Processing)) => ("Processing", "sc-active"),
+        (_, Some(ApplicationPhase::Flushing)) => ("Sending", "sc-active"),
+        (_, Some(ApplicationPhase::AbortingTransaction)) => ("Aborting", "sc-warning"),
+        (_, Some(ApplicationPhase::Closing)) => ("Closing", ""),
+        (_, Some(ApplicationPhase::Polling)) => match topology.source {
+            SourceKind::Topics if consumer.positions.is_empty() => ("Unassigned", ""),
+            SourceKind::Table if topology.position.is_none() => ("No task", ""),
+            SourceKind::Topics | SourceKind::Table => ("Polling", ""),
+            SourceKind::Queue | SourceKind::Requests => ("Waiting", ""),
+        },
+        (_, Some(_)) => ("Committing", "sc-active"),
+    }
+}
+
+pub(super) fn has_run(client: &Client<'_>) -> bool {
+    let has_connected = client.application.is_some_and(|it| it.producer.producer_id >= 0);
+    widgets::has_run(client.consumer) || client.topology.record.is_some() || has_connected
+}
+
+/// Returns the record that the application is processing or is about to retry.
+pub(super) fn current<'a>(client: &'a Client<'_>) -> Option<&'a RecordInProgress> {
+    let is_busy = matches!(client.phase()?, ApplicationPhase::Processing | ApplicationPhase::BackingOff);
+    client.topology.record.as_ref().filter(|record| is_busy && record.step.is_some())
+}
+
+pub(super) fn draw<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &Client<'a>, card: Rect) {
+    if client.application.is_none() {
+        return consumer(cx, canvas, client, card);
+    }
+    let (view, (state, tone)) = (client.consumer, state(client));
+    let is_slim = card.w / (client.stages() as f64) < SLIM_BELOW;
+    let group = view.group_id.as_ref().filter(|group| **group != view.name);
+    let position = client.topology.position.filter(|_| client.phase().is_some() && !is_slim);
+    let content = html! {
+        <>
+            if client.stages() > 1 {
+                <div class="sc-attempts">{ for (0..client.stages()).map(|stage| attempt(cx, client, stage, is_slim)) }</div>
+                { processors(cx, client, card.w) }
+            } else {
+                <div class={classes!("sc-attempt", current(client).map(activity))}>{ processors(cx, client, card.w) }{ counters(cx, client, 0, is_slim) }</div>
+            }
+            <div class={classes!("sc-footer", (card.w >= ONE_LINE_FROM).then_some("is-line"))}>
+                <span><Glyph name="app" />if let Some(group) = group { <b title={group.clone()}>{ group }</b> }<span>{ &view.name }</span></span>
+                <small class={tone}>{ state }if let Some(position) = position { { format!(", at change {position}") } }</small>
+            </div>
+            { controls::process(cx, view.id, &format!("application {}", view.name), view.process) }
+        </>
+    };
+    let process = if has_run(client) { widgets::process_class(view.process) } else { Some("is-absent") };
+    let class = classes!("sc-card", "sc-service", is_slim.then_some("is-slim"), process);
+    let card = Card::new(format!("application:{}", view.name), card, class);
+    canvas.card(cx, card.named(format!("Application {}", view.name), state).of_node(view.id), content);
+}
+
+/// Returns the CSS class of the box or the processor that is working on `record`.
+fn activity(record: &RecordInProgress) -> &'static str {
+    if record.exception.is_some() { "is-failed" } else { "is-running" }
+}
+
+/// Returns the attempt box that handles the records of `topic`: 0 for an input, and N for the Nth retry topic.
+fn stage_of(client: &Client<'_>, topic: &str) -> usize {
+    client.topology.retry_topics.iter().position(|(name, _)| name == topic).map_or(0, |index| index + 1)
+}
+
+fn attempt(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Html {
+    let retry = stage.checked_sub(1).map(|index| &client.topology.retry_topics[index]);
+    let delay = match retry {
+        None => "no delay".to_owned(),
+        Some((_, ms)) if ms % 1000 == 0 => format!("after {} s", ms / 1000),
+        Some((_, ms)) => format!("after {ms} ms"),
+    };
+    // An application can make several attempts in each topic. A forwarded record says how many it has had.
+    let earlier = retry.and_then(|(topic, _)| {
+        let records = cx.log(&TopicPartition::new(topic.as_str(), 0))?.tail.iter().rev();
+        records.flat_map(|record| &record.headers).find(|(name, _)| name == "attempts")?.1.parse::<usize>().ok()
+    });
+    let record = current(client).filter(|record| stage_of(client, &record.partition.topic) == stage);
+    html! {
+        <div class={classes!("sc-attempt", record.map(activity))}>
+            <div class="sc-caption"><b>{ format!("Attempt {}", earlier.unwrap_or(stage).saturating_add(1)) }</b>if !is_slim { <small>{ delay }</small> }</div>
+            { counters(cx, client, stage, is_slim) }
+        </div>
+    }
+}
+
+/// Renders the numbers of successful and failed attempts in one attempt box, and the record that is in it.
+fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Html {
+    let own = client.topology.attempts.iter().filter(|it| stage_of(client, &it.topic) == stage);
+    let (succeeded, failed) =
+        own.fold((0, 0), |(succeeded, failed), it| (succeeded + it.succeeded, failed + it.failed));
+    let record = current(client).filter(|record| stage_of(client, &record.partition.topic) == stage);
+    let chip = record.map(|record| cx.styled(Chip::new(record.key.as_deref(), Some(&record.value))));
+    let word = is_slim.then_some("hide");
+    html! {
+        <div class="sc-counters">
+            if succeeded > 0 || failed == 0 { <span class={(succeeded > 0).then_some("sc-good")}><Glyph name="check" />{ succeeded }<span class={word}>{ " done" }</span></span> }
+            if failed > 0 { <span class="sc-warning"><Glyph name="alert" />{ failed }<span class={word}>{ " failed" }</span></span> }
+            { for chip.map(|chip| chip.inline(Shape::Letter)) }
+        </div>
+    }
+}
+
+/// Renders the processors in order. If they do not all fit, those around the running one are shown.
+fn processors(cx: &Cx<'_>, client: &Client<'_>, width: f64) -> Html {
+    let (steps, lines, record) = (&client.topology.steps, lines(client, width, cx.is_narrow()), current(client));
+    let (running, shown) = (record.and_then(|record| record.step), if lines > 1 { lines } else { steps.len() });
+    let first = running.unwrap_or(0).saturating_sub(shown / 2).min(steps.len() - shown);
+    let item = |(index, step): (usize, &String)| {
+        let class = record.filter(|_| running == Some(index)).map(activity);
+        let more = Some(steps.len() - index - 1).filter(|more| *more > 0 && index + 1 == first + shown);
+        html! {
+            <li key={index} {class} title={step.clone()} aria-current={class.map(|_| "step")}>
+                <span>{ step }</span>if let Some(more) = more { <small>{ format!("+{more}") }</small> }
+            </li>
+        }
+    };
+    let class = classes!("sc-processors", (lines <= 1).then_some("is-line"));
+    html! { <ol {class} aria-label="Processors">{ for steps.iter().enumerate().skip(first).take(shown).map(item) }</ol> }
+}
+
+fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &Client<'a>, card: Rect) {
+    let view = client.consumer;
+    let columns = ((card.w - 16.0) / 110.0).max(1.0) as usize;
+    let records = cx.received(view, |_| true, columns * ((card.h - 58.0) / 25.0).max(1.0) as usize);
+    let (name, read) = (format!("Consumer {}", view.name), format!("{} read", count(view.read as usize, "record")));
+    let content = html! {
+        <>
+            <div class="sc-rows" style={format!("--columns:{columns}")}>{ widgets::received(cx, &records, Shape::ShortRow, false) }</div>
+            <div class="sc-footer">
+                <span><Glyph name="consumer" /><b>{ &name }</b></span>
+                <small>{ widgets::consumer_state(view).map_or_else(|| format!("{} read", view.read), str::to_owned) }</small>
+            </div>
+            if !view.foreign { { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) } }
+        </>
+    };
+    let class =
+        classes!("sc-card", "sc-service", (card.w < SLIM_BELOW).then_some("is-slim"), widgets::consumer_class(view));
+    canvas.card(
+        cx,
+        Card::new(format!("consumer:{}", view.name), card, class).named(name, read).of_node(view.id),
+        content,
+    );
+}

@@ -1,0 +1,240 @@
+//! The positions of the scene's boxes. A row that has too many boxes makes the scene wider, and it then scrolls.
+
+use super::{
+    client,
+    plan::{Link, Plan},
+    routing::Channel,
+};
+use crate::scene::geometry::{Rect, rect};
+
+/// The minimum width of a topic, a resource or an attempt box, in pixels. Four fit on a phone.
+const MIN_COLUMN: f64 = 84.0;
+const MAX_CLIENT_COLUMN: f64 = 420.0;
+const MAX_RESOURCE: f64 = 320.0;
+/// The width, in pixels, that each other box in a row must keep for the code or the record to be placed beside it.
+const ROOMY_COLUMN: f64 = 170.0;
+
+/// The size available to the scene, and the optional boxes that it should show.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Space {
+    pub width: f64,
+    pub height: f64,
+    pub is_narrow: bool,
+    /// The (width, height) that the lesson step's code needs.
+    pub code: Option<(f64, f64)>,
+    pub record: Need,
+}
+
+/// The importance of the box that shows the record in progress.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Need {
+    /// The box is shown only in space that nothing else uses.
+    #[default]
+    Optional,
+    /// The box is shown even if it needs a row of its own.
+    Required,
+}
+
+#[derive(Default)]
+pub(super) struct Layout {
+    pub topics: Vec<Rect>,
+    pub clients: Vec<Rect>,
+    pub resources: Vec<Rect>,
+    /// `None` if the code does not fit. The lesson's text then shows it.
+    pub code: Option<Rect>,
+    pub record: Option<Rect>,
+    pub upper: Channel,
+    pub lower: Channel,
+    pub width: f64,
+    pub height: f64,
+}
+
+impl Layout {
+    pub(super) fn new(plan: &Plan<'_>, space: &Space) -> Self {
+        let stages: usize = plan.clients.iter().map(|client| client.stages()).sum();
+        let columns = plan.topics.len().max(stages).max(plan.resources.len()).max(1) as f64;
+        let gap = if space.is_narrow || space.width / columns < ROOMY_COLUMN { 6.0 } else { 20.0 };
+        let width = space.width.max(columns * (MIN_COLUMN + gap) - gap);
+        let mut layout = Self { width, ..Self::default() };
+        let row = rect(0.0, 0.0, width, topic_height(plan, space));
+        layout.topics = (0..plan.topics.len()).map(|index| row.column(index, plan.topics.len(), gap)).collect();
+        let (client_width, is_record_tall) = layout.place_bottom_row(plan, space, stages, gap);
+        layout.place_clients(plan, space, rect(0.0, 0.0, client_width, 0.0), stages, gap);
+        let stage =
+            |link: &Link| layout.clients[link.client].column(link.stage, plan.clients[link.client].stages(), 0.0);
+        let upper = Channel::new(&plan.upper, stage, &layout.topics, width);
+        // The client's buttons are at the right end of its lower edge.
+        let left = |link: &Link| Rect { w: layout.clients[link.client].w * 0.7, ..layout.clients[link.client] };
+        (layout.lower, layout.upper) = (Channel::new(&plan.lower, left, &layout.resources, width), upper);
+        layout.stack(space, row.h, is_record_tall);
+        layout
+    }
+
+    /// Sets the horizontal extents of the resources, the code and the record. Returns the width that is left for the
+    /// clients, and whether the record's box extends upwards beside them.
+    fn place_bottom_row(&mut self, plan: &Plan<'_>, space: &Space, stages: usize, gap: f64) -> (f64, bool) {
+        let (count, side) = (plan.resources.len(), (self.width * 0.235).max(190.0));
+        let needed = count as f64 * (if space.is_narrow { 130.0 } else { ROOMY_COLUMN } + gap);
+        let code = space.code.map(|(width, _)| width).filter(|_| !space.is_narrow);
+        let fits = |width: f64| needed + width <= self.width;
+        let is_required = space.record == Need::Required;
+        let code = code.filter(|code| fits(code + if is_required { side + gap } else { 0.0 }));
+        let has_record = fits(side + code.map_or(0.0, |code| code + gap));
+        let mut right = self.width;
+        let is_alone = count == 0 && code.is_none();
+        if has_record {
+            self.record = Some(if is_alone { rect(0.0, 0.0, right, 0.0) } else { rect(right - side, 0.0, side, 0.0) });
+            right -= side + gap;
+        }
+        let is_tall = has_record && !is_alone && !space.is_narrow && stages as f64 * (ROOMY_COLUMN + gap) <= right;
+        let client_width = if is_tall { right } else { self.width };
+        if let Some(code) = code {
+            let x = (right - code).min(count as f64 * (240.0 + gap));
+            self.code = Some(rect(x, 0.0, right - x, 0.0));
+            right = x - gap;
+        }
+        let row = rect(0.0, 0.0, right, 0.0);
+        self.resources = (0..count).map(|index| at_most(row.column(index, count, gap), MAX_RESOURCE)).collect();
+        (client_width, is_tall)
+    }
+
+    /// Divides `row` among the clients in proportion to their attempt boxes, and gives all the height of the tallest.
+    fn place_clients(&mut self, plan: &Plan<'_>, space: &Space, row: Rect, stages: usize, gap: f64) {
+        let (mut first, mut height) = (0, 0.0_f64);
+        for client in &plan.clients {
+            let (left, right) = (row.column(first, stages, gap), row.column(first + client.stages() - 1, stages, gap));
+            let card = at_most(Rect { w: right.right() - left.x, ..left }, MAX_CLIENT_COLUMN * client.stages() as f64);
+            height = height.max(client::height(client, card.w, space.is_narrow));
+            self.clients.push(card);
+            first += client.stages();
+        }
+        self.clients.iter_mut().for_each(|card| card.h = height);
+    }
+
+    /// Sets the vertical positions of all boxes, and the scene's height.
+    fn stack(&mut self, space: &Space, topics: f64, is_record_tall: bool) {
+        let clients = self.clients.first().map_or(0.0, |card| card.h);
+        let code = self.code.and(space.code).map_or(0.0, |(_, height)| height);
+        let least = code.max(if space.is_narrow { 140.0 } else { 190.0 });
+        let upper = self.upper.min_height().max(if self.topics.is_empty() { 0.0 } else { 20.0 });
+        let lower = self.lower.min_height().max(20.0) + 8.0;
+        let spare = (space.height - topics - upper - clients - lower - least).max(0.0);
+        let air = if self.topics.is_empty() { 0.0 } else { (spare / 4.0).min(44.0).floor() };
+        (self.upper.top, self.upper.bottom) = (topics, topics + upper + air);
+        let clients_end = self.upper.bottom + clients;
+        (self.lower.top, self.lower.bottom) =
+            (clients_end + 8.0, clients_end + lower + (spare / 10.0).min(16.0).floor());
+        let (y, height) = (self.lower.bottom, (space.height - self.lower.bottom).min(340.0).max(least));
+        self.clients.iter_mut().for_each(|card| card.y = self.upper.bottom);
+        for card in self.resources.iter_mut().chain(&mut self.code).chain(&mut self.record) {
+            (card.y, card.h) = (y, height);
+        }
+        self.height = y + height;
+        match &mut self.record {
+            Some(card) if is_record_tall => (card.y, card.h) = (self.upper.bottom, self.height - self.upper.bottom),
+            None if space.record == Need::Required => {
+                self.record = Some(rect(0.0, self.height + 20.0, space.width, 150.0));
+                self.height += 170.0;
+            }
+            _ => {}
+        }
+        // Leave room for the buttons on the lower edge of a resource.
+        self.height += 6.0;
+    }
+}
+
+fn topic_height(plan: &Plan<'_>, space: &Space) -> f64 {
+    match plan.topics.iter().map(|(_, partitions)| *partitions).max() {
+        None => 0.0,
+        Some(_) if space.is_narrow => 134.0,
+        Some(2..) if space.height >= 660.0 => 184.0,
+        Some(_) => 140.0,
+    }
+}
+
+/// Narrows `card` around its centre if it is wider than `width`.
+fn at_most(card: Rect, width: f64) -> Rect {
+    Rect::around(card.center(), (card.w.min(width), card.h))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::borrow::Cow;
+
+    use lab_core::view::{ConsumerView, TopologyView};
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::{super::plan::Client, *};
+
+    const SIZES: [(f64, f64); 3] = [(998.0, 700.0), (620.0, 570.0), (366.0, 400.0)];
+
+    fn billing() -> TopologyView {
+        TopologyView {
+            inputs: vec!["orders".into()],
+            steps: vec!["parse".into(), "insert invoices".into()],
+            tables: vec!["invoices".into()],
+            retry_topics: vec![("retry-1".into(), 1000), ("retry-2".into(), 2000)],
+            dead_letter: Some("dlt".into()),
+            ..TopologyView::default()
+        }
+    }
+
+    /// Returns the stateful application at position `index` of a chain, in which each reads the output of the last.
+    fn counter(index: usize) -> TopologyView {
+        TopologyView {
+            inputs: vec![format!("topic-{index}")],
+            steps: vec!["count".into()],
+            outputs: vec![format!("topic-{}", index + 1)],
+            changelog: Some(format!("changelog-{index}")),
+            ..TopologyView::default()
+        }
+    }
+
+    fn layout(topologies: &[TopologyView], (width, height): (f64, f64)) -> Layout {
+        let consumer = ConsumerView::default();
+        let client = |topology| Client { consumer: &consumer, application: None, topology: Cow::Borrowed(topology) };
+        let space =
+            Space { width, height, is_narrow: width < 700.0, code: Some((460.0, 250.0)), record: Need::Required };
+        Layout::new(&Plan::linking(topologies.iter().map(client).collect()), &space)
+    }
+
+    #[test]
+    fn no_boxes_or_labels_overlap_at_any_size() {
+        let chain: Vec<TopologyView> = (0..9).map(counter).collect();
+        for topologies in [&[][..], &[billing()], &[billing(), billing(), counter(0)], &chain[..2], &chain] {
+            for layout in SIZES.map(|size| layout(topologies, size)) {
+                let labels = [&layout.upper, &layout.lower].map(|it| it.bundles.iter().map(|bundle| it.label(bundle)));
+                let cards = [&layout.topics, &layout.clients, &layout.resources].into_iter().flatten().copied();
+                let all: Vec<Rect> =
+                    cards.chain(layout.code).chain(layout.record).chain(labels.into_iter().flatten()).collect();
+                for (index, a) in all.iter().enumerate() {
+                    assert!(a.x >= -0.5 && a.right() <= layout.width + 0.5 && a.bottom() <= layout.height, "{a:?}");
+                    for b in &all[..index] {
+                        assert!(
+                            a.right() <= b.x || b.right() <= a.x || a.bottom() <= b.y || b.bottom() <= a.y,
+                            "{a:?} {b:?}"
+                        );
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn four_topics_fit_a_phone_and_more_make_the_scene_scroll() {
+        assert_eq!(layout(&[billing()], SIZES[2]).width, 366.0);
+        let wider = layout(&[billing(), counter(0)], SIZES[2]);
+        assert!(wider.width > 366.0 && wider.topics.iter().all(|card| card.w >= MIN_COLUMN));
+    }
+
+    #[test]
+    fn the_code_is_drawn_only_where_it_fits() {
+        assert_eq!(SIZES.map(|size| layout(&[billing()], size).code.is_some()), [true, false, false]);
+    }
+
+    #[test]
+    fn instances_of_an_application_share_their_labels() {
+        let bundles = |topologies: &[TopologyView]| layout(topologies, SIZES[0]).upper.bundles.len();
+        assert_eq!((bundles(&[billing()]), bundles(&[billing(), billing()])), (6, 6));
+    }
+}

@@ -1,0 +1,65 @@
+//! The pipeline scene for applications that are built from processors. It has three rows: topics, the clients that read
+//! and write them, and resources such as tables and state stores.
+//!
+//! `plan` lists the boxes and their links, `layout` and `routing` place them, and the other modules draw them.
+
+mod client;
+mod detail;
+mod layout;
+mod plan;
+mod resource;
+mod routing;
+mod store;
+mod topic;
+mod wires;
+
+use lab_core::{
+    trace::{EventKind, PipelineEvent},
+    view::ClusterView,
+};
+
+use self::{layout::Layout, plan::Plan, topic::Topic};
+use crate::scene::{canvas::Canvas, context::Cx};
+
+/// The time for which the status line reports an event, in simulated milliseconds.
+const NOTE_MS: u64 = 4000;
+
+/// Whether the cluster has an application with processors or a system outside Kafka, and so needs this scene.
+pub(in crate::scene) fn applies(view: &ClusterView) -> bool {
+    !view.externals.is_empty() || view.applications().any(|it| it.topology.is_some())
+}
+
+pub(in crate::scene) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
+    cx.history.borrow_mut().update(cx.events);
+    let plan = Plan::of(cx);
+    let layout = Layout::new(&plan, &detail::space(cx, &plan));
+    let topics: Vec<Topic<'_>> =
+        plan.topics.iter().zip(&layout.topics).map(|((name, _), card)| Topic::new(cx, &plan, name, *card)).collect();
+    topics.iter().for_each(|topic| topic.draw(cx, canvas));
+    for (client, card) in plan.clients.iter().zip(&layout.clients) {
+        client::draw(cx, canvas, client, *card);
+    }
+    for (index, card) in layout.resources.iter().enumerate() {
+        resource::draw(cx, canvas, &plan, index, *card);
+    }
+    if let Some((snippet, card)) = cx.code.zip(layout.code) {
+        detail::code(cx, canvas, snippet, card);
+    }
+    if let Some(card) = layout.record {
+        detail::record(cx, canvas, &plan, card);
+    }
+    wires::draw(cx, canvas, &plan, &layout, &topics);
+    (canvas.note, canvas.width) = (note(cx), Some(layout.width));
+    layout.height
+}
+
+/// Describes the latest recent event of an application or an external system, for the status line.
+fn note(cx: &Cx<'_>) -> Option<String> {
+    let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < NOTE_MS);
+    let event = recent.find(|event| match &event.kind {
+        EventKind::Pipeline(PipelineEvent::Restored { records: 0, .. }) => false,
+        kind => matches!(kind, EventKind::Pipeline(_)) && kind.is_interesting(),
+    })?;
+    // A phone has room for only two short lines.
+    Some(format!("{}.", event.text(cx.view))).filter(|text| text.len() as f64 <= cx.width / 5.0)
+}

@@ -1,0 +1,226 @@
+//! The contents of the scene, without positions: its topics, clients and resources, and the links between them.
+
+use std::borrow::Cow;
+
+use lab_core::view::{
+    ApplicationPhase, ApplicationView, ConsumerView, ExternalKind, ProcessState, SourceKind, TopologyView,
+};
+
+use crate::{model, scene::context::Cx};
+
+/// Topics that no client uses are drawn only until the row has this many topics.
+const MAX_WITH_UNUSED: usize = 6;
+
+#[derive(Default)]
+pub(super) struct Plan<'a> {
+    /// The name and the number of partitions of each topic, from left to right.
+    pub topics: Vec<(String, usize)>,
+    pub clients: Vec<Client<'a>>,
+    pub resources: Vec<Resource>,
+    /// The links between clients and topics.
+    pub upper: Vec<Link>,
+    /// The links between clients and resources.
+    pub lower: Vec<Link>,
+}
+
+/// An application or a plain consumer.
+pub(super) struct Client<'a> {
+    pub consumer: &'a ConsumerView,
+    pub application: Option<&'a ApplicationView>,
+    /// For a client without processors, only the inputs and outputs are filled in.
+    pub topology: Cow<'a, TopologyView>,
+}
+
+/// Something other than a topic that an application reads or writes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Resource {
+    Table(String),
+    Queue(String),
+    Registry,
+    /// The state stores of the client with this index.
+    Store(usize),
+}
+
+/// A connection between a client and a topic or a resource.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Link {
+    pub client: usize,
+    /// The client's attempt box at which the link ends: 0 for its input, and N for its Nth retry topic.
+    pub stage: usize,
+    /// The index of the topic or the resource.
+    pub target: usize,
+    pub role: Role,
+}
+
+/// The purpose of a link, which determines its label and its direction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    Poll,
+    Send,
+    Success,
+    Failure,
+    Changelog,
+    /// A table source stores its position in a topic.
+    Offsets,
+    Write,
+    Changes,
+    Deliver,
+    Publish,
+    Schema,
+    State,
+}
+
+impl Role {
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Poll => "poll",
+            Self::Send => "send",
+            Self::Success => "on success",
+            Self::Failure => "on failure",
+            Self::Changelog => "changelog",
+            Self::Offsets => "offsets",
+            Self::Write => "write",
+            Self::Changes => "changes",
+            Self::Deliver => "deliver",
+            Self::Publish => "publish",
+            Self::Schema => "schemas",
+            Self::State => "",
+        }
+    }
+
+    /// Whether records move towards the client.
+    pub(super) fn is_input(self) -> bool {
+        matches!(self, Self::Poll | Self::Changes | Self::Deliver)
+    }
+}
+
+impl Resource {
+    /// Returns the system outside Kafka that holds this resource, or `None` for a state store.
+    pub(super) fn system(&self) -> Option<ExternalKind> {
+        match self {
+            Self::Table(_) => Some(ExternalKind::Database),
+            Self::Queue(_) => Some(ExternalKind::QueueBroker),
+            Self::Registry => Some(ExternalKind::SchemaRegistry),
+            Self::Store(_) => None,
+        }
+    }
+}
+
+impl<'a> Client<'a> {
+    fn new(cx: &Cx<'a>, consumer: &'a ConsumerView) -> Self {
+        let application = cx.view.applications().find(|it| it.consumer.id == consumer.id);
+        let inferred = || {
+            let mut inputs: Vec<String> = consumer.positions.iter().map(|it| it.name.topic.clone()).collect();
+            inputs.dedup();
+            let outputs = application.iter().map(|it| it.into.clone()).collect();
+            Cow::Owned(TopologyView { inputs, outputs, ..TopologyView::default() })
+        };
+        let topology = application.and_then(|it| it.topology.as_deref()).map_or_else(inferred, Cow::Borrowed);
+        Self { consumer, application, topology }
+    }
+
+    /// Returns the number of attempt boxes: one for the input, and one for each retry topic.
+    pub(super) fn stages(&self) -> usize {
+        1 + self.topology.retry_topics.len()
+    }
+
+    /// Returns the application's phase, or `None` if it is down or is a plain consumer.
+    pub(super) fn phase(&self) -> Option<ApplicationPhase> {
+        self.application.filter(|_| self.consumer.process != ProcessState::Down).map(|it| it.phase)
+    }
+
+    fn is_stateful(&self) -> bool {
+        self.topology
+            .steps
+            .iter()
+            .any(|step| matches!(step.split(' ').next(), Some("count" | "sum" | "latest" | "join")))
+    }
+}
+
+impl<'a> Plan<'a> {
+    pub(super) fn of(cx: &Cx<'a>) -> Self {
+        let mut clients: Vec<Client<'a>> = cx.view.consumers().map(|consumer| Client::new(cx, consumer)).collect();
+        let readers: Vec<_> = clients.extract_if(.., |client| client.application.is_none()).collect();
+        clients.extend(readers);
+        let mut plan = Self::linking(clients);
+        for partition in cx.headlines.iter().map(|it| &it.partition).filter(|it| !model::is_internal(it)) {
+            let (name, has_room) = (&partition.name.topic, plan.topics.len() < MAX_WITH_UNUSED);
+            match plan.topics.iter_mut().find(|(known, _)| known == name) {
+                Some((_, partitions)) => *partitions += 1,
+                None if has_room => plan.topics.push((name.clone(), 1)),
+                None => {}
+            }
+        }
+        for system in &cx.view.externals {
+            let tables = system.tables.iter().map(|table| Resource::Table(table.name.clone()));
+            for resource in tables.chain(system.queues.iter().map(|queue| Resource::Queue(queue.name.clone()))) {
+                index_of(&mut plan.resources, resource);
+            }
+        }
+        plan
+    }
+
+    /// Lists the topics and resources of `clients` in the order in which records reach them. The partition counts are 0.
+    pub(super) fn linking(clients: Vec<Client<'a>>) -> Self {
+        let mut plan = Self::default();
+        for (index, client) in clients.iter().enumerate() {
+            plan.link_topics(index, &client.topology);
+            plan.link_resources(index, client);
+        }
+        Self { clients, ..plan }
+    }
+
+    fn link_topics(&mut self, client: usize, topology: &TopologyView) {
+        let mut link = |name: &str, stage, role| {
+            let link = Link { client, stage, target: index_of(&mut self.topics, (name.to_owned(), 0)), role };
+            index_of(&mut self.upper, link);
+        };
+        let joined = topology.steps.iter().filter_map(|step| step.strip_prefix("join ")?.split(' ').next());
+        let inputs = topology.inputs.iter().map(String::as_str).filter(|_| topology.source == SourceKind::Topics);
+        inputs.chain(joined).for_each(|name| link(name, 0, Role::Poll));
+        for (stage, (name, _)) in topology.retry_topics.iter().enumerate() {
+            link(name, stage, Role::Failure);
+            link(name, stage + 1, Role::Poll);
+        }
+        let last = topology.retry_topics.len();
+        let output = if forwards_failures(topology) { Role::Success } else { Role::Send };
+        topology.outputs.iter().for_each(|name| link(name, last, output));
+        topology.dead_letter.iter().for_each(|name| link(name, last, Role::Failure));
+        let backup = if topology.source == SourceKind::Table { Role::Offsets } else { Role::Changelog };
+        topology.changelog.iter().for_each(|name| link(name, last, backup));
+    }
+
+    fn link_resources(&mut self, index: usize, client: &Client<'_>) {
+        let topology = &*client.topology;
+        let mut link = |resource, role| {
+            self.lower.push(Link { client: index, stage: 0, target: index_of(&mut self.resources, resource), role });
+        };
+        match (topology.source, topology.inputs.first()) {
+            (SourceKind::Table, Some(name)) => link(Resource::Table(name.clone()), Role::Changes),
+            (SourceKind::Queue, Some(name)) => link(Resource::Queue(name.clone()), Role::Deliver),
+            _ => {}
+        }
+        if topology.uses_registry {
+            link(Resource::Registry, Role::Schema);
+        }
+        if client.is_stateful() {
+            link(Resource::Store(index), Role::State);
+        }
+        let write = if forwards_failures(topology) { Role::Success } else { Role::Write };
+        topology.tables.iter().for_each(|name| link(Resource::Table(name.clone()), write));
+        topology.queues.iter().for_each(|name| link(Resource::Queue(name.clone()), Role::Publish));
+    }
+}
+
+/// Whether the application has a retry topic or a dead-letter topic.
+pub(super) fn forwards_failures(topology: &TopologyView) -> bool {
+    topology.dead_letter.is_some() || !topology.retry_topics.is_empty()
+}
+
+/// Returns the index of `item` in `list`, after appending it if it is missing.
+pub(super) fn index_of<T: PartialEq>(list: &mut Vec<T>, item: T) -> usize {
+    list.iter().position(|known| *known == item).unwrap_or_else(|| {
+        list.push(item);
+        list.len() - 1
+    })
+}
