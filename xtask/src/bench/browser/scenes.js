@@ -35,10 +35,20 @@
     return Math.round(performance.now() - start);
   }
 
+  // Opens a scenario in the Sandbox, and shows it in the pipeline scene.
+  async function openPipeline(scenario) {
+    location.hash = `scenario=${encodeURIComponent(scenario)}`;
+    await painted("select[aria-label=Scene]");
+    const select = find("select[aria-label=Scene]");
+    select.value = "pipeline";
+    select.dispatchEvent(new Event("change", { bubbles: true }));
+    await painted(".sc-service");
+  }
+
   // Keeps the scene playing. In a lesson it takes the steps, so that there is something to draw.
   function keepPlaying() {
     const primary = find(".ls-action > .is-primary");
-    if (!primary) return;
+    if (!primary) return find("select[aria-label=Scene]") && find("button[aria-label=Play]")?.click();
     if (find(".ls-summary")) return find(".ls-play[aria-label=Play]")?.click();
     if (primary.textContent.startsWith("Pause")) return;
     if (primary.ariaDisabled !== "true") return primary.click();
@@ -74,5 +84,5 @@
     };
   }
 
-  window.bench = { firstScreen, open, play, sleep };
+  window.bench = { firstScreen, open, openPipeline, play, sleep };
 })();

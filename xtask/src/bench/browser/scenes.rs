@@ -23,6 +23,9 @@ const SCENES: [(&str, &str); 6] = [
 ];
 const QUESTIONS: [&str; 4] =
     ["kill-the-leader/next-leader", "kill-the-leader/returns", "followers-pull/steps", "min-insync/printed"];
+/// A Sandbox scenario with eight applications: the four of `pipelines`, and four that each write to its table.
+const EIGHT_APPLICATIONS: &str = "pipelines,application T5 steps=\"upsert invoices\",application T6 steps=\"upsert invoices\",\
+    application T7 steps=\"upsert invoices\",application T8 steps=\"upsert invoices\"";
 const TARGET_OPEN_MS: u64 = 300;
 
 pub fn scenes(binary: &Path) -> Result<()> {
@@ -49,7 +52,8 @@ pub fn scenes(binary: &Path) -> Result<()> {
         page.eval(&format!("await bench.open('lesson={lesson}')"))?;
         frame_rate(&page, scene)?;
     }
-    Ok(())
+    page.eval(&format!("await bench.openPipeline({})", json!(EIGHT_APPLICATIONS)))?;
+    frame_rate(&page, "pipeline with eight applications")
 }
 
 fn frame_rate(page: &Chromium, scene: &str) -> Result<()> {
