@@ -115,12 +115,10 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
             [topic, key, value @ ..] if !value.is_empty() => Ok(produce(topic, Some(key), &value.join(" "))),
             _ => Err("produce needs a topic and a value, as in: produce orders alice \"paid 12.40\"".into()),
         },
-        "configure" => match rest {
-            [_, key, value @ ..] if !value.is_empty() && !key.contains('=') => {
-                Ok(Action::Configure { node: node(0)?, key: (*key).into(), value: value.join(" ") })
-            }
-            _ => Err("configure needs a client, a setting and a value, as in: configure T1 on-error skip".into()),
-        },
+        "configure" if rest.len() > 2 && !rest[1].contains('=') => {
+            Ok(Action::Configure { node: node(0)?, key: rest[1].into(), value: rest[2..].join(" ") })
+        }
+        "configure" => Err("configure needs a client, a setting and a value, as in: configure T1 on-error skip".into()),
         "load" => {
             let rate = rest.get(1).and_then(|rate| rate.parse().ok());
             let records_per_second = rate.ok_or("load needs a topic and a rate, as in: load orders 5")?;
