@@ -16,13 +16,16 @@ thread_local! {
     static ATTEMPTS: RefCell<BTreeMap<&'static str, Attempt>> = RefCell::default();
 }
 
+/// The report of a simulated design, or the reason why it could not run.
+type RunResult = Result<Rc<Report>, String>;
+
 /// The learner's work on one exercise.
 #[derive(Clone, Default, PartialEq)]
 struct Attempt {
     /// Maps the index of each choice that the learner has made to the index of the selected option.
     selected: BTreeMap<usize, usize>,
     /// The design that ran last, and its result.
-    last_run: Option<(Vec<usize>, Result<Rc<Report>, String>)>,
+    last_run: Option<(Vec<usize>, RunResult)>,
 }
 
 #[derive(Properties, PartialEq)]
