@@ -10,10 +10,10 @@ use crate::lab::Build;
 
 /// The download budget in bytes for the first screen of a `Dist` build.
 ///
-/// Other builds are about 200 KB larger but get only 150 KB more (`QUICK`). As a result, `cargo xtask test` exceeds its
+/// Other builds are about 270 KB larger but get only 220 KB more (`QUICK`). As a result, `cargo xtask test` exceeds its
 /// budget before a release build does.
 const SMALL: u64 = 1_500_000;
-const QUICK: u64 = 1_650_000;
+const QUICK: u64 = 1_720_000;
 
 /// Writes each lesson, the model answers, the handbook and the design exercises to `folder` as JSON files with
 /// content-hashed names. Returns the HTML `page` with an embedded JSON index of those file names.
