@@ -66,6 +66,8 @@ pub fn run(text: &str) -> Result<String, String> {
             in_block = false;
             // The expected output ends at the first blank line.
             while lines.next_if(|(_, line)| !line.is_empty()).is_some() {}
+        } else if let Some(statement) = line.strip_prefix("declare ") {
+            script.declared.push(statement.into());
         } else if !line.is_empty() && !line.starts_with('#') {
             in_block = true;
             script.command(line, &mut printed).map_err(|why| format!("line {}: {line}: {why}", number + 1))?;
@@ -93,10 +95,6 @@ impl Script {
         let mut words: Vec<String> = line.split_whitespace().map(String::from).collect();
         let verb = words.remove(0);
         let names_node = words.first().is_some_and(|word| word.parse::<i32>().is_ok());
-        if verb == "declare" {
-            self.declared.push(words.join(" "));
-            return Ok(());
-        }
         if verb == "start" && !names_node {
             words.append(&mut self.declared);
             self.world = Some(start(&words)?);

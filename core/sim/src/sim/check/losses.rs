@@ -227,7 +227,7 @@ mod tests {
     /// Returns the application's (producer id, epoch), its group's generation, and the end offset of `input`.
     fn reached(world: &World, input: &TopicPartition) -> ((i64, i16), i32, i64) {
         let view = world.view();
-        let (_, transaction) = view.transactions().into_iter().next().unwrap();
+        let (_, transaction) = view.transactions().next().unwrap();
         let end = view.replica(NodeId(1), input).unwrap().high_watermark;
         ((transaction.producer_id, transaction.producer_epoch), view.groups()[0].generation, end)
     }
