@@ -79,9 +79,9 @@ impl ApplicationConfig {
         Topology::new(self)
     }
 
-    /// Whether the application uses transactions. Only a source of topics has offsets that a transaction can include.
+    /// Whether the application uses transactions. They need committed offsets, so other sources and a replay have none.
     pub fn uses_transactions(&self) -> bool {
-        self.exactly_once && self.topology.source == Source::Topics
+        self.exactly_once && self.topology.source == Source::Topics && !self.topology.replays
     }
 
     /// Returns the settings with which the consumer really starts. It also subscribes to the retry topics and a joined

@@ -149,8 +149,8 @@ impl Topology {
             () if is_stateful && exactly_once && config.changelog.is_none() => {
                 "an aborted transaction must restore the state; write changelog=TOPIC or exactly-once=off".into()
             }
-            () if config.replays && (exactly_once || config.changelog.is_some()) => {
-                "replay=on rebuilds the state from the input; write exactly-once=off, and no changelog".into()
+            () if config.replays && config.changelog.is_some() => {
+                "replay=on rebuilds the state from the input; remove the changelog".into()
             }
             () if own.iter().any(is_shared) || distinct(own.iter().cloned()).len() < own.len() => {
                 "each retry topic and the changelog must be a topic of its own".into()
