@@ -91,7 +91,8 @@ impl ApplicationConfig {
             return self.consumer.clone();
         }
         let topics = self.topology().subscription();
-        let group_id = self.consumer.group_id.clone().filter(|_| !topics.is_empty() && !self.topology.replays);
+        let replays = self.topology.replays && self.topology.source == Source::Topics;
+        let group_id = self.consumer.group_id.clone().filter(|_| !topics.is_empty() && !replays);
         ConsumerConfig { topics, group_id, ..self.consumer.clone() }
     }
 

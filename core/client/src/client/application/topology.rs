@@ -32,7 +32,9 @@ pub struct Edge {
 
 impl Topology {
     pub(super) fn new(application: &ApplicationConfig) -> Self {
-        let config = application.topology.clone();
+        let mut config = application.topology.clone();
+        // A replay rebuilds the state from the input.
+        config.changelog.take_if(|_| config.replays && config.source == Source::Topics);
         let mut steps = parse_steps(&config.steps).unwrap_or_default();
         if steps.is_empty() {
             let payment = Processor::Map(Template::parse("paid {value}").expect("the template is valid"));
@@ -148,9 +150,6 @@ impl Topology {
             }
             () if is_stateful && exactly_once && config.changelog.is_none() => {
                 "an aborted transaction must restore the state; write changelog=TOPIC or exactly-once=off".into()
-            }
-            () if config.replays && config.changelog.is_some() => {
-                "replay=on rebuilds the state from the input; remove the changelog".into()
             }
             () if own.iter().any(is_shared) || distinct(own.iter().cloned()).len() < own.len() => {
                 "each retry topic and the changelog must be a topic of its own".into()
