@@ -210,7 +210,7 @@ impl Started<'_> {
     }
 }
 
-/// `up`, `dev`, `serve` and `attach` print a `ready` line. `node` only logs the address of its metrics.
+/// `up`, `dev`, `serve` and `attach` print a `ready` line. `node` logs that its broker accepts connections.
 fn announces_readiness(line: &str) -> bool {
-    line.starts_with("ready ") || line.contains("metrics of node")
+    line.starts_with("ready ") || line.contains("the broker accepts connections")
 }

@@ -267,7 +267,13 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         state.listening = true;
         for (port, kind) in state.ports.drain(..) {
             match port.listen(BACKLOG) {
-                Ok(listener) => self.spawn(self.clone().accept(listener, kind)),
+                Ok(listener) => {
+                    let is_controller = matches!(kind, Acceptor::Default(Listener::Controller));
+                    if let (false, Ok(address)) = (is_controller, listener.local_addr()) {
+                        info!("the broker accepts connections at {address}");
+                    }
+                    self.spawn(self.clone().accept(listener, kind));
+                }
                 // Another process took the port after it was bound. Two sockets can bind the same port while neither is
                 // listening.
                 Err(error) => {
