@@ -38,8 +38,7 @@ pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
     let binary = Build::Checked.binary();
     let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
-    // The range of `any` leaves out seed 124, which is a known failure (docs/testing.md).
-    for (scenario, start, seeds) in [("all", "0", 100_u32), ("any", "300", 400), ("built", "0", 1000)] {
+    for (scenario, start, seeds) in [("all", "0", 100_u32), ("any", "0", 400), ("built", "0", 1000)] {
         let seeds = seeds.div_ceil(divisor).to_string();
         cmd!(sh, "{binary} fuzz --scenario {scenario} --start {start} --seeds {seeds}").run()?;
     }

@@ -21,6 +21,7 @@ pub(super) fn generate(seed: u64) -> String {
     draw.rng = fastrand::Rng::with_seed(seed ^ 0x5E_6A);
     draw.segments_without_timestamps();
     draw.storage_pressure();
+    draw.fit_application_batches();
     draw.text
 }
 
@@ -138,6 +139,18 @@ impl Generator {
         }
     }
 
+    /// Limits the applications' `batch.size` if their output topic has small segments. A broker rejects a batch that is
+    /// larger than a segment with `RECORD_LIST_TOO_LARGE`. As on Apache Kafka, the application would then abort, rewind
+    /// and send the same batch forever.
+    fn fit_application_batches(&mut self) {
+        // A topic setting applies to the topics that precede it.
+        let Some((_, later)) = self.text.split_once(",topic payments") else { return };
+        let Some(bytes) = later.split(',').find_map(|it| it.strip_prefix("internal.segment.bytes=")) else { return };
+        let names = later.split(',').filter_map(|it| it.strip_prefix("application ")?.split(' ').next());
+        let limits: String = names.map(|name| format!(",{name}.batch.size={bytes}")).collect();
+        self.text.push_str(&limits);
+    }
+
     /// Sets `key` in the scenario text to a random one of `values`, removing any earlier setting of that key.
     fn replace(&mut self, key: &str, values: &[&str]) {
         let others = self.text.split(',').filter(|option| option.split_once('=').is_none_or(|(name, _)| name != key));
@@ -242,5 +255,22 @@ mod tests {
             assert_eq!(scenario.name, text);
             assert_eq!(scenario.consumers().filter(|c| c.name == "B").count(), 1);
         }
+    }
+
+    #[test]
+    fn an_applications_batches_fit_in_the_segments_of_its_output_topic() {
+        let mut checked = 0;
+        for seed in 0..1000 {
+            let scenario = Scenario::parse(&generate(seed)).unwrap();
+            for application in scenario.applications() {
+                let output = scenario.topics.iter().find(|topic| topic.name == application.into).unwrap();
+                for (_, bytes) in output.configs.iter().filter(|(key, _)| key == "internal.segment.bytes") {
+                    let batch_size: u64 = application.get("batch.size").parse().unwrap();
+                    assert!(batch_size <= bytes.parse().unwrap(), "seed {seed}");
+                    checked += 1;
+                }
+            }
+        }
+        assert!(checked > 0);
     }
 }
