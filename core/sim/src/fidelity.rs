@@ -25,7 +25,7 @@ pub enum Area {
     Replication,
     Clients,
     Configuration,
-    /// Features that are not implemented.
+    /// Apache Kafka features that Kafka Lab does not implement.
     Missing,
 }
 
@@ -310,8 +310,8 @@ fn merge_rows(table: &str) -> Vec<(String, &str)> {
 
 const KNOWN_DIFFERENCES: &str = include_str!("known_differences.txt");
 
-/// Returns every API that this kind of listener serves, with its versions, such as `Fetch 4-18`. Uses the server's own
-/// tables.
+/// Returns the name and version range of each API that Kafka Lab advertises on this kind of listener, such as `Fetch
+/// 4-18`. The list comes from the table that the server itself uses.
 pub fn served(listener: Listener) -> Vec<String> {
     let name = |(key, versions): (ApiKey, std::ops::RangeInclusive<i16>)| {
         format!("{key:?} {}-{}", versions.start(), versions.end())

@@ -22,7 +22,8 @@ pub struct End {
 /// The coordinator's decision on a valid EndTxn request: end the transaction, or repeat the response to a request that
 /// has already completed.
 enum Decision {
-    /// The request is a retry of a completed one. Respond with this producer ID and epoch.
+    /// The EndTxn request is a retry, and its transaction has already completed. The coordinator responds with this
+    /// producer ID and epoch, and changes nothing.
     Known(Producer),
     End,
 }
@@ -65,11 +66,12 @@ impl Shard {
         Ok(())
     }
 
-    /// Starts aborting the open transaction of the transactional ID `id`, and fences its producer by bumping the epoch
-    /// (`prepareFenceProducerEpoch`).
+    /// Starts aborting the open transaction of the transactional ID `id`, and fences its producer by bumping the
+    /// producer epoch (`prepareFenceProducerEpoch`).
     ///
-    /// `asker` gets a response once the decision to abort is replicated. That response carries the error in `refusal`,
-    /// if there is one. The `ids` callback allocates a new producer ID if the epoch has reached its limit.
+    /// The requester `asker` gets a response once the `PrepareAbort` record is replicated. If `refusal` holds an error,
+    /// the response carries that error even though the write succeeded. The `ids` callback allocates a new producer ID
+    /// if the epoch has reached its limit. The call fails if a new ID is needed and none is available.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,

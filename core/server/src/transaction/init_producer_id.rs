@@ -61,10 +61,11 @@ impl Shard {
     }
 }
 
-/// Whether an InitProducerId request may claim the producer ID in `expected` (`isValidProducerId`).
+/// Whether the producer ID in `expected`, which an InitProducerId request sent, belongs to the transactional ID whose
+/// metadata is `current` (`isValidProducerId`).
 ///
-/// The current ID is valid. So is the previous one if the claimed epoch is at its limit, which means that the ID was
-/// just replaced. Any ID is valid if the transactional ID has never been initialized.
+/// The current producer ID is valid. The previous producer ID is valid if the request's epoch is at its limit, because
+/// the ID was then just replaced. Any producer ID is valid if the transactional ID has never been initialized.
 fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
     current.producer.epoch == -1
         || expected.id == current.producer.id

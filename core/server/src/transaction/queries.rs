@@ -44,9 +44,9 @@ impl TransactionCoordinator {
         served.flat_map(|(_, context)| context.shard.transactions().map(view).collect::<Vec<_>>()).collect()
     }
 
-    /// Returns the transactions that this broker coordinates and that pass the filters of a ListTransactions request.
-    /// The `matches` callback must also accept the transactional ID. Fails if any `__transaction_state` partition is
-    /// still loading.
+    /// Returns the transactions that this broker coordinates and that pass the filters of a ListTransactions request. A
+    /// transaction is listed only if the `matches` callback also returns true for its transactional ID. Fails if this
+    /// broker is still loading one of its `__transaction_state` partitions.
     pub fn list(
         &self,
         request: &ListTransactionsRequest,

@@ -54,8 +54,9 @@ impl TransactionCoordinator {
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
-    /// Records that the partitions in `known` no longer need a commit or abort marker. The `of` argument identifies the
-    /// transaction. Completes the transaction once no partition needs a marker.
+    /// Records that some partitions no longer need a transaction's commit or abort marker, and completes the
+    /// transaction once no partition needs one. The argument `of` identifies the transaction, and the argument `known`
+    /// lists the partitions.
     pub fn handle_markers_written(
         &mut self,
         ctx: &mut Ctx,

@@ -21,14 +21,14 @@ pub struct Shard {
     pub(super) entries: BTreeMap<String, Entry>,
 }
 
-/// The state of one transactional ID.
+/// The coordinator's in-memory state for one transactional ID: its metadata and any state change in progress.
 #[derive(Clone, Debug)]
 pub struct Entry {
     pub(super) transaction: Transaction,
     /// The target state of the transition in progress, which blocks any other transition.
     pub(super) pending: Option<TransactionState>,
-    /// Whether the log write of an epoch bump failed while the coordinator was fencing the producer. The next attempt
-    /// reuses the bumped epoch, which no producer has received.
+    /// Whether the coordinator bumped the producer epoch to fence the producer, but failed to write the bump to
+    /// `__transaction_state`. The next attempt to fence reuses the bumped epoch, which no producer has received.
     pub(super) has_failed_epoch_fence: bool,
 }
 
@@ -46,7 +46,8 @@ impl Entry {
 #[derive(Clone, Debug)]
 pub enum PendingOperation {
     Transition(Box<Transition>),
-    /// Remove these expired transactional IDs.
+    /// Remove these expired transactional IDs from memory once their tombstones are replicated. If the write fails, the
+    /// IDs are kept.
     Expire(Vec<String>),
 }
 
@@ -120,11 +121,12 @@ impl Shard {
         }));
     }
 
-    /// Records that `partitions` have written the commit or abort marker of the transactional ID `id`, or no longer
-    /// exist. Completes the transaction once no partition needs a marker.
+    /// Records that `partitions` no longer need the commit or abort marker of the transactional ID `id`, because the
+    /// marker was written or the partition no longer exists. Completes the transaction once no partition needs a
+    /// marker.
     ///
-    /// Ignores markers of an earlier transaction: the current one must be prepared, and must have the ID and epoch in
-    /// `producer`.
+    /// Does nothing unless the current transaction is prepared and has the producer ID and epoch in `producer`. This
+    /// ignores late responses for an earlier transaction.
     pub fn handle_markers_written(
         &mut self,
         env: &mut Env,
@@ -195,7 +197,8 @@ impl CoordinatorShard for Shard {
     /// replicated.
     fn written(&mut self, _env: &mut Env, _offset: i64, _record: TransactionRecord) {}
 
-    /// Resumes the commits and aborts that the previous coordinator had prepared
+    /// Resumes unfinished commits and aborts once this `__transaction_state` partition has been loaded. Sends the
+    /// markers of each transaction that the previous coordinator left in `PrepareCommit` or `PrepareAbort`
     /// (`loadTransactionsForTxnTopicPartition`).
     fn loaded(&mut self, env: &mut Env, _records: u64) {
         if bug!(DecisionForgotten) {

@@ -43,21 +43,23 @@ impl TransactionState {
         }
     }
 
-    /// Whether the outcome is decided and its markers are being written.
+    /// Whether the state is `PrepareCommit` or `PrepareAbort`: the transaction's outcome is decided, and its markers
+    /// are being written.
     pub fn is_prepared(self) -> bool {
         matches!(self, Self::PrepareCommit | Self::PrepareAbort)
     }
 }
 
-/// The metadata of a transactional ID, as stored in the log.
+/// The metadata of a transactional ID, as stored in `__transaction_state`: its producer, and the state and partitions
+/// of its latest transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transaction {
     pub producer: Producer,
-    /// The producer ID before the last state change. The ID is replaced when its epoch reaches the limit, so a retried
-    /// request may still carry this one.
+    /// The producer ID that this transactional ID had before its last state change. The coordinator replaces a producer
+    /// ID whose epoch reaches the limit, and a retried request may still carry the old ID.
     pub previous_producer_id: i64,
-    /// The producer ID that replaces the current one when this transaction completes, or -1. Set when the epochs are
-    /// exhausted.
+    /// The producer ID that replaces the current one when this transaction completes, or -1 to keep the current one.
+    /// Set when the producer epoch has reached its limit.
     pub next_producer_id: i64,
     /// The producer epoch before the last bump, or -1. It identifies an InitProducerId retry from a producer that
     /// missed the response with its new epoch. Not stored in the log.
@@ -68,8 +70,8 @@ pub struct Transaction {
     /// The transaction's start time, or -1 if none has started.
     pub start_ms: i64,
     pub last_update_ms: i64,
-    /// The version of the transaction protocol (`transaction.version`) used by the latest request that added partitions
-    /// or ended a transaction.
+    /// The transaction protocol version (`transaction.version`) of this transactional ID's latest request to add
+    /// partitions or end a transaction. From version 2, ending a transaction bumps the producer epoch.
     pub version: i16,
 }
 

@@ -42,7 +42,7 @@ struct World {
     log: Vec<Batch>,
     end: i64,
     high_watermark: i64,
-    /// Whether replication is stalled.
+    /// Whether the test has paused replication of the coordinator's log, so that the high watermark does not advance.
     held: bool,
     fail: Option<ErrorCode>,
     next_producer_id: i64,
@@ -143,7 +143,8 @@ impl World {
         self.drain();
     }
 
-    /// Runs a command that is not a producer request.
+    /// Runs a test script command that is not a producer request, such as `wait 100` or `failover`. The argument `verb`
+    /// is the command's name, and `what` is its first argument.
     fn run_control_command(&mut self, verb: &str, what: &str, transactional_id: String) {
         match verb {
             "version" => self.set_version(what.parse().unwrap()),
@@ -185,7 +186,8 @@ impl World {
         self.drain();
     }
 
-    /// Appends, replicates and prints until nothing is left to do.
+    /// Runs the coordinator until it is idle: appends its pending records, replicates them unless replication is
+    /// paused, and adds its responses and markers to the test's transcript.
     fn drain(&mut self) {
         loop {
             if !self.held && self.high_watermark < self.end {

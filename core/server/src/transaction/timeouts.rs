@@ -5,7 +5,7 @@ use lab_common::bug;
 
 use super::{Env, ProducerIds, Requester, Shard, TransactionState, record::TransactionRecord, shard::PendingOperation};
 
-/// The maximum number of tombstones per write.
+/// The maximum number of tombstones in one write to `__transaction_state` when transactional IDs expire.
 const RECORDS_MAX: usize = 1000;
 
 impl Shard {

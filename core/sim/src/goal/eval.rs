@@ -46,8 +46,8 @@ impl Expr {
         self.value(&Scope { budget: Budget::default(), ..scope.clone() })
     }
 
-    /// Evaluates this expression as part of a larger one. Its cost counts towards the larger expression's work limit in
-    /// `scope`, whereas `eval` starts a new count.
+    /// Evaluates this expression as part of a larger expression, and returns its value. The cost counts towards the
+    /// work limit that `scope` tracks for the larger expression. In contrast, `eval` starts a new count.
     pub(super) fn value(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
         eval_object(self, scope).map(Object::plain)
     }
@@ -62,8 +62,8 @@ impl Expr {
     }
 }
 
-/// Evaluates `expr` to a plain value or a cluster object, such as a topic. The cost is charged against the work limit
-/// in `scope`, which bounds time and memory; exceeding it is an error.
+/// Evaluates `expr` and returns a plain value or a cluster object, such as a topic. The cost counts towards the work
+/// limit in `scope`, which bounds an evaluation's time and memory. Fails if the limit is exceeded.
 pub(super) fn eval_object<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Object<'a>, GoalError> {
     if matches!(expr.node, Node::Call { .. } | Node::Field(..)) {
         scope.budget.spend(CALL_WORK)?;

@@ -14,9 +14,11 @@ use super::{Expr, Fact, Scope, Value, expr::Node, facts};
 /// test both.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Learner {
-    /// The number of times that the learner has advanced the simulation by a single event.
+    /// The number of times that the learner has stepped the simulation forward by one event. A lesson goal can test
+    /// this count.
     pub stepped: i64,
-    /// Maps each answered question to (the learner's answer, whether it was correct).
+    /// Maps each lesson question that the learner has answered to (the learner's answer, whether the answer was
+    /// correct).
     pub answers: BTreeMap<String, (String, bool)>,
 }
 
@@ -28,8 +30,9 @@ pub struct Evidence {
     pub learner: Learner,
     /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
     seen: u64,
-    /// The tracked conditions of `held(condition, duration)` calls, keyed by a text form of the condition. Each value
-    /// is (condition, changes), and each change is (time, new truth value).
+    /// The history of each condition that a goal passes to `held(condition, duration)`, kept to tell how long the
+    /// condition has been true. The key encodes the condition as text. The value is (condition, changes), and each
+    /// change is (time, new truth value).
     held: BTreeMap<String, (Expr, Vec<(Time, bool)>)>,
 }
 
@@ -42,7 +45,8 @@ impl Evidence {
         evidence
     }
 
-    /// Saves the latest observed cluster state under `name`, so that a goal can refer to it later as `was(name)`.
+    /// Saves a snapshot of the latest observed cluster state under `name`. A goal expression can later read that
+    /// snapshot with `was(name)`.
     pub fn mark(&mut self, name: &str) {
         self.marks.insert(name.into(), self.view.clone());
     }
@@ -136,8 +140,8 @@ impl Evidence {
         found.map_or(Value::None, |c| Value::Int(c.processing_ms as i64))
     }
 
-    /// Returns how many times the applications in consumer group `group` have processed the record at `offset`. If
-    /// `group` is `Value::None`, counts the applications that have no group.
+    /// Returns how many times the record at `offset` in `partition` has been processed by the applications in consumer
+    /// group `group`. If `group` is `Value::None`, counts processing by applications that have no group.
     pub(super) fn processed(&self, group: &Value, partition: &TopicPartition, offset: i64) -> i64 {
         let same = |fact: &&Fact| {
             fact.name == "Processed"
@@ -148,8 +152,8 @@ impl Evidence {
         self.facts.iter().filter(same).count() as i64
     }
 
-    /// Returns the size of the partition's ISR after the last observed leader election or ISR change, or at the start
-    /// of observation if there was none. Returns `Value::None` for an unknown partition.
+    /// Returns the size of the partition's ISR after the last observed leader election or ISR change. If neither has
+    /// been observed, returns the size when observation began. Returns `Value::None` for an unknown partition.
     pub(super) fn isr_size(&self, partition: &TopicPartition) -> Value {
         let about = |fact: &&Fact| {
             matches!(fact.name, "LeaderElected" | "IsrShrink" | "IsrExpand") && is_about_partition(fact, partition)
