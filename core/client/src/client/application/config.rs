@@ -84,8 +84,9 @@ impl ApplicationConfig {
         self.exactly_once && self.topology.source == Source::Topics
     }
 
-    /// Returns the settings with which the consumer really starts. It also subscribes to the retry topics and a joined
-    /// topic. It joins no group if the application reads no topic, or replays its input.
+    /// Returns the effective config of the consumer that reads the application's input. The subscription includes the
+    /// retry topics and the topic of a `join` processor. The group ID is removed if the application reads no topic, or
+    /// rereads its input from the beginning at every start.
     pub fn main_consumer(&self) -> ConsumerConfig {
         if self.topology.is_default() {
             return self.consumer.clone();

@@ -46,7 +46,7 @@ impl Field {
 /// Text in which each `{field}` stands for a property of the record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Template {
-    /// Each field, with the literal text before it.
+    /// The template's `{field}` placeholders in order, each paired with the literal text that precedes it.
     fields: Vec<(String, Field)>,
     tail: String,
 }
@@ -62,7 +62,8 @@ impl Template {
         Ok(Self { fields, tail: text.into() })
     }
 
-    /// Fills in the fields, whose values `get` supplies. Returns `None` if the text would be too long for any record.
+    /// Returns the template's text, with each `{field}` placeholder replaced by the result of `get`. Returns `None` if
+    /// the text exceeds `MAX_TEXT_BYTES` after a replacement.
     pub(super) fn render(&self, get: &dyn Fn(Field) -> String) -> Option<String> {
         let mut text = String::new();
         for (literal, field) in &self.fields {
@@ -80,7 +81,8 @@ impl Template {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Condition(Vec<(Field, &'static str, String)>);
 
-/// The comparison operators, each before any that is its prefix. `~` means "contains".
+/// The comparison operators of a condition. `~` means "contains". The parser takes the first match, so `<=` must come
+/// before `<`, and `>=` before `>`.
 const OPERATORS: [&str; 8] = ["!=", "!~", "<=", ">=", "=", "~", "<", ">"];
 
 impl Condition {
@@ -108,7 +110,8 @@ impl Condition {
         self.0.iter().all(|(field, operator, literal)| compare(&get(*field), operator, literal))
     }
 
-    /// Returns the result for all records of `topic`, or `None` if it depends on the record.
+    /// Evaluates the condition for a record of which only the `topic` is known. Returns `None` if the result depends on
+    /// the record's other fields.
     pub(super) fn for_topic(&self, topic: &str) -> Option<bool> {
         let mut on_topic = self.0.iter().filter(|(field, ..)| *field == Field::Topic);
         let is_decided = on_topic.clone().count() == self.0.len();

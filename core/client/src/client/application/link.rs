@@ -26,7 +26,8 @@ pub(super) struct Link {
     /// The time at which the pending request times out.
     pub(super) deadline_ms: Option<u64>,
     pub(super) response: Option<Response>,
-    /// The messages that the queue broker has pushed, as (number, content, delivery count).
+    /// The messages that the queue broker has pushed and the application has not read yet. Each is (message number in
+    /// the queue, content, number of times delivered).
     pub(super) deliveries: VecDeque<(i64, Row, u32)>,
     /// Whether the current connection has subscribed to a queue.
     pub(super) is_subscribed: bool,

@@ -87,9 +87,11 @@ pub struct Application {
 
     /// The current attempt to process a record, or else the last one.
     run: Option<Run>,
-    /// Whether the current `wait` processor has already taken its time.
+    /// Whether the current `wait` processor has already paused the attempt. If so, the record passes that processor
+    /// when the attempt resumes.
     has_waited: bool,
-    /// The response with which the current processor continues.
+    /// The response from the database, queue broker or schema registry that the current processor was waiting for. The
+    /// processor takes the response when the attempt resumes.
     reply: Option<Response>,
     /// The connections to the systems outside Kafka, in the order of `ExternalKind::ALL`.
     links: [Link; 3],
@@ -98,9 +100,10 @@ pub struct Application {
     /// The writers' schemas that have been fetched from the registry, by id.
     schemas: BTreeMap<u32, Schema>,
 
-    /// The numbers of (successful, failed) attempts for each topic.
+    /// The numbers of (successful, failed) attempts to process a record, by the topic that the record was read from.
     counts: BTreeMap<String, (u64, u64)>,
-    /// The failures of the records that may still be processed again, by (partition, offset).
+    /// The failed attempts of each input record that may be processed again, by (partition, offset). They decide
+    /// whether the record's next failure leads to another retry.
     failures: BTreeMap<(TopicPartition, i64), recovery::Failures>,
     /// The time at which the back-off after a failed attempt ends.
     poll_at_ms: u64,
@@ -116,19 +119,22 @@ pub struct Application {
     restore_consumer: Option<Consumer>,
     restoration: Option<Restoration>,
 
-    /// The offset of the last record that the source returned.
+    /// The offset of the last record read from the application's source. For a table source, this is the change number.
+    /// For a queue source, it is the message number.
     given_to: i64,
     /// The earliest time for the next read of the source table, or the next subscription to the source queue.
     read_at_ms: u64,
-    /// The time at which a table source next stores its position.
+    /// The time at which an application that reads a database table next writes its read position to the changelog
+    /// topic.
     flush_at_ms: u64,
-    /// Whether a table source's position has changed since it was stored.
+    /// Whether the read position in the source table has advanced since it was last written to the changelog topic.
     has_moved: bool,
-    /// Whether the current message goes back to its queue instead of being acknowledged.
+    /// Whether the message being processed must be returned to the source queue instead of being acknowledged.
     requeues: bool,
-    /// The direct requests that wait to be processed.
+    /// The unprocessed requests that a user or a scenario sent directly to the application, each converted to a record.
     requests: VecDeque<FetchedRecord>,
-    /// The number of direct requests accepted so far.
+    /// The number of requests accepted so far from a user or a scenario. It becomes the offset of the next request's
+    /// record.
     received: i64,
 }
 
@@ -197,7 +203,8 @@ impl Application {
         &mut self.links[kind as usize]
     }
 
-    /// Returns the time at which the current state ends by itself, if it does.
+    /// Returns the time of the application's next timer, if any. The timer ends a record's processing time or a
+    /// back-off, or schedules the next read of the source.
     fn timer_ms(&self) -> Option<u64> {
         match (self.doing, &self.topology.config.source) {
             (State::Working { done_ms }, _) => Some(done_ms),

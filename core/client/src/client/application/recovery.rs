@@ -24,12 +24,14 @@ pub(super) const ATTEMPTS: &str = "attempts";
 /// The header with the Unix time, in milliseconds, before which a record in a retry topic must not be processed.
 const RETRY_AT: &str = "retry-at";
 
-/// The failed attempts at one record in its current topic.
+/// The failed attempts to process one record. Attempts made before the record was forwarded to a retry topic are not
+/// included.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Failures {
     count: u32,
-    /// The exception of a last attempt whose writes had to be aborted. The next transaction forwards or skips the record
-    /// without running the processors again (`DefaultAfterRollbackProcessor`).
+    /// The exception of the record's final attempt, if that attempt had written output and so forced a transaction
+    /// abort. The next transaction forwards or skips the record without running the processors again
+    /// (`DefaultAfterRollbackProcessor`).
     rolled_back: Option<String>,
 }
 
@@ -38,7 +40,8 @@ impl Application {
         self.failures.get(&(record.partition.clone(), record.offset)).map_or(0, |failures| failures.count)
     }
 
-    /// Returns the exception with which `record` has failed for good in a transaction that was then aborted, if it has.
+    /// Returns the exception of the final attempt to process `record`, if that failure forced a transaction abort.
+    /// Otherwise returns `None`.
     pub(super) fn rolled_back_failure(&self, record: &FetchedRecord) -> Option<String> {
         self.failures.get(&(record.partition.clone(), record.offset))?.rolled_back.clone()
     }
@@ -52,7 +55,8 @@ impl Application {
         earlier.unwrap_or(0).saturating_add(self.failures_in_place(record)).saturating_add(1)
     }
 
-    /// Handles the failed attempt `run` at the first polled record.
+    /// Handles a failure to process the current input record. `run` is the failed attempt. Depending on the settings,
+    /// this retries, forwards, requeues or skips the record, or stops the application.
     pub(super) fn recover(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let FetchedRecord { partition, offset, key, .. } = run.input.clone();
         let failures = self.failures_in_place(&run.input).saturating_add(1);
@@ -85,7 +89,9 @@ impl Application {
         }
     }
 
-    /// Chooses the reaction to a record of `topic` that has now failed `failures` times in that topic.
+    /// Returns the action to take for a record whose processing failed, such as a retry or forwarding to the
+    /// dead-letter topic. `topic` is the record's topic, and `failures` counts the record's failed attempts in that
+    /// topic.
     fn choose_recovery(&self, topic: &str, failures: u32) -> Recovery {
         let config = &self.topology.config;
         let next = config.retry_topics.iter().position(|it| it == topic).map_or(0, |at| at + 1);
@@ -120,8 +126,9 @@ impl Application {
         Record { topic: topic.into(), key: input.key.clone(), value: input.value.clone(), headers, ..Record::default() }
     }
 
-    /// Schedules another attempt after the back-off. A consumer commits the records before the failed one, and seeks
-    /// back to it (`SeekUtils.seekOrRecover`).
+    /// Schedules another attempt to process the input record of `run`, after the back-off. If the source is topics, the
+    /// consumer seeks back to that record (`SeekUtils.seekOrRecover`). The application then commits the earlier
+    /// records, unless the failed attempt's output requires a transaction abort.
     fn retry(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let retry_at = ctx.ms() + self.topology.config.backoff_ms;
         if self.topology.config.source != Source::Topics && self.closing {
@@ -146,8 +153,9 @@ impl Application {
         self.finish(ctx, !run.has_written);
     }
 
-    /// Removes the records that are not due yet from those that a poll returned. Their partition is paused until the
-    /// first one is due (`KafkaConsumerBackoffManager`).
+    /// Removes from the polled `records` the retry-topic records whose retry delay has not elapsed, and all later
+    /// records of the same partitions. Each such partition is rewound and paused until the delay has elapsed
+    /// (`KafkaConsumerBackoffManager`).
     pub(super) fn hold_back_retries(&mut self, ctx: &mut Ctx<'_>, records: &mut Vec<FetchedRecord>) {
         let mut held = BTreeSet::new();
         records.retain(|record| {

@@ -26,7 +26,7 @@ use crate::{
 
 /// The header that identifies an event. It stays the same in every topic and table that the event reaches.
 pub(super) const ID: &str = "id";
-/// The largest number of records into which `split` turns one.
+/// The maximum number of words in a value that the `split` processor accepts. Each word becomes a record.
 const MAX_WORDS: usize = 100;
 const TOO_LARGE: &str = "RecordTooLargeException";
 const NOT_A_NUMBER: &str = "NumberFormatException";
@@ -56,17 +56,17 @@ pub(super) struct Item {
     joined: String,
 }
 
-/// The reason why an attempt cannot continue at the moment.
+/// The reason why an attempt to process a record stopped before the last processor: it has to wait, or it failed.
 pub(super) enum Interruption {
-    /// A `wait` processor takes this many milliseconds.
+    /// A `wait` processor pauses the attempt for this many milliseconds.
     Wait(u64),
-    /// A request to this system is waiting for its response.
+    /// A processor has sent a request to this external system, and is waiting for the response.
     Call(ExternalKind),
     Send(SendError),
     Exception(String),
 }
 
-/// The result of one processor for one item.
+/// The fate of a record after one processor has run: it goes to the next processor, is finished, or is dropped.
 enum Flow {
     Next,
     /// The item is finished, and skips the remaining processors.
@@ -104,7 +104,7 @@ impl Run {
         self.items.is_empty() || self.exception.is_some()
     }
 
-    /// Returns a property of the first item.
+    /// Returns `field` of the record that is being processed (the first of `items`), as text.
     fn field(&self, field: Field) -> String {
         let item = &self.items[0];
         match field {
@@ -137,7 +137,8 @@ impl Run {
         Ok(())
     }
 
-    /// Queues an item for each word of the first item's value.
+    /// Runs the `split` processor: queues a new record for each word of the current record's value, and returns
+    /// `Flow::End` for the current record. Fails if there are more than `MAX_WORDS` words.
     fn split(&mut self) -> Outcome {
         let (value, whole) = (self.field(Field::Value), self.items[0].clone());
         if value.split_whitespace().count() > MAX_WORDS {
@@ -152,8 +153,8 @@ impl Run {
 }
 
 impl Application {
-    /// Applies the remaining processors to the items of `run`. After an interruption other than an exception, call it
-    /// again to continue.
+    /// Passes the records in `run.items` through their remaining processors. Returns an `Interruption` if a processor
+    /// has to wait or fails. Unless the interruption is an exception, call this function again to resume.
     pub(super) fn run_processors(&mut self, ctx: &mut Ctx<'_>, run: &mut Run) -> Result<(), Interruption> {
         let topology = self.topology.clone();
         while let Some(item) = run.items.front() {
@@ -240,7 +241,9 @@ impl Application {
         Ok(())
     }
 
-    /// Sends `request` and interrupts the attempt. When the attempt continues, returns the response instead.
+    /// Calls the external system of the given `kind`, in two steps. The first call sends `request` and returns
+    /// `Interruption::Call`. When the attempt resumes, the second call returns the response, or an exception if the
+    /// response is an error.
     fn call(&mut self, ctx: &mut Ctx<'_>, kind: ExternalKind, request: Request) -> Result<Response, Interruption> {
         match self.reply.take() {
             Some(Response::Error(error)) => Err(exception(error)),
@@ -252,7 +255,8 @@ impl Application {
         }
     }
 
-    /// Adds the first item to its key's aggregate, and replaces its value with the result.
+    /// Adds the current record to the aggregate for its key in the state store, and replaces the record's value with
+    /// the new aggregate. Returns `Flow::Drop` if the record's `window` has already closed.
     fn aggregate(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, fold: Fold, window: Option<Window>) -> Outcome {
         let store = self.stores.entry(run.input.partition.partition).or_default();
         let (mut key, timestamp) = (run.field(Field::Key), run.items[0].timestamp);
@@ -279,14 +283,16 @@ impl Application {
         Ok(Flow::Next)
     }
 
-    /// Applies a record of the joined topic to the table in the state store.
+    /// Stores the input record's key and value in the state store, where the `join` processor looks them up. Used for
+    /// records of the topic that is the table side of the join. A record without a key is dropped.
     fn update_table(&mut self, ctx: &mut Ctx<'_>, run: &mut Run) -> Outcome {
         let Some(key) = &run.input.key else { return Ok(Flow::Drop(DropReason::NoKey)) };
         let (key, value) = (text(Some(key)), run.input.value.as_ref().map(|value| text(Some(value))));
         self.put(ctx, run, key, value).map(|()| Flow::End)
     }
 
-    /// Changes the store of the input's task, and sends the change to the changelog.
+    /// Sets `key` to `value` in the state store for the input record's partition, or deletes `key` if `value` is
+    /// `None`. Also sends the change to the changelog topic, if there is one.
     fn put(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -310,8 +316,8 @@ impl Application {
         Ok(())
     }
 
-    /// Serializes the value. The schema is first registered under the subject of the next output topic
-    /// (`TopicNameStrategy`).
+    /// Serializes the current record's value with `schema`. On first use, registers the schema with the schema
+    /// registry, under the subject of the next output topic (`TopicNameStrategy`).
     fn encode(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, schema: &Schema) -> Result<(), Interruption> {
         let step = run.items[0].step;
         if !self.registered.contains_key(&step) {

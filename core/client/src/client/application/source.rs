@@ -21,7 +21,8 @@ const POLL_INTERVAL_MS: u64 = 250;
 /// The number of waiting requests above which an application drops new ones.
 const MAX_REQUESTS: usize = 1000;
 
-/// Presents a row or a message as the record at `offset` in partition 0 of a topic called `name`.
+/// Converts a table row, queue message or direct request to a consumer record, so that the processors can handle it.
+/// The record has the topic `name`, partition 0 and the given `offset`.
 fn record(ctx: &Ctx<'_>, name: &str, offset: i64, row: Row) -> FetchedRecord {
     FetchedRecord {
         partition: TopicPartition::new(name, 0),
@@ -39,7 +40,8 @@ impl Application {
         if let Source::Table(table) = &self.topology.config.source { Some(table) } else { None }
     }
 
-    /// Returns the number of the next table change to read, or `None` unless this instance runs the source task.
+    /// Returns the number of the next change to read from the source table. Only one instance of the application reads
+    /// the table; all other instances get `None`.
     pub(super) fn table_position(&self) -> Option<i64> {
         let (table, (_, entries)) = self.source_table().zip(self.stores().next())?;
         Some(entries.get(table).and_then(|position| position.parse().ok()).unwrap_or(0))
@@ -75,8 +77,8 @@ impl Application {
         Some(record)
     }
 
-    /// Stores the source task's position if that is due, and asks the database for changes. Returns `false` if there is
-    /// nothing to do yet.
+    /// Requests the next changes of the source `table` from the database, and returns whether the request was sent.
+    /// First writes the read position to the changelog topic, if the flush interval has elapsed.
     pub(super) fn poll_table(&mut self, ctx: &mut Ctx<'_>, table: &str) -> bool {
         if ctx.ms() < self.read_at_ms {
             return false;
@@ -91,7 +93,8 @@ impl Application {
         true
     }
 
-    /// Starts processing the table's changes once the database has responded. Returns `false` until then.
+    /// Starts processing the source table's changes, if the database has responded to `poll_table`. Returns whether a
+    /// response had arrived.
     pub(super) fn take_changes(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let Some(response) = self.link(ExternalKind::Database).response.take() else { return false };
         self.doing = State::Polling;
@@ -105,7 +108,8 @@ impl Application {
         true
     }
 
-    /// Sends the source task's position to the changelog, unless it is unchanged.
+    /// Sends the read position in the source table to the changelog topic, unless the position is unchanged. Also
+    /// schedules the next flush.
     pub(super) fn flush_position(&mut self, ctx: &mut Ctx<'_>) {
         let config = &self.topology.config;
         self.flush_at_ms = ctx.ms() + config.offset_flush_interval_ms;
@@ -119,7 +123,9 @@ impl Application {
         }
     }
 
-    /// Tells the source whether the polled records were processed and their output was acknowledged.
+    /// Reports the outcome of the polled records to a table or queue source. `is_done` means that the records were
+    /// processed and their output was acknowledged. If so, a table's read position advances. A queue's message is
+    /// acknowledged or requeued.
     pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>, is_done: bool) {
         self.failures.clear();
         let requeue = std::mem::take(&mut self.requeues) || !is_done;

@@ -50,9 +50,9 @@ pub(super) enum Processor {
     Split,
     /// Fails unless the value is a decimal number.
     Parse,
-    /// Throws this exception.
+    /// Fails the attempt to process the record, with an exception of this name.
     Fail(String),
-    /// Takes this many milliseconds.
+    /// Delays the record by this many milliseconds, to simulate slow processing.
     Wait(u64),
     /// Sets the record's timestamp, in milliseconds (`TimestampExtractor`).
     EventTime(Template),
@@ -65,7 +65,8 @@ pub(super) enum Processor {
     To(String),
     /// Writes the record to this topic, and skips the remaining processors (`BranchedKStream`).
     Route(String),
-    /// Writes a row to each of the tables in one local transaction.
+    /// Writes the record as a row to each of the database `tables`, in one database transaction. With `upsert`, the row
+    /// replaces an existing row with the same key.
     Write {
         tables: Vec<String>,
         upsert: bool,

@@ -53,17 +53,19 @@ impl Store {
     }
 }
 
-/// A restoration in progress.
+/// The progress of rebuilding newly assigned state stores from the changelog topic.
 #[derive(Clone, Debug)]
 pub(super) struct Restoration {
     /// The end offset of each changelog partition, and the number of records read from it so far.
     partitions: BTreeMap<TopicPartition, (i64, u64)>,
-    /// Whether the end offsets have been looked up, so that the consumer is now reading.
+    /// Whether the changelog's end offsets have been looked up, and the restore consumer has begun to read the
+    /// changelog's records.
     is_reading: bool,
 }
 
 impl Application {
-    /// Returns the tasks that the group has assigned to this instance. A table source has only task 0.
+    /// Returns the numbers of the stateful tasks that the consumer group has assigned to this application instance.
+    /// Task N processes partition N. An application that reads a database table has only task 0.
     pub(super) fn tasks(&self) -> BTreeSet<i32> {
         let assigned = self.consumer.assigned().filter(|name| self.stateful_topics.contains(&name.topic));
         assigned.map(|name| name.partition).filter(|task| *task == 0 || self.source_table().is_none()).collect()
@@ -90,7 +92,8 @@ impl Application {
         true
     }
 
-    /// Advances the restoration. Returns `true` once every new store is up to date.
+    /// Applies the changelog records fetched so far to the state stores that are being restored. Returns `true` once
+    /// all of those stores are up to date.
     pub(super) fn restore(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let (Some(consumer), Some(restoration)) = (&mut self.restore_consumer, &mut self.restoration) else {
             return true;

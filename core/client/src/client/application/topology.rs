@@ -10,23 +10,26 @@ use super::{
     topology_config::Source,
 };
 
-/// The processors of an application, with the settings that concern them.
+/// An application's parsed processors, with the settings for its source, retries and state store.
 #[derive(Clone, Debug)]
 pub struct Topology {
     pub(super) config: TopologyConfig,
     pub(super) steps: Vec<Step>,
-    /// The topics that the application processes, including a joined topic. Empty unless its source is topics.
+    /// The application's input topics, including the topic of a `join` processor. Empty if the application reads a
+    /// table, a queue or direct requests.
     inputs: Vec<String>,
-    /// Whether the application has no topology settings, and only copies orders to payments.
+    /// Whether the application has no topology settings, and so runs the default processors. These prefix each value
+    /// with `paid` and write the record to the `into` topic.
     pub(super) is_copier: bool,
 }
 
-/// A direct path from one topic, table, queue or application to another, through an application.
+/// A route that records take through one application, from an input to an output. `from` names a topic, table or queue,
+/// or the application itself for direct requests. `to` names a topic, table or queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Edge {
     pub from: String,
     pub to: String,
-    /// Whether every record waits on the way.
+    /// Whether every record on this route is delayed, by a `wait` processor or by a retry topic.
     pub is_delayed: bool,
 }
 
@@ -68,7 +71,7 @@ impl Topology {
             .find_map(|step| if let Processor::Join(topic) = &step.processor { Some(&**topic) } else { None })
     }
 
-    /// Returns the processors that a record from `input` can reach, in order.
+    /// Returns the processors that a record from the topic, table or queue named `input` can reach, in order.
     fn path<'a>(&'a self, input: &'a str) -> impl Iterator<Item = &'a Step> {
         let mut is_reachable = self.joined_topic() != Some(input);
         self.steps.iter().filter(move |step| {
@@ -93,12 +96,14 @@ impl Topology {
         self.subscription().into_iter().filter(is_stateful).collect()
     }
 
-    /// Returns the delay of the retry topic at `index`.
+    /// Returns how long a record waits in the retry topic at `index` before it is processed again. The delay doubles
+    /// from one retry topic to the next.
     pub(super) fn retry_delay_ms(&self, index: usize) -> u64 {
         self.config.retry_delay_ms << index
     }
 
-    /// Returns the paths that records can take through the application. `name` is the application's name.
+    /// Returns the routes that records can take from the application's inputs to its outputs. `name` is the
+    /// application's name, which stands for the input if the application receives direct requests.
     pub fn edges(&self, name: &str) -> Vec<Edge> {
         let inputs = if self.config.source == Source::Requests { vec![name.into()] } else { self.view().inputs };
         let mut edges = Vec::new();
@@ -120,7 +125,8 @@ impl Topology {
         edges
     }
 
-    /// Checks the settings against each other. `exactly_once` is whether the application uses transactions.
+    /// Checks that the topology's settings and processors are consistent, and returns a message for the first conflict.
+    /// `exactly_once` is whether the application uses transactions.
     pub fn check(&self, exactly_once: bool) -> Result<(), String> {
         let config = &self.config;
         let (is_stateful, reads_topics) = (self.steps.iter().any(Step::is_stateful), config.source == Source::Topics);
@@ -159,8 +165,9 @@ impl Topology {
         })
     }
 
-    /// Returns the topics and tables of which at least one must receive every input record, or `None` if the
-    /// application may discard records by design.
+    /// Returns the application's output topics and tables, including the dead-letter topic. Every input record must
+    /// reach at least one of them. Returns `None` if that is not guaranteed, for example because the application
+    /// filters records, and for the default topology.
     pub fn destinations(&self) -> Option<Vec<String>> {
         let is_write =
             |step: &Step| matches!(step.processor, Processor::Write { upsert: false, .. }) || step.output().is_some();
@@ -184,7 +191,8 @@ impl Topology {
         first.processor == Processor::Aggregate(Fold::Count, None) && first.condition == Default::default()
     }
 
-    /// Returns the definition for display, without any progress.
+    /// Returns the topology's inputs, processors and outputs, for display. Fields that describe a running application
+    /// keep their defaults.
     pub fn view(&self) -> TopologyView {
         let config = &self.config;
         let (source, inputs) = match &config.source {
