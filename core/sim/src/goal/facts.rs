@@ -40,8 +40,8 @@ pub(super) struct FactType {
     /// The names of the fields that goals can read on this event. The time fields `at_ms` and `at_us` are not listed,
     /// because every event has them. A topic is a string; a partition, node or offset is a number.
     pub fields: &'static [&'static str],
-    /// Converts a trace event into zero or more goal events of this type, and returns the fields of each. The
-    /// `Evidence` argument is the cluster history before the trace event.
+    /// The function that derives this type's goal events from one trace event. It returns the fields of each derived
+    /// event, and there may be none. The `Evidence` argument is the cluster's history before the trace event.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
@@ -382,20 +382,21 @@ fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
     from..=to.min(from.saturating_add(MAX_FACTS_PER_READ))
 }
 
-/// Whether `event` happened on a broker or controller rather than a client. The node is looked up in the latest cluster
-/// state in `known`.
+/// Whether `event` happened on a broker or controller rather than on a client. The node's kind is looked up in the
+/// latest cluster state of the observed history `known`.
 fn is_server(event: &Event, known: &Evidence) -> bool {
     known.view.kind(event.node).is_some_and(NodeKind::is_server)
 }
 
-/// Whether the frame belongs to a broker's or consumer's fetch of topic data, rather than of the metadata log.
+/// Whether the frame is a Fetch request or response for topic data. Excludes fetches of the metadata log, and idle
+/// fetches that count as background traffic.
 fn is_fetch(frame: &FrameFacts, known: &Evidence) -> bool {
     let is_controller = |end: NodeId| known.view.kind(end) == Some(NodeKind::Controller);
     frame.api_key == 1 && !frame.background && !is_controller(frame.from) && !is_controller(frame.to)
 }
 
 /// Returns the display name of the client on which `event` happened, such as `P1` for a producer. The name is looked up
-/// in the latest cluster state in `known`.
+/// in the latest cluster state of the observed history `known`.
 fn client(event: &Event, known: &Evidence) -> String {
     known.view.known(event.node).map_or_else(|| known.view.name(event.node), |(_, name)| name.into())
 }

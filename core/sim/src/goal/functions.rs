@@ -15,9 +15,10 @@ use super::{
 
 pub(super) struct Function {
     pub name: &'static str,
-    /// The usage string shown in error messages.
+    /// An example of how to call this goal function, such as `len(list)`. It is shown in error messages and in the
+    /// language reference.
     pub usage: &'static str,
-    /// The minimum number of positional arguments.
+    /// The minimum number of positional arguments that a call of this goal function must pass.
     pub least: usize,
     pub most: usize,
     /// The number of leading arguments that are event patterns, such as `LeaderElected{}`, rather than values.
@@ -33,7 +34,8 @@ pub(super) struct Function {
 pub(super) enum ReturnKind {
     Value,
     Cluster,
-    /// The function returns the same type as its first argument, as `now` does.
+    /// The goal function returns the same type as its first argument. An example is `now(condition)`, which returns its
+    /// argument unchanged.
     Same,
     /// The result depends on the argument: an event pattern yields a recorded event, and a list yields a plain value.
     /// Used by `first` and `last`.
@@ -171,7 +173,8 @@ fn order(a: &Value, b: &Value) -> Ordering {
     a.order(b).unwrap_or(Ordering::Equal)
 }
 
-/// The arguments and scope of a function call. The argument count was checked at parse time.
+/// A call of a built-in goal function: its unevaluated arguments, and the scope in which to evaluate them. The parser
+/// has already checked the number of arguments.
 pub(super) struct Call<'e, 'a> {
     pub args: &'e [Arg],
     pub scope: &'e Scope<'a>,
@@ -204,8 +207,8 @@ impl<'a> Call<'_, 'a> {
         self.expr(i).items(self.scope)
     }
 
-    /// Returns the values for `min` or `max` to compare: the items of a single list argument, or else the arguments
-    /// themselves. Values that are `none` are omitted.
+    /// Returns the values that the goal function `min` or `max` compares. A single argument must be a list, and its
+    /// items are returned. With several arguments, their values are returned. Values that are `none` are omitted.
     fn present(&self) -> Result<Vec<Value>, GoalError> {
         let mut all = if self.args.len() == 1 { self.list(0)? } else { self.scope.values(self.args)? };
         all.retain(|value| *value != Value::None);

@@ -187,7 +187,8 @@ fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str> + Clone) -> Stri
     }
 }
 
-/// Returns the known name closest to `name`, if it is close enough to be a typo.
+/// Returns the name in `known` that is closest to `name` by edit distance, ignoring case. Returns `None` if no name is
+/// close enough for the difference to be a typo.
 pub(crate) fn closest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let (most, lower) = (1 + name.len() / 4, name.to_lowercase());
     // The distance is at least the difference in length, so a very long name costs no comparisons.

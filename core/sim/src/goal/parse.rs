@@ -6,11 +6,13 @@ use super::{
     limits, names,
 };
 
-/// Maximum nesting depth: far more than real goals need, and well within a browser's stack.
+/// The maximum nesting depth that the parser accepts in a goal expression. It is far more than real goals need, and
+/// keeps the parser's recursion well within a browser's stack.
 const MAX_NESTING: usize = 40;
 
 impl Expr {
-    /// Parses an expression that may use `variables`, and checks that every name exists and is used correctly.
+    /// Parses the goal expression `text`, and checks that every name in it exists and is used correctly. The argument
+    /// `variables` lists the variable names that the expression may use.
     pub fn parse(text: &str, variables: &[&str]) -> Result<Self, GoalError> {
         limits::check_length(text)?;
         let mut parser = Parser { text, at: 0, depth: 0, scope: variables.iter().map(ToString::to_string).collect() };
@@ -246,7 +248,8 @@ impl<'a> Parser<'a> {
         number.ok_or_else(|| GoalError::new(at, "this number is too large", "use a number below 2^63"))
     }
 
-    /// Parses a list or a comprehension, after the `[`.
+    /// Parses a list such as `[1, 2]`, or a list comprehension such as `[b for b in brokers]`. The caller has already
+    /// consumed the opening bracket.
     fn list(&mut self) -> Result<Node, GoalError> {
         let mut items = Vec::new();
         while !self.take("]") {
@@ -279,7 +282,8 @@ impl<'a> Parser<'a> {
         found
     }
 
-    /// Parses an argument list, after the `(`.
+    /// Parses the arguments of a call, including the closing parenthesis. The caller has already consumed the opening
+    /// parenthesis.
     fn args(&mut self) -> Result<Vec<Arg>, GoalError> {
         let mut args = Vec::new();
         while !self.take(")") {
@@ -304,7 +308,8 @@ impl<'a> Parser<'a> {
         Ok(args)
     }
 
-    /// Parses an event pattern's conditions, after the `{`.
+    /// Parses the field conditions of an event pattern, such as `epoch >= 2` in `LeaderElected{epoch >= 2}`, including
+    /// the closing brace. The caller has already consumed the opening brace.
     fn conditions(&mut self) -> Result<Vec<Condition>, GoalError> {
         let mut conditions = Vec::new();
         while !self.take("}") {

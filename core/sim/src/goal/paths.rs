@@ -38,7 +38,8 @@ pub(super) enum Object<'a> {
     Happened(&'a Fact),
 }
 
-/// The inputs of a property getter: the call's arguments and the observed history.
+/// The inputs for evaluating a property in a goal expression: the evaluated arguments, such as `"orders"` in
+/// `t("orders")`, and the cluster's observed history.
 pub(super) struct PropertyArgs<'a> {
     pub evidence: &'a Evidence,
     pub args: Vec<Value>,
@@ -152,7 +153,7 @@ fn brokers(view: &ClusterView) -> impl Iterator<Item = &NodeView> {
     view.nodes.iter().filter(|n| n.broker.is_some())
 }
 
-/// The active controller.
+/// Returns the state of the active controller, or `None` if the cluster has no active controller.
 pub(super) fn active(view: &ClusterView) -> Option<&ControllerView> {
     view.active_controller()?.controller.as_ref()
 }
@@ -199,8 +200,8 @@ pub(super) fn link(view: &ClusterView, a: NodeId, b: NodeId) -> Option<&LinkView
     view.links.iter().find(|l| (l.a, l.b) == (a, b) || (l.b, l.a) == (a, b))
 }
 
-/// Returns the value of the config `key` for a goal expression: the value that the lab sets for this cluster, or else
-/// Kafka's default. Numbers and booleans are converted from text.
+/// Returns the value of the Kafka config `key` for a goal expression: the value that this cluster sets, or else Kafka's
+/// default. Numbers and booleans are converted from text. Returns `Value::None` if the config has neither value.
 pub(super) fn config(view: &ClusterView, key: &str) -> Value {
     let preset = view.presets.iter().find(|p| p.key == key).map(|p| p.value.clone());
     match preset.or_else(|| default_value(key)) {

@@ -6,12 +6,13 @@ use lab_runtime::view::{
 
 use super::Value;
 
-/// Converts text to a number if it is an integer, so that goals can compare and add it.
+/// Returns `text` as a number if it parses as an integer, and otherwise as a string. Goal expressions can then compare
+/// and add numeric record values.
 pub(super) fn number_or_text(text: &str) -> Value {
     text.parse::<i64>().map_or_else(|_| text.into(), Value::Int)
 }
 
-/// Returns the application's state stores. A process that is down has none.
+/// Returns the application's state stores, or none if the application's process is down.
 pub(super) fn stores(application: &ApplicationView) -> impl Iterator<Item = &StoreView> {
     application.topology.iter().filter(|_| application.consumer.process != ProcessState::Down).flat_map(|it| &it.stores)
 }

@@ -33,7 +33,7 @@ pub enum Kind {
     Member,
     Link,
     Learner,
-    /// A recorded event, such as the result of `last(LeaderElected{})`.
+    /// The type of an event from the cluster's observed history, such as the result of `last(LeaderElected{})`.
     Event,
 }
 
@@ -249,12 +249,14 @@ pub(super) fn property(of: Kind, name: &str) -> Option<&'static Property> {
     PROPERTIES.iter().copied().flatten().find(|property| property.of == of && property.name == name)
 }
 
-/// Returns the property names of `kind`.
+/// Returns the names of the properties that goal expressions can read on an object of this `kind`, such as `leader` for
+/// a partition.
 pub(super) fn property_names(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
     property_signatures(kind).map(|name| name.trim_end_matches('('))
 }
 
-/// Returns the property names of `kind`, with a trailing `(` on those that take arguments.
+/// Returns the names of the properties that goal expressions can read on an object of this `kind`. A name ends in an
+/// opening parenthesis if the property takes arguments, as in `owner(`.
 pub(super) fn property_signatures(kind: Kind) -> impl Iterator<Item = &'static str> + Clone {
     PROPERTIES.iter().copied().flatten().filter(move |property| property.of == kind).map(|property| property.name)
 }

@@ -35,7 +35,8 @@ fn is_served(view: &ClusterView, p: &PartitionView) -> bool {
         && paths::leader(view, p).is_some_and(|leader| leader.is_leader && leader.leader_epoch == p.leader_epoch)
 }
 
-/// Whether the group is stable, its members are exactly its running consumers, and each is in the current generation.
+/// Whether consumer group `id` is quiescent. The group must be in the Stable state, and its members must be exactly its
+/// running consumers. Each of those consumers must be in the group's current generation.
 pub(super) fn group(view: &ClusterView, id: &str) -> bool {
     let Some(group) = groups::group(view, id) else { return false };
     let runs = |c: &&ConsumerView| c.group_id.as_deref() == Some(id) && c.process != ProcessState::Down;

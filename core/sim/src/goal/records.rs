@@ -7,7 +7,7 @@ use lab_runtime::view::{ClusterView, ConsumerView, GroupView, PartitionView, Pro
 
 use super::{Evidence, Fact, Value, paths};
 
-/// A record that a group's applications did not process exactly once.
+/// A record that the applications in a consumer group either processed more than once or skipped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProcessingAnomaly {
     pub partition: TopicPartition,
@@ -99,7 +99,8 @@ pub(super) fn dup(evidence: &Evidence, topic: &str) -> i64 {
     of_topic.map(in_partition).sum()
 }
 
-/// Whether any consumer received two records in a different order than they were passed to the producers.
+/// Whether some consumer received two records in the opposite order to the one in which they were passed to the
+/// producers. Only records with the topic and key in `filter` are compared.
 pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
     let sent = sending_order(evidence);
     let mut newest: BTreeMap<String, usize> = BTreeMap::new();
@@ -141,9 +142,9 @@ pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) 
         .collect()
 }
 
-/// Returns the records that `group` skipped since observation began: a consumer received them and their offsets were
-/// committed, but they were never processed. Consumers whose processing time is zero are ignored, because they do not
-/// report processing.
+/// Returns the records that `group` skipped since observation began. A record is skipped if a consumer received it and
+/// the group committed an offset beyond it, but no consumer processed it. Consumers whose processing time is zero are
+/// ignored, because they do not report processing.
 pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<RecordLocation> {
     let ours = |fact: &&Fact| fact.field("group") == Value::from(group.id.as_str());
     let named = |name| evidence.facts.iter().filter(move |fact| fact.name == name && fact.at <= view.at);

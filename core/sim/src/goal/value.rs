@@ -2,8 +2,8 @@
 
 use std::{cmp::Ordering, fmt};
 
-/// The result of an expression. `None` represents absence, such as the leader of an offline partition or an event that
-/// never happened.
+/// The value of a goal expression. The variant `None` stands for something absent, such as the leader of an offline
+/// partition or an event that never happened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Value {
     #[default]
@@ -43,7 +43,7 @@ impl Value {
         }
     }
 
-    /// Compares two numbers or two strings. Other pairs are unordered.
+    /// Returns the ordering of two numbers or of two strings. Returns `None` for any other pair of values.
     pub(super) fn order(&self, other: &Self) -> Option<Ordering> {
         match (self, other) {
             (Self::Int(a), Self::Int(b)) => Some(a.cmp(b)),
