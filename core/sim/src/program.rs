@@ -66,7 +66,8 @@ impl Program {
         }
     }
 
-    /// Starts the program. Servers require a formatted disk.
+    /// Starts the program and returns the running process. For a broker or controller, the disk in `ctx` must already
+    /// be formatted.
     pub fn start(self, ctx: &mut Ctx<'_>) -> Result<Process, StartError> {
         Ok(match self {
             Self::Controller(config) => Process::Controller(Box::new(Controller::start(*config, ctx)?)),
@@ -93,7 +94,7 @@ impl From<ClientConfig> for Program {
     }
 }
 
-/// A running program.
+/// A running broker, controller, client or other program, holding that program's state machine.
 #[derive(Clone)]
 pub enum Process {
     Controller(Box<Controller>),

@@ -14,7 +14,8 @@ pub struct Words {
     pub words: Vec<String>,
 }
 
-/// Returns every name in the language: properties by object kind, then function usages, then events with their fields.
+/// Returns the sections of the goal language's reference: one with the properties of each kind of object, then one with
+/// the usage of each function, then one with each event and its fields.
 pub fn vocabulary() -> Vec<Words> {
     let properties =
         KINDS.iter().map(|&(of, kind)| Words { of, words: property_signatures(kind).map(String::from).collect() });

@@ -10,23 +10,25 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{ReplayError, legacy};
 use crate::program::Program;
 
-/// The prefix of every recording, followed by the format version.
+/// The text at the start of every recording file. The format version follows it on the same line.
 const MAGIC: &str = "kafka-lab recording ";
 const FORMAT_VERSION: &str = "1";
-/// The version of the lab that writes the recording.
+/// The version of this build of Kafka Lab. It is written to the header of each new recording.
 pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The size in bytes of the prefix before each entry of a recording: its length and its CRC-32C checksum, both
 /// little-endian.
 const PREFIX: usize = 8;
 
-/// A recording's header, stored as JSON to keep it readable.
+/// The header of a recording file, which says which program was recorded and by which version of Kafka Lab. It is
+/// stored as JSON so that people can read it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Header {
     /// The version of Kafka Lab that made the recording.
     pub made_by: String,
     pub program: Program,
-    /// The values of the counters for event ids, connection ids and tokens at process start. A replay resumes from them
-    /// to allocate the same ids. They may be nonzero, because a simulated node keeps counting across restarts.
+    /// The values that the node's counters had when the process started. The counters supply event ids, connection ids,
+    /// and the tokens that identify disk syncs and background jobs. A replay resumes from these values so that it
+    /// allocates the same ids. They may be nonzero, because a simulated node keeps counting across restarts.
     pub numbering: Numbering,
 }
 
@@ -38,13 +40,14 @@ impl Header {
     }
 }
 
-/// An entry of a recording. `I` is an [`Input`] when reading, and a reference to one when writing.
+/// One entry in a recording file, such as an input or its outcome. The type parameter `I` is [`Input`] when a recording
+/// is read, and a reference to an input when a recording is written.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Entry<I> {
     /// A file that was on the process's disk when it started. These entries precede all others in the recording.
     File { path: String, content: Bytes },
-    /// An input and the time at which it arrived, written before the state machine handles it. An `input` of `None`
-    /// marks the process start.
+    /// An input to the recorded state machine, and the time at which the input arrived. The entry is written before the
+    /// state machine handles the input. If `input` is `None`, the entry marks the start of the process.
     Told { now: Now, input: Option<I> },
     /// The outcome of handling the preceding input. `errors` lists the failed disk calls as (index among this input's
     /// disk calls, error). `hash` covers all of the program's outputs and disk changes so far.
@@ -56,7 +59,8 @@ pub(super) enum Entry<I> {
     FileTimes(Vec<Option<i64>>),
 }
 
-/// Encodes the start of a recording: the magic line and the header.
+/// Returns the first bytes of a recording file: the line that identifies the file format, followed by the encoded
+/// `header`.
 pub(super) fn begin(header: &Header) -> Vec<u8> {
     let mut out = format!("{MAGIC}{FORMAT_VERSION}\n").into_bytes();
     frame(&serde_json::to_vec(header).expect("plain data"), &mut out);
@@ -74,7 +78,7 @@ fn frame(payload: &[u8], out: &mut Vec<u8>) {
     out.extend(payload);
 }
 
-/// Whether the bytes start like a recording of any format version.
+/// Whether `bytes` starts with the text that identifies a recording file. The format version is not checked.
 pub(super) fn is_recording(bytes: &[u8]) -> bool {
     bytes.starts_with(MAGIC.as_bytes())
 }

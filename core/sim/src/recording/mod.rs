@@ -31,7 +31,8 @@ pub use self::{
     replay::{Recording, Replayed},
 };
 
-/// The reason why a recording does not replay. Each message states the problem and the next step.
+/// The reason why a recording cannot be opened or replayed. The error message states the problem and what the user can
+/// do next.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReplayError {
     #[error(

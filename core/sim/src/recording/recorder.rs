@@ -8,7 +8,8 @@ use super::{
     watch::{Watch, WatchedDisk},
 };
 
-/// The destination of a recording. Written bytes must survive an immediate crash of the process.
+/// The destination to which a recording's bytes are written, such as a file. Once a write returns, its bytes must
+/// survive a crash of the recorded process.
 pub trait Sink {
     fn write(&mut self, bytes: &[u8]);
 }
@@ -28,7 +29,8 @@ pub struct Recorder<S = Vec<u8>> {
 }
 
 impl<S: Sink> Recorder<S> {
-    /// Starts a recording. `files` is the initial disk content as paths and bytes, sorted by path.
+    /// Creates a recorder, and writes `header` and the process's initial files to `sink`. The argument `files` gives
+    /// each file on the disk as (path, content), sorted by path.
     pub fn new(mut sink: S, header: &Header, files: impl IntoIterator<Item = (String, Bytes)>) -> Self {
         sink.write(&file::begin(header));
         let mut recorder = Self { sink, watch: Watch::default() };
@@ -70,7 +72,7 @@ impl<S: Sink> Recorder<S> {
         result
     }
 
-    /// Records a clean exit, which ends the recording.
+    /// Writes the recording's final entry, which says that the process exited cleanly.
     pub fn end(&mut self) {
         self.write(&Entry::End);
     }

@@ -25,7 +25,8 @@ pub struct Recording {
     entries: Reader,
 }
 
-/// The result of a replay in which every input had its recorded outcome.
+/// The summary of a successful replay, in which every input produced the same outputs and disk changes as in the
+/// recording.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Replayed {
     /// The hash of all outputs and disk changes that the program produced during the replay.
@@ -42,7 +43,7 @@ pub struct Replayed {
 }
 
 impl Recording {
-    /// Whether the bytes start like a recording.
+    /// Whether `bytes` starts with the text that identifies a recording file. The rest of the file is not validated.
     pub fn recognizes(bytes: &[u8]) -> bool {
         is_recording(bytes)
     }
@@ -53,7 +54,8 @@ impl Recording {
         Ok(Self { header, entries })
     }
 
-    /// Reads every entry without replaying it, and returns the number of inputs, not counting the start.
+    /// Returns the number of inputs in the recording, not counting the process start. Decodes every entry without
+    /// replaying it, and fails if an entry is corrupt.
     pub fn count_inputs(&self) -> Result<u64, ReplayError> {
         let (mut entries, mut inputs) = (self.entries.clone(), 0);
         while let Some(entry) = entries.next()? {
@@ -127,11 +129,11 @@ struct Replay<'a> {
 }
 
 impl Replay<'_> {
-    /// Replays one `input`, or the process start if it is `None`. Fails if the outcome differs from `did`, which holds
-    /// the recorded (disk errors, hash).
+    /// Replays one `input`, or the process start if `input` is `None`. The argument `did` holds the recorded outcome as
+    /// (disk errors, hash of effects). Fails if the replayed outcome differs.
     ///
-    /// `did` is `None` if the recorded process died on this input. The input then runs only to reproduce the crash, and
-    /// is not compared or counted.
+    /// If the recorded process died on this input, `did` is `None`. The input then runs only to reproduce the crash,
+    /// and is not compared or counted.
     fn step(
         &mut self,
         now: Now,

@@ -16,7 +16,8 @@ use crate::{
     sim::{Scenario, World},
 };
 
-/// Runs a cluster through a killed leader, a clean stop, a power loss and a full disk.
+/// Runs the simulation `world` for 22 seconds and returns it. During the run, one broker is killed, one is stopped
+/// cleanly, a controller loses power and a third broker's disk fills up.
 fn faulty(mut world: World) -> World {
     let node = NodeId;
     for (ms, action) in [
@@ -45,7 +46,7 @@ fn replayed(bytes: &Bytes) -> Replayed {
     recording.replay().unwrap_or_else(|error| panic!("{} {node}: {error}", recording.header.program.name()))
 }
 
-/// Returns the recording of broker 1 in a run without faults.
+/// Runs the `sandbox` scenario for nine seconds without faults, and returns the recording of broker 1.
 fn broker() -> Bytes {
     let mut world = World::recorded(scenario(), 7);
     world.run_until(Time::from_ms(9000));
@@ -56,7 +57,8 @@ fn broker() -> Bytes {
     world.recordings().into_iter().find(is_broker).unwrap()
 }
 
-/// Rewrites a recording's entries, with valid checksums.
+/// Returns a copy of the recording `bytes` in which the `change` callback has been applied to every entry. The
+/// checksums are recomputed, so the copy is not detected as corrupt.
 fn rewritten(bytes: &Bytes, mut change: impl FnMut(&mut Entry<Input>)) -> Bytes {
     let (header, mut reader) = Reader::open(bytes.clone()).unwrap();
     let mut out = file::begin(&header);

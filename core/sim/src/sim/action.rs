@@ -130,14 +130,15 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
     if words.0.len() > most { Err("has too many arguments".into()) } else { Ok(action) }
 }
 
-/// Parses an action written with spaces, such as `kill 1`. The error is a complete sentence.
+/// Parses a simulator action whose words are separated by spaces, such as `kill 1`. The error is a full message that
+/// names the action and can be shown to the user.
 pub fn read_action(text: &str) -> Result<Action, String> {
     let words: Vec<&str> = text.split_whitespace().collect();
     let verb = words.first().copied().unwrap_or_default();
     parse_action(&words.join(":")).map_err(|why| format!("the action {verb:?} {why}"))
 }
 
-/// The arguments that follow an action's verb.
+/// The arguments of a simulator action in text form, such as `1` and `101` in `cut:1:101`.
 struct Arguments<'a>(Vec<&'a str>);
 
 impl<'a> Arguments<'a> {
@@ -150,8 +151,8 @@ impl<'a> Arguments<'a> {
         word.parse().map_err(|_| format!("has {word:?} where a {what} belongs"))
     }
 
-    /// Parses argument `i`, or returns `None` if it is the empty string. `what` names the argument in the error
-    /// message.
+    /// Parses the action's argument at index `i`. Returns `None` if the argument is an empty string, and fails if it is
+    /// missing or invalid. The error message refers to the argument by the name in `what`.
     fn optional<T: FromStr>(&self, i: usize, what: &str) -> Result<Option<T>, String> {
         if self.word(i, what)?.is_empty() { Ok(None) } else { self.parse(i, what).map(Some) }
     }
@@ -164,8 +165,8 @@ impl<'a> Arguments<'a> {
         self.parse(i, "node").map(NodeId)
     }
 
-    /// Percent-decodes the arguments from index `from` onwards and passes them to `parse`, the parser of a consumer or
-    /// admin command.
+    /// Percent-decodes the action's arguments from index `from` onwards, and returns the result of passing them to
+    /// `parse`. That callback is, for example, the parser of a consumer or admin command.
     fn command<T>(&self, from: usize, parse: fn(&[&str]) -> Result<T, String>) -> Result<T, String> {
         let words = self.0.iter().skip(from).map(|word| unescape(word)).collect::<Result<Vec<_>, _>>()?;
         parse(&words.iter().map(String::as_str).collect::<Vec<_>>())

@@ -32,7 +32,9 @@ fn request(rng: &mut Rng, key: ApiKey, version: i16, palette: &random::Palette) 
     frame.into()
 }
 
-/// Sends requests in every version of `key` to `node`, each on its own connection, and advances time.
+/// Sends random requests in every version of the API `key` to `node`, in a clone of the simulation `base`. Each request
+/// uses its own connection, and takes its field values from `palette`. The simulation then keeps running, so that a
+/// panic caused by a request fails the test.
 fn try_all(base: &World, node: NodeId, listener: Listener, key: ApiKey, palette: &random::Palette) {
     let mut world = base.clone();
     let node = world.index(node).expect("a node of the scenario");

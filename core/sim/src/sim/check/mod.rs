@@ -100,14 +100,15 @@ pub struct Checks {
     looked_at_quorum: BTreeMap<NodeId, u64>,
 }
 
-/// An invariant violation and its details.
+/// A violation of an invariant: the invariant's name, and a description of the state that violates it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Broken {
     pub promise: &'static str,
     pub detail: String,
 }
 
-/// Committed records lost in an unclean election, which Kafka permits.
+/// A range of committed records that a partition lost in an unclean election. Kafka permits such a loss, so it is not
+/// an invariant violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lost {
     pub partition: TopicPartition,
@@ -141,7 +142,7 @@ impl Findings {
         self.broken.push(Broken { promise, detail });
     }
 
-    /// Records that `exemption` was used to skip an invariant check, if `applies` is true. Returns `applies` unchanged,
+    /// If `applies` is true, records that `exemption` was used to skip an invariant check. Returns `applies` unchanged,
     /// so that the call can be part of a condition.
     fn waive(&mut self, exemption: Exemption, applies: bool) -> bool {
         self.exempted.extend(applies.then(|| exemption.name()));
@@ -149,7 +150,8 @@ impl Findings {
     }
 }
 
-/// The part of a replica's state that the invariants depend on. The replica is checked again only when this changes.
+/// The part of a replica's state that the invariants depend on. The checkers examine the replica again only when this
+/// fingerprint changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct PartitionFingerprint {
     key: PartitionKey,
@@ -368,9 +370,9 @@ impl Checks {
         self.delivered(id, delivery, producer.acks_all(), found);
     }
 
-    /// Checks that a batch acknowledged to producer `id` is in the committed log, and remembers it so that later
-    /// leaders can be checked for it. Does nothing unless the batch succeeded with a known offset and `acks_all` is
-    /// set.
+    /// Checks that the batch in the report `delivery`, which was acknowledged to producer `id`, is in the committed
+    /// log. Adds any violation to `found`. Also remembers the batch, to check that every later leader has it. Does
+    /// nothing unless the batch succeeded with a known offset and `acks_all` is set.
     pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
         // -1 marks a duplicate whose original offset the broker no longer knows.
         let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
@@ -496,13 +498,15 @@ impl Checks {
         self.answers.closed(id, conn);
     }
 
-    /// Checks that the logs this broker leads contain every acknowledged batch.
+    /// Checks that each partition that broker `id` leads still contains every batch acknowledged with acks=all. Adds
+    /// any violation to `found`.
     pub fn check_acknowledged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.acked.check_leader_logs(id, broker, disk, &self.ledger, found);
     }
 
-    /// Checks that this broker's logs equal the committed history. Call once producers have stopped and all replicas
-    /// have caught up.
+    /// Runs the final checks on broker `id`, and adds any violations to `found`. The broker's logs must equal the
+    /// committed history. Its retention, storage, group state and exactly-once results are checked too. Call only once
+    /// producers have stopped and all replicas have caught up.
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.committed.check_quiescent(id, broker, disk, found);
         self.retention.check_quiescent(id, broker, disk, found);
@@ -513,7 +517,8 @@ impl Checks {
         self.exactly_once.check_quiescent(broker, self, found);
     }
 
-    /// The number of batches acknowledged with acks=all.
+    /// Returns the number of batches acknowledged with acks=all in this simulation run. Batches whose loss was
+    /// permitted, as in an unclean election, are not counted.
     pub fn acknowledged(&self) -> usize {
         self.acked.len()
     }
