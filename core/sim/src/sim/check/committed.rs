@@ -41,8 +41,9 @@ pub(super) struct Committed {
     /// Maps each (broker, partition) to the offset up to which that replica has been compared with the committed
     /// history. The next check resumes there.
     compared: BTreeMap<(NodeId, PartitionKey), i64>,
-    /// The (broker, partition) pairs that were leaders at their last check. A leader may advance its high watermark and
-    /// then step down between two checks. That must not be reported as an advance by a follower.
+    /// The (broker, partition) pairs of the replicas that were leaders at their last check. Only a leader may extend
+    /// the committed history. This set lets the checker accept a leader that advanced its high watermark and then
+    /// stepped down between two checks.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
     /// The output records of consume-transform-produce applications whose transactions have ended, queued for the
@@ -71,7 +72,8 @@ struct CommittedLog {
     has_lost: bool,
 }
 
-/// The state of the other checkers that is needed to check a committed batch.
+/// References to the state of other checkers, which this checker consults when it checks a committed batch. An example
+/// is the record of what unclean elections have lost.
 #[derive(Clone, Copy)]
 pub(super) struct CheckContext<'a> {
     pub(super) losses: &'a Losses,
@@ -88,7 +90,8 @@ struct BatchIdentity {
     producer_id: i64,
     producer_epoch: i16,
     base_sequence: i32,
-    /// The timestamp of the batch's first record, or -1 if it has none. Compaction may change it.
+    /// The timestamp of the batch's first record, or -1 if the batch has no timestamp. Compaction may change this value
+    /// when it rewrites the batch.
     timestamp: i64,
 }
 
@@ -230,7 +233,8 @@ impl Committed {
         }
     }
 
-    /// The end offset of the partition's committed history.
+    /// Returns the offset after the last batch that the checker has seen committed in partition `key`, or 0 if it has
+    /// seen none.
     pub(super) fn end(&self, key: PartitionKey) -> i64 {
         self.logs.get(&key).map_or(0, |log| log.end)
     }
@@ -264,7 +268,7 @@ impl Committed {
         from
     }
 
-    /// Whether the batch whose base offset is `batch` belongs to an open or aborted transaction.
+    /// Whether the batch with the base offset `batch` in partition `key` belongs to an open or aborted transaction.
     pub(super) fn is_uncommitted(&self, key: PartitionKey, batch: i64) -> bool {
         self.logs.get(&key).is_some_and(|log| log.transactions.is_uncommitted(batch))
     }
@@ -290,11 +294,12 @@ impl Committed {
         }
     }
 
-    /// Checks that a batch acknowledged with acks=all is in the committed history at `base_offset` (`DelayedProduce`).
-    /// Adds a violation to `found` if it is missing, unless an unclean election or a topic deletion explains that.
+    /// Checks that the batch in `delivery`, which was acknowledged with acks=all, is in the committed history at
+    /// `base_offset` (`DelayedProduce`). Adds a violation to `found` if the batch is missing, unless an unclean
+    /// election or a topic deletion may have removed it.
     ///
-    /// Returns `true` if the batch is committed and the leader that appended it had not lost the producer's state. Only
-    /// then should the caller check its durability and order.
+    /// Returns whether the caller should go on to check the batch's durability and order. The result is false if the
+    /// batch is missing, or if the leader had lost the producer's state when it appended the batch.
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,
@@ -464,9 +469,9 @@ impl CommittedLog {
         }
     }
 
-    /// Truncates the committed history to offset `from` after an unclean election. Rebuilds the producers' sequence
-    /// numbers from the batches since `start`, the new leader's log start offset, because that leader may not know
-    /// earlier producers.
+    /// Truncates the committed history to offset `from` after an unclean election. The argument `start` is the new
+    /// leader's log start offset. The producers' sequence numbers are rebuilt only from the batches since that offset,
+    /// because the new leader may not know earlier producers.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);

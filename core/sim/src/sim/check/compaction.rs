@@ -21,8 +21,8 @@ pub(super) struct Compaction {
     cleaned: BTreeMap<(NodeId, PartitionKey), Option<i64>>,
 }
 
-/// The records committed to a compacted partition, including those that compaction has since removed. Compacted logs
-/// are compared with this history.
+/// The checker's copy of all records committed to a compacted partition, including those that compaction has since
+/// removed. Each replica's compacted log is compared with this copy.
 #[derive(Clone, Debug, Default)]
 struct History {
     records: SharedMap<i64, Written>,
@@ -34,8 +34,8 @@ struct History {
     /// deleted value does not outlive its tombstone.
     tombstones: BTreeMap<NodeId, Vec<i64>>,
     /// The last unclean election that lost records of this partition, as (new leader epoch, first offset that may be
-    /// lost). Earlier records are no longer checked, because compaction may have removed them in favor of values that
-    /// are now lost.
+    /// lost), or `None` if there was none. Records below that offset are no longer checked, because compaction may have
+    /// removed them in favor of newer values that the election lost.
     cut: Option<(i32, i64)>,
 }
 
@@ -45,7 +45,7 @@ struct Written {
     /// committed.
     batch: i64,
     key: Bytes,
-    /// The hash of the value, or `None` for a tombstone.
+    /// The hash of the record's value, or `None` if the record is a tombstone.
     value: Option<u64>,
     timestamp: i64,
 }
@@ -100,8 +100,9 @@ impl Compaction {
         }
     }
 
-    /// Records that the unclean election that started `leader_epoch` lost the partition's records from offset `from`
-    /// onwards. If tracked records are affected, the compaction checks start again from that offset.
+    /// Records that an unclean election lost the records of partition `key` from offset `from` onwards. The argument
+    /// `leader_epoch` is the new leader's epoch. If the checker tracked any of the lost records, or an earlier election
+    /// already reset it, it discards the partition's history and checks only records from that offset onwards.
     pub(super) fn lose(&mut self, key: PartitionKey, leader_epoch: i32, from: i64, found: &mut Findings) {
         if let Some(history) = self.histories.get_mut(&key).filter(|it| from < it.end || it.cut.is_some()) {
             found.waive(Exemption::CompactedBeforeLoss, true);
@@ -153,8 +154,8 @@ impl History {
     }
 
     /// Checks the compacted part of a replica's log on broker `id`, and adds any violation to `found`. Each key must
-    /// appear at most once, and a deleted value must not outlive its tombstone. The `there` argument maps each offset
-    /// to the record now in the log.
+    /// appear at most once. A value that a tombstone deleted must not remain after compaction has removed the
+    /// tombstone. The argument `there` holds the records now in the log, by offset.
     fn check_cleaned(
         &mut self,
         id: NodeId,

@@ -17,11 +17,13 @@ use super::{Exemption, Findings, losses::Losses};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Deletions {
-    /// The DeleteGroups and OffsetDelete requests that have no response yet, by broker and connection.
+    /// The DeleteGroups and OffsetDelete requests that have no response yet, by broker and connection. They are kept so
+    /// that the checker can tell what a successful response deleted.
     requests: BTreeMap<(NodeId, ConnId), Request>,
-    /// Maps each successfully deleted (group, partition) to the position of its `__consumer_offsets` log when the
-    /// request arrived. A partition of `None` stands for the whole group. Offsets written before that position must not
-    /// reappear.
+    /// The successful deletions of committed offsets, kept to check that deleted offsets do not reappear. The key is
+    /// (group, partition), where a partition of `None` stands for the whole group. The value is the position of the
+    /// group's `__consumer_offsets` log when the deletion request arrived. The deletion covers the offset commits
+    /// written before that position.
     done: BTreeMap<(String, Option<TopicPartition>), Position>,
 }
 

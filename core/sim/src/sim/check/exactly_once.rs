@@ -72,8 +72,9 @@ pub(super) struct ExactlyOnce {
     /// Maps each consumer group to the (output partition, producer id) pairs of its results. Used to decide whether an
     /// unclean election affects the group.
     writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
-    /// The offset after the last input record that was processed in a producer epoch whose state the coordinator may
-    /// have lost, by group and input partition.
+    /// The input records that are exempt from the exactly-once checks, because an unclean election may have lost the
+    /// state of the transaction that processed them. Maps each (group, input partition) to the offset after the last
+    /// such record.
     in_lost_epochs: BTreeMap<(String, TopicPartition), i64>,
     /// The names of topics that were deleted and recreated. Their offsets start again, so duplicate results that
     /// involve them are not reported.
@@ -119,9 +120,10 @@ impl ExactlyOnce {
         }
     }
 
-    /// Returns the offset of `input` below which an unclean election may have broken exactly-once processing for
-    /// `group`, or 0 if none did. The election may have lost records of `input` or the output topics, the group's
-    /// committed offsets, or its producers' transaction state.
+    /// Returns the offset in the partition `input` below which the exactly-once checks are skipped for `group`, or 0 if
+    /// none are skipped. The checks are skipped for records that an unclean election may have affected. Such an
+    /// election may have lost input records, output records, the group's committed offsets or the state of its
+    /// producers' transactions.
     fn exempt_end(&self, group: &str, input: &TopicPartition, losses: &Losses) -> i64 {
         let is_used = |lost: &TopicPartition| {
             let mut writers = self.writers.get(group).into_iter().flatten();

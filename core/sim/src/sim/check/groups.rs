@@ -25,7 +25,8 @@ use super::{Exemption, Findings, losses::Losses};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {
-    /// The id of the member that owns each partition, keyed by (group, generation, partition).
+    /// Maps each (group, generation, partition) to the member id of the consumer first seen to own that partition. A
+    /// second owner in the same generation is a violation.
     owners: BTreeMap<(String, i32, TopicPartition), String>,
     /// Maps each (group, partition) to (coordinator's leader epoch, highest replicated offset commit). No coordinator
     /// in that epoch or a later one may hold a lower offset.
@@ -42,8 +43,9 @@ pub(super) struct Groups {
     /// Maps each group to the newest generation in which a member received an assignment. Used to detect offset commits
     /// accepted from an older generation.
     newest: BTreeMap<String, i32>,
-    /// Maps each consumer to (number of offset commits sent, the group's newest generation when the last one was sent).
-    /// That commit must be rejected if it carries an older generation.
+    /// Used to check that the coordinator rejects offset commits from an old generation. Maps each consumer to (number
+    /// of offset commits it has sent, its group's newest generation when it sent the last one). The coordinator must
+    /// reject that last commit if the commit carries an older generation.
     sent: BTreeMap<NodeId, (u64, i32)>,
     /// Maps each consumer to a hash of its generation, member id and assignment. Partition ownership is checked again
     /// only when that hash changes.
@@ -108,8 +110,8 @@ impl Groups {
         self.owners.retain(|(g, of, _), _| g != group || *of + 8 > generation);
     }
 
-    /// Records that the process on node `id` has exited. Clears its count of offset commits and marks it as yet to
-    /// rejoin its group.
+    /// Records that the process on node `id` has exited. Discards the consumer's count of offset commits, and notes
+    /// that the consumer has not rejoined its group yet.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.sent.remove(&id);
         self.returned.insert(id, None);
@@ -195,8 +197,8 @@ impl Groups {
     }
 }
 
-/// Returns the fields on which two copies of a group are compared: (generation, protocol name, leader's member id,
-/// assignment by member id).
+/// Returns the fields that must be equal in a coordinator's in-memory group and in the same group replayed from the
+/// log: (generation, protocol name, leader's member id, assignment by member id).
 fn group_summary(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, BTreeMap<&str, &Bytes>) {
     let members = group.members().map(|m| (m.id.as_str(), &m.assignment)).collect();
     (group.generation(), group.protocol(), group.leader(), members)

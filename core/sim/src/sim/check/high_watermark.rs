@@ -19,6 +19,7 @@ use super::{
 #[derive(Clone, Debug, Default)]
 pub(super) struct HighWatermark {
     /// Maps each (broker, partition) to that replica's high watermark, log end offset and leadership at its last check.
+    /// The next check compares with this state, for example to detect a leader's high watermark that decreases.
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
 }
 
@@ -28,9 +29,9 @@ struct ReplicaState {
     leads_in: Option<i32>,
     high_watermark: i64,
     log_end: i64,
-    /// Whether the replica's log end offset has changed as a follower since its process started. Until then the leader
-    /// may rely on an offset from before the restart, so the replica is not checked against the leader's high
-    /// watermark.
+    /// Whether this replica's log end offset has changed while it was a follower, since its process started. Until that
+    /// happens, the leader may still rely on a fetch offset from before the restart. The checker therefore does not yet
+    /// require the replica to have all records below the leader's high watermark.
     has_copied: bool,
 }
 
@@ -75,8 +76,9 @@ impl HighWatermark {
     }
 
     /// Checks that broker `id`, the leader of partition `p`, was allowed to advance its high watermark. The ISR must
-    /// meet `min.insync.replicas`, and each in-sync follower must have the records. `min.insync.replicas` is looked up
-    /// as of `read`, the broker's metadata offset.
+    /// meet `min.insync.replicas`, and each in-sync follower must have all records below the new high watermark. The
+    /// argument `read` is the broker's metadata offset, at which `min.insync.replicas` is looked up. Adds any violation
+    /// to `found`.
     fn check_advance(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
         let high_watermark = p.high_watermark();
         let (min_isr, known) = (ledger.min_isr(&p.name.topic, read), ledger.at(p.key, p.registration.partition_epoch));
@@ -98,8 +100,9 @@ impl HighWatermark {
         }
     }
 
-    /// Checks that a replica that has just joined the ISR has every record below the offset `committed`. The replica
-    /// may be elected leader immediately, so it must not be behind (`Partition.isFollowerInSync`).
+    /// Checks that the replica in `joined`, which has just joined the ISR, has every record below the offset
+    /// `committed`. An ISR member can be elected leader immediately, so it must not lack committed records
+    /// (`Partition.isFollowerInSync`). Adds any violation to `found`.
     pub(super) fn joined(&self, joined: Joined, committed: i64, found: &mut Findings) {
         found.cover("a replica joins the ISR");
         let seen = self.replicas.get(&(joined.replica, joined.key));

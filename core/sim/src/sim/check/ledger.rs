@@ -16,11 +16,12 @@ use super::Findings;
 const NO_LEADER_CHANGE: i32 = -2;
 /// The `LeaderRecoveryState` value that marks a leader as elected uncleanly.
 const RECOVERING: i8 = 1;
-/// The `ConfigResource.Type` id of a topic.
+/// The resource type that marks a `ConfigRecord` as a topic config (`ConfigResource.Type`).
 const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
 
-/// The state of a partition in one partition epoch.
+/// A partition's replicas, ISR, ELR and leader in one partition epoch, as the checker derives them from the metadata
+/// log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct PartitionState {
     pub(super) replicas: Vec<i32>,
@@ -33,7 +34,8 @@ pub(super) struct PartitionState {
     recovery: i8,
 }
 
-/// A replica that joined a partition's ISR.
+/// A replica that a metadata record added to a partition's ISR. It is passed to the high watermark checker, which
+/// verifies that the replica has all committed records.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Joined {
     pub(super) key: PartitionKey,
@@ -50,9 +52,9 @@ pub(super) struct Ledger {
     /// Maps each registered broker's id to (whether it is fenced, whether it is in controlled shutdown). Used to decide
     /// which brokers may be elected.
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The broker that the current metadata batch unfences, if any. That batch may elect it even if it is in controlled
-    /// shutdown. Kafka does so after a delayed heartbeat (`brokerToAdd` of
-    /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+    /// The id of the broker that the metadata batch being replayed unfences, if any. The same batch may elect this
+    /// broker as a leader even if the broker is in controlled shutdown. Kafka does so after a delayed heartbeat
+    /// (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
     /// Maps each topic name to its changes of `min.insync.replicas`, as (metadata offset, new value or `None` if
     /// unset). The empty name holds the cluster default.
@@ -60,8 +62,8 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    /// Applies a committed batch of the metadata log, and checks the leader elections in it. Returns the replicas that
-    /// it adds to an ISR without changing the leader epoch.
+    /// Replays a committed batch of the metadata log, checks the leader elections in the batch, and adds any violation
+    /// to `found`. Returns the replicas that the batch adds to an ISR without changing the leader epoch.
     pub(super) fn read(&mut self, batch: &Batch, found: &mut Findings) -> Vec<Joined> {
         let mut changes = Vec::new();
         self.unfenced = None;
@@ -194,7 +196,8 @@ impl Ledger {
         self.partitions.get(&key)?.last_key_value().map(|(_, decided)| decided)
     }
 
-    /// Returns a topic's `min.insync.replicas` as of metadata offset `offset`.
+    /// Returns the `min.insync.replicas` that applied to `topic` at the metadata log offset `offset`. This is the
+    /// topic's own value, or else the cluster default, or else 1.
     pub(super) fn min_isr(&self, topic: &str, offset: i64) -> usize {
         let of = |name: &str| {
             let values = self.min_isr.get(name)?;
@@ -203,8 +206,8 @@ impl Ledger {
         of(topic).or_else(|| of("")).unwrap_or(1)
     }
 
-    /// Checks that controller `id` has the same partition states as this independent replay of the metadata log. Does
-    /// nothing unless both have reached the same offset.
+    /// Checks that controller `id` has the same partition states as the checker's own replay of the metadata log, and
+    /// adds any violation to `found`. Does nothing unless the controller and the replay have reached the same offset.
     pub(super) fn compare(&self, id: NodeId, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         if image.offset() + 1 != self.offset {

@@ -12,8 +12,8 @@ use super::{Findings, shared_map::SharedMap};
 /// Checks log matching across all replicas of one log: batches with the same offset and leader epoch must be identical.
 #[derive(Clone, Debug, Default)]
 pub(super) struct LogMatching {
-    /// Maps each (base offset, leader epoch) to the (last offset, checksum) of the first batch seen there on any
-    /// replica.
+    /// Maps each (base offset, leader epoch) to the (last offset, checksum) of the first such batch seen on any
+    /// replica. A batch with the same base offset and leader epoch on another replica must match this entry.
     known: SharedMap<(i64, i32), (i64, u32)>,
     /// Maps each broker or controller to the offset up to which its replica has been checked for log matching. The next
     /// check resumes there.
