@@ -70,8 +70,8 @@ pub struct ProducerConfig {
     pub transaction_ms: u64,
     /// Makes a simulated producer abort one in every `aborts` transactions. 0 disables this.
     pub aborts: u64,
-    /// The interval, in records, at which a simulated producer generates a tombstone. Only records with a key become
-    /// tombstones. 0 means never.
+    /// Makes the producer's load generator turn every Nth record into a tombstone, where N is this value. Records
+    /// without a key never become tombstones. 0 disables tombstones.
     pub deletes: u64,
     /// Whether records without a timestamp are sent with -1 instead of the current time, as some older clients do.
     #[serde(default)]
@@ -172,7 +172,8 @@ pub struct ConsumerConfig {
     pub socket_connection_setup_timeout_ms: u64,
     pub metadata_max_age_ms: u64,
     pub allow_auto_topic_creation: bool,
-    /// Fetching pauses while this many records are buffered.
+    /// The consumer sends no Fetch requests while at least this many fetched records are waiting for `poll()` to return
+    /// them.
     pub max_buffered_records: usize,
     /// The settings of a built-in, simulated `poll()` loop. If `None`, the code that runs the consumer must call
     /// [`super::Consumer::poll`] itself.

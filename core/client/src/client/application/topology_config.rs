@@ -23,23 +23,28 @@ pub const TOPOLOGY_SETTINGS: [&str; 12] = [
 const MAX_RETRY_TOPICS: usize = 5;
 const MAX_COUNT: u32 = 1000;
 
-/// The topology of an application. With the default, it copies each order to its `into` topic as a payment.
+/// The settings that define an application's source, processors and error handling. With the defaults, the application
+/// prefixes each input value with `paid`, and writes the record to the topic `ApplicationConfig::into`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TopologyConfig {
     pub(super) source: Source,
-    /// The text of the processors, which [`Self::set`] has validated.
+    /// The application's processors as text, separated by `|`, such as `filter value>0 | to totals`. [`Self::set`] has
+    /// already validated the text.
     pub(super) steps: String,
     pub(super) on_error: OnError,
-    /// The number of attempts in place before a record moves to a retry topic or `on_error` applies.
+    /// The number of attempts to process a record in its current topic. If all of them fail, the record goes to the
+    /// next retry topic or the dead-letter topic. Without such a topic, `on_error` applies.
     pub(super) attempts: u32,
     pub(super) backoff_ms: u64,
     pub(super) retry_topics: Vec<String>,
-    /// The delay of the first retry topic. It doubles with each further one.
+    /// The time that a record waits in the first retry topic before it is processed again. The delay doubles with each
+    /// further retry topic.
     pub(super) retry_delay_ms: u64,
     pub(super) dead_letter: Option<String>,
     pub(super) changelog: Option<String>,
-    /// Whether the application joins no group and commits no offsets, so that each start reads its topics from the beginning.
+    /// Whether the application rereads its input topics from the beginning at every start. If so, it joins no consumer
+    /// group and commits no offsets.
     pub(super) replays: bool,
     /// The number of unacknowledged messages that the queue broker may push to the application.
     pub(super) prefetch: u32,
@@ -54,7 +59,8 @@ pub(super) enum Source {
     Requests,
 }
 
-/// The treatment of a record that has failed all its attempts, if there is no dead-letter topic.
+/// The action that an application takes when all attempts to process a record have failed, and there is no dead-letter
+/// topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum OnError {
     Retry,

@@ -16,7 +16,8 @@ const ENTRIES_IN_VIEW: usize = 64;
 const BYTES_IN_VIEW: usize = 64;
 
 impl ApplicationConfig {
-    /// Returns the state to display before the application has started.
+    /// Returns the view that the UI displays for an application that has not started yet. The view is built from this
+    /// config alone.
     pub(in crate::client) fn waiting_view(&self) -> ApplicationView {
         let (topology, exactly_once) = (self.topology().view(), self.uses_transactions());
         let transactional_id = self.producer.transactional_id.clone().filter(|_| exactly_once);

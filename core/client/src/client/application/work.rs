@@ -16,30 +16,32 @@ use super::{
 };
 use crate::client::{FetchedRecord, SendError};
 
-/// The name of the record header that identifies an output record's input record.
+/// The name of the header that links an output record to the input record it was produced from. The header's value has
+/// the form `group/topic-partition@offset`.
 pub(super) const SOURCE: &str = "source";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum State {
-    /// Waiting for records.
+    /// The application is waiting for input records.
     Polling,
     /// Waiting for the database to return the changes of the source table.
     Reading,
-    /// Restoring state stores from the changelog.
+    /// The application is rebuilding its state stores from the changelog topic.
     Restoring,
-    /// Waiting before the next attempt at a record that failed.
+    /// The application is waiting for the back-off to end before it processes a failed record again.
     BackingOff,
-    /// Waiting for the response to a processor's request.
+    /// A processor has sent a request to this external system, such as the database, and the application is waiting for
+    /// the response.
     Calling(ExternalKind),
     /// Processing the polled records one at a time. The current record finishes at `done_ms`.
     Working { done_ms: u64 },
     /// The transaction is being committed or aborted.
     Ending,
-    /// At-least-once only: waiting for the output to be acknowledged.
+    /// The application is waiting for brokers to acknowledge its output records. Used only without transactions.
     Flushing,
-    /// At-least-once only: committing the consumed offsets.
+    /// The application is committing the offsets that it consumed. Used only without transactions.
     Committing,
-    /// Leaving the group.
+    /// The application is shutting down, and its consumer is leaving the consumer group.
     Leaving,
 }
 
@@ -148,7 +150,8 @@ impl Application {
         self.update_tasks(ctx) || self.begin(ctx) || has_polled_any
     }
 
-    /// Queues the records that the source returned for processing.
+    /// Stores newly polled `records` as the next ones to process. Also remembers each partition's first offset, so that
+    /// the application can rewind to it.
     pub(super) fn accept(&mut self, records: Vec<FetchedRecord>) {
         self.given_from.clear();
         for record in &records {
@@ -158,7 +161,8 @@ impl Application {
         self.given = records.into();
     }
 
-    /// Starts processing the queued records. If there are none, goes back to polling and returns `false`.
+    /// Starts processing the polled records, in a new transaction if the application is exactly-once. Returns `false`,
+    /// and goes back to polling, if there are no records.
     pub(super) fn begin(&mut self, ctx: &Ctx<'_>) -> bool {
         if self.given.is_empty() {
             self.doing = State::Polling;
@@ -215,15 +219,17 @@ impl Application {
         ctx.out.trace(|| EventKind::RecordProcessed { partition, offset });
     }
 
-    /// Moves on from the first polled record, which was finished at `done_ms`.
+    /// Removes the current record from the polled records, and schedules the next one. `done_ms` is the time at which
+    /// the current record finished.
     pub(super) fn next_record(&mut self, done_ms: u64) {
         self.given.pop_front();
         let next_ms = if self.given.is_empty() { done_ms } else { done_ms + self.processing_ms };
         self.doing = State::Working { done_ms: next_ms };
     }
 
-    /// Starts the commit once all records of a poll are processed. With exactly-once, adds the consumed offsets to the
-    /// transaction and commits it, or aborts it if `may_commit` is false. Otherwise flushes the producer first.
+    /// Starts the commit for the records of the last poll. An exactly-once application adds the consumed offsets to its
+    /// transaction and commits the transaction, or aborts it if `may_commit` is false. An at-least-once application
+    /// first flushes its producer, and commits later.
     pub(super) fn finish(&mut self, ctx: &mut Ctx<'_>, may_commit: bool) {
         if self.exactly_once {
             if let Some(offsets) = self.consumer.group_offsets().filter(|_| may_commit) {

@@ -12,7 +12,7 @@ use crate::client::group::{Membership, Poll};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PollingConfig {
-    /// The processing time per record.
+    /// The simulated time, in milliseconds, that the application spends on each record.
     pub processing_ms: u64,
     pub commits: OffsetCommits,
     /// The number of records processed concurrently. 0 is the same as 1.
@@ -123,7 +123,8 @@ impl Application {
         (self.pool.unfinished().next(), self.pool.unfinished().len() as u64)
     }
 
-    /// Returns the state of the worker pool, or `None` if there is only one worker.
+    /// Returns the number of workers and their unfinished records, for display. Returns `None` if the simulated
+    /// application has only one worker.
     pub(super) fn pool_view(&self) -> Option<PoolView> {
         let workers = self.config.workers;
         (workers > 1).then(|| PoolView { workers, unfinished: self.pool.unfinished().cloned().collect() })

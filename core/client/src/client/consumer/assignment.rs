@@ -12,8 +12,9 @@ use crate::client::{
 };
 
 impl Consumer {
-    /// Replaces the partitions of a consumer that has no group, and starts them at `start` (`KafkaConsumer.assign`).
-    /// Partitions that start at the end are paused, so that their positions stay the end offsets.
+    /// Replaces the assignment of a consumer that has no group with `partitions` (`KafkaConsumer.assign`). Each
+    /// partition is positioned at `start`, and `read_committed` sets the isolation level. If `start` is `Latest`, the
+    /// partitions are also paused, so that the caller can read their end offsets as positions.
     pub(in crate::client) fn reassign(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -30,14 +31,16 @@ impl Consumer {
         self.drive(ctx);
     }
 
-    /// Whether the metadata shows that the partition's topic exists, but has too few partitions to include it.
+    /// Whether the cached metadata proves that the partition `name` does not exist: its topic is known, but has too few
+    /// partitions.
     pub(in crate::client) fn lacks(&self, name: &TopicPartition) -> bool {
         self.metadata
             .topic(&name.topic)
             .is_some_and(|topic| (1..=name.partition as usize).contains(&topic.partitions.len()))
     }
 
-    /// Returns the assigned partitions whose starting point has been determined.
+    /// Returns the consumer's assigned partitions. A partition that the group has just assigned is included only once
+    /// its committed offset has been fetched.
     pub(in crate::client) fn assigned(&self) -> impl Iterator<Item = &TopicPartition> {
         self.positions.keys()
     }

@@ -50,7 +50,8 @@ impl Consumer {
         }
     }
 
-    /// Applies a seek, pause, resume or change of processing time. A failure is stored as the consumer's last error.
+    /// Executes `command`, which seeks, pauses or resumes a partition, or changes the simulated processing time per
+    /// record. If the command fails, the error is stored in `last_error`.
     pub(super) fn command(&mut self, ctx: &mut Ctx<'_>, command: ConsumerCommand) {
         let done = match command {
             ConsumerCommand::Processing { ms } => {

@@ -80,7 +80,7 @@ pub struct Consumer {
     read: u64,
     closing: bool,
     last_error: Option<String>,
-    /// The fatal error, if any.
+    /// The message of the fatal error that stopped the consumer, if any.
     failed: Option<String>,
 }
 

@@ -16,8 +16,8 @@ type Offsets = BTreeMap<TopicPartition, OffsetAndEpoch>;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pool {
-    /// The polled records that are not finished yet, in the order that `poll()` returned them. Those that a worker is
-    /// processing are at the front.
+    /// The records of the last poll that are not fully processed yet, in the order that `poll()` returned them. The
+    /// records that workers are currently processing come first.
     tasks: VecDeque<Task>,
     /// The highest processed offset plus one, for each partition. Covers only the records of the last poll.
     finished: Offsets,

@@ -23,8 +23,8 @@ pub(super) struct Position {
     pub(super) asked: Option<i64>,
     /// Records fetched but not yet returned to the application.
     pub(super) records: VecDeque<FetchedRecord>,
-    /// The offsets at which the timestamp type of the fetched records changes, in ascending order. The flag is `true`
-    /// if the records from that offset on use LogAppendTime.
+    /// Tracks which fetched records have LogAppendTime timestamps. Each entry is (offset, whether the records from that
+    /// offset on use LogAppendTime). Entries are in offset order.
     timestamp_types: Vec<(i64, bool)>,
     /// Whether the application paused the partition (`KafkaConsumer.pause`).
     pub(super) paused: bool,
@@ -43,8 +43,8 @@ pub(super) struct Position {
 }
 
 impl Position {
-    /// Creates a position at the `committed` offset or, if there is none, where the `reset` policy says. `now_ms` is
-    /// the Unix time, used by a duration-based reset.
+    /// Creates the state of a newly assigned partition, positioned at the `committed` offset. If there is no committed
+    /// offset, the `reset` policy determines the position. `now_ms` is the Unix time, used by a duration-based reset.
     pub(super) fn start(reset: OffsetReset, committed: Option<OffsetAndEpoch>, now_ms: i64) -> Self {
         let committed_offset = committed.map(|committed| committed.offset);
         bug!(CommittedIgnored => committed_offset = None);
@@ -73,7 +73,8 @@ impl Position {
         waiting.map(|record| record.offset).or(self.fetch_offset)
     }
 
-    /// Records the timestamp type that applies from `offset` on. Call this before adding those records to `records`.
+    /// Notes whether the records from `offset` on use LogAppendTime or CreateTime timestamps. Call this before adding
+    /// those records to the `records` buffer.
     pub(super) fn set_timestamp_type(&mut self, offset: i64, is_log_append_time: bool) {
         let kept = self.timestamp_types.partition_point(|(from, _)| *from < offset && !self.records.is_empty());
         self.timestamp_types.truncate(kept);
