@@ -14,7 +14,7 @@ use lab_runtime::{
 /// Identifies a server that a client connects to: a broker ID, or a negative number for a bootstrap address.
 pub(crate) type Peer = i32;
 
-/// The time to wait for a new connection before also trying another broker.
+/// The time that a client waits for a pending connection attempt before it also tries to connect to another broker.
 const CONNECT_GRACE_MS: u64 = 1000;
 
 #[derive(Clone, Debug)]
@@ -168,7 +168,8 @@ impl<T> Links<T> {
         self.network.expire(&mut in_ms(ctx));
     }
 
-    /// Takes the network events since the last call, in order.
+    /// Removes and returns the responses, failed requests and disconnects that have occurred since the last call, in
+    /// order.
     pub(crate) fn take_events(&mut self, ctx: &mut Ctx<'_>) -> Vec<NetworkEvent<T>> {
         let events = self.network.take_events();
         for event in &events {

@@ -25,7 +25,7 @@ pub(super) struct MetadataSettings {
 pub(super) struct Metadata {
     settings: MetadataSettings,
     topics: BTreeMap<String, Topic>,
-    /// Whether a refresh was requested.
+    /// Whether the cached metadata is known to be out of date, so that a Metadata request must be sent.
     stale: bool,
     asked: bool,
     updated_ms: Option<u64>,
@@ -202,8 +202,9 @@ impl Metadata {
         incomplete
     }
 
-    /// Records a leader epoch learned outside a Metadata response (`Metadata.updateLastSeenEpochIfNewer`). A cached
-    /// leader with an older epoch is invalidated.
+    /// Records a partition's leader epoch that came from another source than a Metadata response, such as a committed
+    /// offset (`Metadata.updateLastSeenEpochIfNewer`). If the cached leader has an older epoch, clears that leader and
+    /// schedules a metadata refresh.
     pub(super) fn update_last_seen_epoch(&mut self, partition: &TopicPartition, leader_epoch: i32) {
         let Some(topic) = self.topics.get_mut(&partition.topic) else { return };
         if let Some(known) = topic.partitions.get_mut(partition.partition as usize)

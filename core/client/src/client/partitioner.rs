@@ -63,9 +63,9 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// Adds `bytes` to the total sent to the sticky partition (`BuiltInPartitioner.updatePartitionInfo`). The
-    /// partitioner picks a partition again after `batch_size` bytes if all of the partition's batches are full
-    /// (`all_full`), and otherwise after twice as many.
+    /// Counts `bytes` as appended to the current sticky partition, and releases that partition once it has received
+    /// enough (`BuiltInPartitioner.updatePartitionInfo`). The threshold is `batch_size` bytes if `all_full` is set, and
+    /// twice that otherwise. `all_full` means that all pending batches of the partition are full.
     pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {

@@ -54,8 +54,9 @@ impl Membership {
         }
     }
 
-    /// Sends the pending manual commit. It fails if the group is rebalancing or the member was removed, because the
-    /// partitions may have a new owner (`CommitFailedException`, `RebalanceInProgressException`).
+    /// Sends the offset commit that the application requested, if one is pending. The commit fails without a request if
+    /// the group is rebalancing or has removed this member, because the partitions may have a new owner
+    /// (`CommitFailedException`, `RebalanceInProgressException`).
     pub(super) fn send_manual_commit(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
         if self.committing || self.not_before_ms > ctx.ms() {
             return;
@@ -79,7 +80,8 @@ impl Membership {
         self.config.enable_auto_commit && self.stage == Stage::Stable
     }
 
-    /// Commits the positions every `auto.commit.interval.ms` (`maybeAutoCommitOffsetsAsync`).
+    /// Commits `positions` if auto-commit is enabled, the group is stable and `auto.commit.interval.ms` has elapsed
+    /// (`maybeAutoCommitOffsetsAsync`).
     pub(super) fn maybe_auto_commit(
         &mut self,
         ctx: &mut Ctx<'_>,

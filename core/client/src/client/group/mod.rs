@@ -40,11 +40,12 @@ pub(super) enum Change {
     /// The consumer must start reading this partition. The second field is its committed offset; if that is `None`,
     /// `auto.offset.reset` applies.
     Assigned(TopicPartition, Option<OffsetAndEpoch>),
-    /// Stop reading these partitions.
+    /// The consumer must stop reading these partitions, because it no longer owns them.
     Revoked(Vec<TopicPartition>),
 }
 
-/// Whether the application is inside `poll()`.
+/// Whether the application that uses the consumer is currently inside a `poll()` call. Group activity other than
+/// heartbeats waits for such a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Poll {
     Inside,
@@ -59,8 +60,8 @@ pub(super) enum Poll {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The number of the last OffsetCommit request that the coordinator accepted, counting from 1. 0 if it has accepted
-    /// none.
+    /// The value of `sent` for the last OffsetCommit request that the coordinator accepted, or 0 if it has accepted
+    /// none. If this equals `sent`, the latest commit succeeded.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
@@ -110,23 +111,24 @@ pub(super) struct Membership {
     member_id: String,
     generation: i32,
     assignor: Option<Assignor>,
-    /// Whether the member must rejoin as soon as possible.
+    /// Whether the member must send a new JoinGroup request as soon as possible.
     rejoin: bool,
-    /// Whether the member has already tried to commit its offsets before the upcoming rejoin, revocation or departure
-    /// from the group. It tries only once.
+    /// Whether the member has made its one attempt to commit offsets before the upcoming rejoin, revocation or
+    /// departure from the group. The flag prevents a second attempt.
     prepared: bool,
     /// The API version and bytes of a JoinGroup response, kept until the application is next inside `poll()`.
     join_answer: Option<(i16, Bytes)>,
     /// The partitions assigned by the last SyncGroup response, kept until the member applies them inside `poll()`.
     given: Option<BTreeSet<TopicPartition>>,
-    /// Whether the member lost its partitions, and the application has not been notified yet.
+    /// Whether the member has dropped out of the group, but its partitions have not been revoked yet. The next `poll()`
+    /// revokes them as lost.
     lost: bool,
     owned: BTreeSet<TopicPartition>,
     /// The member ID and generation under which this member received its current partitions. The generation alone is
     /// ambiguous: a new coordinator may reuse the number of a generation that never got an assignment.
     owned_as: (String, i32),
-    /// The partitions that the member owned before its last eager revocation, and their generation. Sticky assignors
-    /// try to restore them.
+    /// The partitions that the member owned before its last eager revocation, and the generation in which it owned
+    /// them. The member reports both in JoinGroup, so that the sticky assignor can give it the same partitions again.
     had: (Vec<TopicPartition>, i32),
     /// The partition count of each topic, by name, from which this member computed the group's assignment. If a count
     /// changes, the member triggers a rebalance. `None` unless this member is the group leader.
@@ -137,7 +139,7 @@ pub(super) struct Membership {
     fetching_offsets: bool,
     committed: BTreeMap<TopicPartition, OffsetAndEpoch>,
     committing: bool,
-    /// A pending manual offset commit.
+    /// The pending offset commit that the application requested with `commitSync` or `commitAsync`, if any.
     by_hand: Option<ManualCommit>,
     commits: OffsetCommitCounts,
     next_commit_ms: u64,
@@ -147,7 +149,7 @@ pub(super) struct Membership {
     leaving: Leaving,
     changes: Vec<Change>,
     last_error: Option<String>,
-    /// Whether `last_error` is fatal.
+    /// Whether `last_error` is fatal, so that the member has stopped and will not rejoin the group.
     fatal: bool,
 }
 

@@ -204,9 +204,9 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// Applies the pending assignment from SyncGroup, and revokes the partitions that it omits
-    /// (`ConsumerCoordinator.onJoinComplete`). If the application commits on revocation, this first commits
-    /// `positions`, and a later call applies the assignment. Call this only inside `poll()`.
+    /// Applies the pending assignment from SyncGroup, and revokes the owned partitions that are not in that assignment
+    /// (`ConsumerCoordinator.onJoinComplete`). Call this only inside `poll()`. If the application commits offsets on
+    /// revocation, the first call commits `positions`, and a later call applies the assignment.
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();

@@ -30,7 +30,8 @@ impl Coordinator {
         !self.is_asking && self.not_before_ms <= now_ms
     }
 
-    /// Clears the in-flight and backoff state after a response.
+    /// Records that a request to this coordinator has completed: clears the in-flight flag, the failure count and the
+    /// retry backoff.
     pub(super) fn succeeded(&mut self) {
         *self = Self { peer: self.peer, ..Self::default() };
     }

@@ -88,7 +88,8 @@ pub struct Producer {
     /// first record.
     inits: bool,
     transaction_coordinator: Coordinator,
-    /// The offsets to commit in the transaction. Cleared once the group coordinator accepts them.
+    /// The consumer offsets to commit as part of the current transaction. Cleared once the group coordinator accepts
+    /// them.
     offsets: Option<GroupOffsets>,
     group_coordinator: Coordinator,
     generators: Vec<Generator>,
