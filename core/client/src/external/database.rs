@@ -27,7 +27,7 @@ pub struct TableSpec {
     pub unique: Unique,
 }
 
-/// The column of a table that has a unique constraint.
+/// The column that must be unique in a simulated table: none, the event ID or the key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Unique {
@@ -69,7 +69,8 @@ pub(super) struct Database {
 struct Table {
     spec: TableSpec,
     rows: Vec<Arc<Row>>,
-    /// Every row that was committed, in order, including those that an upsert has since replaced.
+    /// The table's change log, which applications read for change data capture. It holds every committed row in order,
+    /// including rows that an upsert has since replaced.
     changes: Vec<Arc<Row>>,
     duplicates: usize,
     rejected: u64,

@@ -34,7 +34,8 @@ pub use self::{
 
 const JOURNAL: &str = "journal";
 
-/// The configuration of one system. It uses only the field for its `kind`.
+/// The configuration of a simulated database, queue broker or schema registry, as selected by `kind`. A database uses
+/// only `tables`, a queue broker only `queues`, and a schema registry only `compatibility`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ExternalConfig {
     pub kind: ExternalKind,
@@ -61,17 +62,20 @@ pub struct External {
     queues: QueueBroker,
     registry: Registry,
     journal: Option<FileId>,
-    /// The journal flushes in progress, oldest first, each with the messages that must wait for it.
+    /// The fsyncs of the on-disk journal that are in progress, oldest first. Each is paired with the messages to
+    /// applications that may be sent only after that fsync completes.
     flushes: VecDeque<(Token, Vec<Outgoing>)>,
 }
 
-/// A message to an application, with the trace event that caused it.
+/// A message to send to an application, as (connection, message, ID of the trace event that caused the message).
 type Outgoing = (ConnId, Response, Option<EventId>);
 
-/// The effects of one request, which [`External`] carries out in order.
+/// The consequences of one request to an [`External`] system: whether to write the request to the journal, the messages
+/// to send, and the trace events to record.
 #[derive(Default)]
 struct Effects {
-    /// Whether the request changed stored data, and must be appended to the journal.
+    /// Whether the request changed stored data. If so, the request must be appended to the on-disk journal, so that the
+    /// change survives a restart.
     is_change: bool,
     messages: Vec<(ConnId, Response)>,
     events: Vec<lab_runtime::trace::PipelineEvent>,
@@ -94,7 +98,8 @@ impl External {
         system
     }
 
-    /// Applies the journal's requests again, and truncates a last line that a power loss left incomplete.
+    /// Rebuilds the system's state at startup by executing the requests in its on-disk journal. Truncates the journal's
+    /// last line if a power loss left that line incomplete.
     fn replay(&mut self, ctx: &mut Ctx<'_>) {
         let bytes = ctx.disk.read(JOURNAL).unwrap_or_default();
         let mut end = 0;
@@ -129,7 +134,8 @@ impl External {
         view
     }
 
-    /// Executes a request. `conn` is the connection that it came from, or `None` if nothing waits for a response.
+    /// Executes `request` against the in-memory state, and returns the resulting messages and trace events. `conn` is
+    /// the connection to respond on, or `None` if no response is needed, as during journal replay.
     fn apply(&mut self, conn: Option<ConnId>, request: Request) -> Effects {
         let mut effects = Effects::default();
         let response = match request {
@@ -165,7 +171,8 @@ impl External {
         self.carry_out(ctx, effects);
     }
 
-    /// Records the events, and sends the messages once everything before them is durable.
+    /// Records the trace events in `effects`, and sends the messages in `effects` to the applications. If a journal
+    /// fsync is in progress, the messages are held until the latest fsync completes.
     fn carry_out(&mut self, ctx: &mut Ctx<'_>, effects: Effects) {
         for event in effects.events {
             ctx.out.trace(|| event.into());
@@ -178,7 +185,8 @@ impl External {
         }
     }
 
-    /// Handles a record that a user or a scenario sends directly to the table or queue called `target`.
+    /// Inserts a row into the table `target`, or publishes a message to the queue `target`. Used for a record that a
+    /// user or a scenario sends directly, not through an application.
     fn accept(&mut self, ctx: &mut Ctx<'_>, target: String, key: Option<String>, value: String) {
         let number = self.database.next_change(&target).max(self.queues.next_number(&target));
         let row = Row { id: format!("{target}@{number}"), key: key.unwrap_or_default(), value };

@@ -26,13 +26,15 @@ pub(crate) enum Request {
         queue: String,
         row: Row,
     },
-    /// Subscribes the connection to a queue. It gets `Response::Delivery` messages instead of a response.
+    /// Subscribes the connection to a queue. The request has no response; the queue broker then pushes
+    /// `Response::Delivery` messages. `prefetch` limits how many of them may be unacknowledged.
     Consume {
         queue: String,
         consumer: String,
         prefetch: usize,
     },
-    /// Acknowledges a delivered message or, with `requeue`, returns it to the queue. It gets no response.
+    /// Acknowledges the delivered message with the given `number` or, if `requeue` is set, returns that message to the
+    /// queue. The request has no response.
     Settle {
         queue: String,
         number: i64,
@@ -53,7 +55,8 @@ pub(crate) enum Response {
     /// A unique constraint was violated, and the transaction was rolled back.
     Duplicate,
     Changes(Vec<Row>),
-    /// A message that the queue broker pushes. `deliveries` counts this delivery too.
+    /// A message that the queue broker pushes to a consumer. `number` identifies the message in its queue. `deliveries`
+    /// is how many times the message has been delivered, including this time.
     Delivery {
         number: i64,
         row: Row,

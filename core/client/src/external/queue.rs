@@ -27,7 +27,8 @@ pub(super) struct QueueBroker {
 struct Queue {
     name: String,
     messages: VecDeque<Message>,
-    /// The consumers, starting with the one whose turn is next.
+    /// The queue's consumers in round-robin order. The consumer at the front is the first candidate for the next
+    /// message.
     consumers: VecDeque<Subscriber>,
     published: i64,
 }
@@ -36,7 +37,8 @@ struct Queue {
 struct Message {
     number: i64,
     row: Arc<Row>,
-    /// The connection to which the message was delivered, until it is acknowledged or requeued.
+    /// The connection of the consumer that has received this message and not yet acknowledged it. `None` while the
+    /// message is waiting for delivery.
     holder: Option<ConnId>,
     deliveries: u32,
 }
@@ -45,7 +47,8 @@ struct Message {
 struct Subscriber {
     conn: ConnId,
     name: String,
-    /// The number of further messages that the consumer may hold: its prefetch count less its unacknowledged messages.
+    /// The number of additional messages that the queue broker may push to this consumer: the consumer's prefetch count
+    /// minus its unacknowledged messages.
     credit: usize,
 }
 
@@ -54,7 +57,8 @@ impl Queue {
         self.consumers.iter().find(|it| Some(it.conn) == message.holder).map(|it| it.name.clone())
     }
 
-    /// Builds the event for a change of the message at `index`.
+    /// Builds the trace event that reports `change`, such as a delivery or an acknowledgement, for the message at
+    /// `index` in this queue.
     fn event(&self, index: usize, change: MessageChange) -> PipelineEvent {
         let message = &self.messages[index];
         let Row { key, value, .. } = Row::clone(&message.row);
@@ -62,7 +66,8 @@ impl Queue {
         PipelineEvent::Queued { queue: self.name.clone(), number: message.number, key, value, change, consumer }
     }
 
-    /// Pushes the waiting messages to the consumers in turn, skipping those without credit.
+    /// Pushes the undelivered messages to the queue's consumers in round-robin order. Skips consumers that have reached
+    /// their prefetch limit.
     fn deliver(&mut self, effects: &mut Effects) {
         for index in 0..self.messages.len() {
             let Some(turn) = self.consumers.iter().position(|it| it.credit > 0) else { return };
@@ -117,8 +122,9 @@ impl QueueBroker {
         }
     }
 
-    /// Deletes or requeues a message, unless another connection than `conn` holds it. `conn` is `None` while the journal
-    /// is replayed.
+    /// Deletes the message with the given `number` from `queue`, or makes it deliverable again if `requeue` is set.
+    /// Does nothing unless the message is currently delivered to the connection `conn`. During journal replay, `conn`
+    /// is `None`, which matches an undelivered message.
     pub(super) fn settle(
         &mut self,
         conn: Option<ConnId>,
@@ -139,7 +145,8 @@ impl QueueBroker {
         }
     }
 
-    /// Removes the consumers on a closed connection, and gives their unacknowledged messages to others.
+    /// Removes the consumers of the closed connection `conn`, and redelivers their unacknowledged messages to the
+    /// remaining consumers.
     pub(super) fn disconnect(&mut self, conn: ConnId, effects: &mut Effects) {
         for queue in &mut self.queues {
             for index in 0..queue.messages.len() {

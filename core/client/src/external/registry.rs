@@ -28,7 +28,9 @@ impl Registry {
         Self { compatibility, versions: Vec::new() }
     }
 
-    /// Returns the id of `schema`, after adding it as the subject's next version if it is new and compatible.
+    /// Registers `schema` under `subject`, and returns a response with the schema's id. A schema that is new to the
+    /// subject becomes the subject's next version. The response is an error if the schema is incompatible with the
+    /// subject's latest version.
     pub(super) fn register(&mut self, subject: String, schema: Schema, effects: &mut Effects) -> Response {
         let mut own = self.versions.iter().filter(|version| version.subject == subject);
         if let Some(known) = own.clone().find(|version| version.schema == schema) {

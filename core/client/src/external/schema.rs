@@ -37,7 +37,8 @@ impl Type {
         }
     }
 
-    /// Appends the encoding of `text` as this type. Returns `None` if it is not a value of the type.
+    /// Parses `text` as a value of this Avro type, and appends the value's binary encoding to `out`. Returns `None` if
+    /// `text` is not a valid value.
     fn write(self, text: &str, out: &mut Vec<u8>) -> Option<()> {
         let number = match self {
             Self::Int => text.parse::<i32>().ok()?.into(),
@@ -89,7 +90,9 @@ impl Schema {
         Ok(Self(fields))
     }
 
-    /// Serializes the words of `text` as the fields in order. A field without a word gets its default.
+    /// Returns `text` serialized as an Avro record, prefixed with the magic byte and the schema `id`. The
+    /// whitespace-separated words of `text` supply the field values, in order. Fields after the last word get their
+    /// defaults.
     pub(crate) fn encode(&self, id: u32, text: &str) -> Result<Vec<u8>, String> {
         let mut out = [&[MAGIC][..], &id.to_be_bytes()].concat();
         let mut words = text.split_whitespace();
@@ -213,7 +216,7 @@ mod tests {
         assert_eq!(reader.decode(&writer, &writer.encode(1, "hi 25").unwrap()).unwrap(), "25 EUR");
     }
 
-    /// The expected results are those of Avro's `SchemaCompatibility`.
+    /// Checks that each compatibility mode accepts the same schema changes as Avro's `SchemaCompatibility`.
     #[test]
     fn compatibility_follows_avro() {
         for (new, backward, forward) in [

@@ -19,7 +19,8 @@ use lab_runtime::seam::Ctx;
 use super::{Producer, Tag, coordinator::CoordinatorType};
 use crate::client::OffsetAndEpoch;
 
-/// A group member's offsets, with its identity and generation (`ConsumerGroupMetadata`).
+/// The offsets that a consumer commits in a transaction, with the consumer's group ID, member ID and generation
+/// (`ConsumerGroupMetadata`).
 #[derive(Clone, Debug)]
 pub(in crate::client) struct GroupOffsets {
     pub(in crate::client) group_id: String,

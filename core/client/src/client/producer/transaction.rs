@@ -15,8 +15,8 @@ pub(super) struct Transactions {
     phase: Phase,
     /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
-    /// The application's last call to `begin` or `end` in this transaction. If `None`, a timer ends the transaction
-    /// instead.
+    /// The application's last explicit call to `begin` or `end` for this transaction. `None` if the application made no
+    /// such call, in which case the transaction ends after `ProducerConfig::transaction_ms`.
     by_hand: Option<ManualTransaction>,
     ended: u64,
     /// Whether the last transaction committed. Cleared when the application takes the result.
@@ -124,7 +124,8 @@ impl Producer {
         }
     }
 
-    /// Returns the time at which the transaction is due to end, or a coordinator request can be retried.
+    /// Returns the time at which the producer must wake up to advance its transaction, if any. This is either when the
+    /// transaction's commit timer expires, or when a coordinator request may be retried.
     pub(super) fn transaction_deadline_ms(&self) -> Option<u64> {
         match self.transactions.phase {
             Phase::Open { since_ms } if self.transactions.by_hand.is_none() => {
