@@ -27,41 +27,48 @@ pub(in crate::sim) struct Losses {
     /// Maps a partition to the leader epoch of an unclean election whose losses are not known yet. The entry is removed
     /// once the checkers have seen the new leader's log.
     pending: BTreeMap<PartitionKey, i32>,
-    /// Maps each partition to its unclean elections, as (new leader epoch, first offset that may be lost). Only records
-    /// from earlier leader epochs may be lost.
+    /// The record ranges that unclean elections may have lost, kept so that the other checkers permit those losses.
+    /// Maps each partition to one (new leader epoch, first offset that may be lost) per election. An election can lose
+    /// only records from earlier leader epochs.
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// The unclean elections by partition name. This repeats `cuts`, because clients and coordinators know a partition
-    /// only by name.
+    /// The same unclean elections as in the field `cuts`, but keyed by topic name and partition index rather than by
+    /// topic id. The checks of clients and coordinators need this, because they know a partition only by name.
     lost: BTreeMap<TopicPartition, Vec<Loss>>,
     progress: Progress,
-    /// The partition counts of `__consumer_offsets` and `__transaction_state`.
+    /// The number of partitions of `__consumer_offsets`, used to find the partition that stores a group. The next field
+    /// is the same for `__transaction_state`.
     offsets_partitions: i32,
     transaction_partitions: i32,
     /// Maps each producer id to its transactional id, which determines the `__transaction_state` partition that stores
     /// its transactions.
     transactional_ids: BTreeMap<i64, String>,
-    /// Whether an unclean election was requested (`kafka-leader-election --election-type unclean`).
+    /// Whether an administrator has requested a leader election, as with `kafka-leader-election --election-type
+    /// unclean`. If so, the checker accepts unclean elections even for topics that do not enable them.
     pub(super) asked_for: bool,
 }
 
-/// The highest offsets, generations and producer epochs that the cluster has reached. They never decrease.
+/// The highest high watermarks, group generations and producer epochs seen in the cluster so far. A copy is saved at
+/// each unclean election, so that only state that existed by then is exempt from the invariant checks.
 #[derive(Clone, Debug, Default)]
 struct Progress {
     high_watermarks: BTreeMap<TopicPartition, i64>,
-    /// By group id.
+    /// The highest generation that each consumer group has reached, by group id.
     generations: BTreeMap<String, i32>,
-    /// By producer id.
+    /// The highest epoch that each transactional producer may have reached, by producer id. It is one above the epoch
+    /// seen at the coordinator, because the next bump may already be in the log.
     producer_epochs: BTreeMap<i64, i16>,
 }
 
-/// An unclean election of one partition.
+/// The data that one unclean election of a partition may have lost. The checkers use it to decide which invariants no
+/// longer apply.
 #[derive(Clone, Debug)]
 struct Loss {
     leader_epoch: i32,
     /// The first offset that the election may have lost.
     from: i64,
-    /// The cluster's progress at the election, or at the last write of a deposed leader if that is later. The loss
-    /// exempts nothing beyond it.
+    /// The offsets, generations and producer epochs that the cluster had reached at the election. They are updated if
+    /// the deposed leader keeps writing. Only state up to these values is exempt from the invariant checks because of
+    /// this election.
     scope: Progress,
 }
 
@@ -73,7 +80,9 @@ fn raise<K: Ord + Clone, V: Ord + Copy>(highest: &mut BTreeMap<K, V>, key: &K, v
 }
 
 impl Losses {
-    /// Records the progress of the partitions in `changed` that `broker` leads, and of its coordinators.
+    /// Records how far the cluster has progressed, in order to bound the effect of an unclean election. Takes the high
+    /// watermark of each partition in `changed` that `broker` leads. For a coordinator's partition, also takes the
+    /// broker's group generations or producer epochs.
     pub(super) fn broker(&mut self, broker: &Broker, changed: &[&Partition]) {
         for partition in changed.iter().filter(|partition| partition.leadership().is_some()) {
             raise(&mut self.progress.high_watermarks, &partition.name, partition.high_watermark());
@@ -149,38 +158,44 @@ impl Losses {
         self.lost.get(partition).into_iter().flatten()
     }
 
-    /// Returns the high watermark that `input` had reached at the last unclean election of a partition for which
-    /// `matches` is true, or 0 if there was none. Those elections can affect the processing of earlier records only.
+    /// Returns the offset in the partition `input` below which an unclean election may have affected the processing of
+    /// records. This is the high watermark that `input` had reached at the last relevant election, or 0 if there was
+    /// none. An election is relevant if the `matches` callback returns true for the partition in which it took place.
     pub(super) fn end_at_loss(&self, input: &TopicPartition, matches: impl Fn(&TopicPartition) -> bool) -> i64 {
         let losses = self.lost.iter().filter(|(name, _)| matches(name)).flat_map(|(_, losses)| losses);
         losses.filter_map(|loss| loss.scope.high_watermarks.get(input).copied()).max().unwrap_or(0)
     }
 
-    /// The partition of `__consumer_offsets` that stores a group.
+    /// Returns the partition of `__consumer_offsets` that stores the state and committed offsets of `group`.
     pub(in crate::sim) fn offsets_partition(&self, group: &str) -> TopicPartition {
         TopicPartition::new(OFFSETS_TOPIC, partition_for(group, self.offsets_partitions))
     }
 
-    /// Whether `group` had reached `generation` before an unclean election of its `__consumer_offsets` partition, so
-    /// that the generation may be used twice.
+    /// Whether an unclean election of the `__consumer_offsets` partition of `group` may have lost its `generation`.
+    /// That is so if the group had reached that generation by the election. The coordinator may then use the generation
+    /// number a second time.
     pub(super) fn affects_generation(&self, group: &str, generation: i32) -> bool {
         let mut losses = self.of(&self.offsets_partition(group));
         losses.any(|loss| loss.scope.generations.get(group).is_some_and(|&reached| generation <= reached))
     }
 
-    /// Whether an unclean election may have lost what the coordinator of `group` wrote in `leader_epoch`.
+    /// Whether an unclean election may have lost the records that the coordinator of `group` wrote to
+    /// `__consumer_offsets` in `leader_epoch`. That is so if the election started a later leader epoch of the group's
+    /// partition.
     pub(super) fn affects_group_write(&self, group: &str, leader_epoch: i32) -> bool {
         self.of(&self.offsets_partition(group)).any(|loss| leader_epoch < loss.leader_epoch)
     }
 
-    /// The partition of `__transaction_state` that stores a producer's transactions, if its transactional id is known.
+    /// Returns the partition of `__transaction_state` that stores the transactions of `producer_id`, or `None` if the
+    /// producer's transactional id is not known.
     pub(super) fn transaction_partition(&self, producer_id: i64) -> Option<TopicPartition> {
         let id = self.transactional_ids.get(&producer_id)?;
         Some(TopicPartition::new(TRANSACTION_STATE_TOPIC, partition_for(id, self.transaction_partitions)))
     }
 
-    /// Whether a producer had reached `epoch` before an unclean election of its `__transaction_state` partition, so
-    /// that the coordinator may have lost the transaction of that epoch, or may use the epoch twice.
+    /// Whether an unclean election may have lost the coordinator's state for this producer id and epoch. That is so if
+    /// the producer had reached the epoch by an unclean election of its `__transaction_state` partition. The
+    /// coordinator may then have forgotten the epoch's transaction, or may hand out the epoch again.
     pub(in crate::sim) fn affects_transaction(&self, (producer_id, epoch): (i64, i16)) -> bool {
         let had_reached = |loss: &Loss| loss.scope.producer_epochs.get(&producer_id).is_some_and(|&it| epoch <= it);
         !self.lost.is_empty() && self.transaction_partition(producer_id).is_some_and(|it| self.of(&it).any(had_reached))
@@ -191,8 +206,9 @@ impl Losses {
         self.transactional_ids.entry(producer_id).or_insert_with(|| transactional_id.to_owned());
     }
 
-    /// Whether the leader in leader epoch `epoch` is the first one observed since an unclean election of this
-    /// partition. If so, its log becomes the new committed history.
+    /// Whether partition `key` has had an unclean election, in leader epoch `epoch` or earlier, whose losses the
+    /// checkers have not determined yet. If so, the log of the leader in that epoch becomes the partition's committed
+    /// history.
     pub(super) fn is_first_after_unclean(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
     }
@@ -224,7 +240,8 @@ mod tests {
     use super::*;
     use crate::sim::{Scenario, World};
 
-    /// Returns the application's (producer id, epoch), its group's generation, and the end offset of `input`.
+    /// Returns the progress of the test's transactional application, as ((producer id, producer epoch), generation of
+    /// its group, high watermark of the partition `input`).
     fn reached(world: &World, input: &TopicPartition) -> ((i64, i16), i32, i64) {
         let view = world.view();
         let (_, transaction) = view.transactions().into_iter().next().unwrap();

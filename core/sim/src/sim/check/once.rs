@@ -28,7 +28,8 @@ pub(super) struct StoredOnce {
     stored: SharedMap<(i64, i64, u32), (i64, i16)>,
 }
 
-/// The time at which each server's process last exited (Unix milliseconds).
+/// Maps each node to the time (Unix milliseconds) at which its process last exited. A broker that restarted may have
+/// lost producer state, so the checker permits it to store an older batch twice.
 pub(super) type Restarts = BTreeMap<NodeId, i64>;
 
 impl StoredOnce {

@@ -15,7 +15,9 @@ use super::{Exemption, Findings};
 use crate::{program::Process, sim::World};
 
 impl World {
-    /// Checks every running application and every table. Call it only when all applications have caught up.
+    /// Checks the end-to-end invariants of the running applications that are built from processors, and adds any
+    /// violation to `found`. No input record may be lost, state stores must hold correct counts, and a database table
+    /// with a unique key must have no duplicates. Call only once all applications have caught up.
     pub(in crate::sim) fn check_pipelines(&self, found: &mut Findings) {
         for config in self.scenario.topologies() {
             let Some(Process::Application(application)) = self.process(config.consumer.id) else { continue };
@@ -45,7 +47,8 @@ impl World {
         if let Process::External(database) = self.process(ExternalKind::Database.id())? { Some(database) } else { None }
     }
 
-    /// Checks that each input record's event is in one of the application's outputs or in its dead-letter topic.
+    /// Checks that the application in `config` lost no input record, and adds any violation to `found`. The event id of
+    /// each input record must appear in one of the application's output topics or tables, or in its dead-letter topic.
     fn check_destinations(&self, config: &ApplicationConfig, found: &mut Findings) {
         let topology = config.topology();
         let Some(destinations) = topology.destinations() else { return };
@@ -64,7 +67,8 @@ impl World {
         }
     }
 
-    /// Checks that each store of an exactly-once application that counts its input holds exactly those counts.
+    /// Checks that the state stores of `application` hold the true number of input records for each key, and adds any
+    /// violation to `found`. Does nothing unless the application uses transactions and counts all of its input records.
     fn check_counts(&self, config: &ApplicationConfig, application: &Application, found: &mut Findings) {
         let topology = config.topology();
         if !config.uses_transactions() || !topology.counts_all_records() {
@@ -89,8 +93,9 @@ impl World {
         }
     }
 
-    /// Returns the offset of `input` below which an unclean election may have lost the application's records, offsets or
-    /// transactions, or 0 if none did.
+    /// Returns the offset in the partition `input` below which the application in `config` is exempt from the pipeline
+    /// checks, or 0 if it has no exemption. Below that offset, an unclean election may have lost the application's
+    /// records, committed offsets or transactions.
     fn exempt_end(&self, config: &ApplicationConfig, input: &TopicPartition) -> i64 {
         let Some(losses) = self.checks.as_ref().map(|checks| &checks.losses) else { return 0 };
         let (view, consumer) = (config.topology().view(), config.main_consumer());

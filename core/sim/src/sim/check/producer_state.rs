@@ -54,8 +54,9 @@ impl ProducerStateHistory {
         leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
     }
 
-    /// Returns the offset below which broker `leader` may have no producer state, after a log reset or a reload.
-    /// Returns `None` if its producer state covers the whole log, or if `leader` is `None`.
+    /// Returns the offset at which the producer state of broker `leader` begins after a log reset or a reload. The
+    /// broker may not know producers that wrote only below that offset. Returns `None` if its producer state covers the
+    /// whole log, or if `leader` is `None`.
     pub(super) fn begin(&self, leader: Option<NodeId>) -> Option<i64> {
         self.begins.get(&leader?).copied().filter(|begin| *begin > 0)
     }

@@ -11,15 +11,16 @@ pub(super) struct Producers {
     /// Maps each (producer id, partition) to the time (Unix milliseconds) of its last failed batch, which may or may
     /// not have been stored. The idempotence guarantees cover only records created later.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
-    /// Maps each (producer, partition) to the producer's total count of accepted records when its last batch for that
-    /// partition failed. The idempotence guarantees cover only later records.
+    /// Marks where the idempotence guarantees resume after a failed batch. Maps each (producer, partition) to the total
+    /// number of records that the application had passed to the producer when its last batch for that partition failed.
+    /// Only later records are guaranteed to be stored once and in order.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
 }
 
 impl Producers {
-    /// Records that the batch in `delivery` failed and may or may not have been stored. `records` is the number of
-    /// records that the producer has accepted so far. In that partition, the idempotence guarantees then cover only
-    /// later records. Ignores a batch without a sequence number.
+    /// Records that the batch in `delivery` failed, so that it may or may not have been stored. In the batch's
+    /// partition, the idempotence guarantees then cover only records sent later. The argument `records` is the number
+    /// of records passed to the producer so far. Ignores a batch without a sequence number.
     pub(super) fn batch_failed(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
             self.unsure.insert((delivery.producer_id, delivery.partition.clone()), now_ms);
@@ -40,9 +41,9 @@ impl Producers {
         self.unsure.get(&(producer_id, partition.clone())).is_none_or(|&since| made_ms > since)
     }
 
-    /// Whether a record is guaranteed to be stored once and in order, judging by `handle`, its position among the
-    /// records that the producer accepted. The guarantee holds only for records accepted after the producer's last
-    /// failed batch for `partition`, if there was one.
+    /// Whether a record is guaranteed to be stored once and in order. The argument `handle` is the record's position
+    /// among all records passed to `producer`. The guarantee holds unless a batch of this producer for `partition`
+    /// failed after the record was passed in.
     pub(super) fn covers_record(&self, producer: NodeId, partition: &TopicPartition, handle: u64) -> bool {
         self.records.get(&(producer, partition.clone())).is_none_or(|&records| handle >= records)
     }

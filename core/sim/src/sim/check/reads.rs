@@ -13,13 +13,14 @@ use super::{Findings, shared_map::SharedMap};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Reads {
-    /// For each partition, the hash of the record that consumers read at each offset. Only about the newest 100,000
-    /// offsets are kept.
+    /// For each partition, the hash of the record that consumers read at each offset. A later read of the same offset
+    /// must have the same hash. Only about the newest 100,000 offsets are kept.
     records: BTreeMap<TopicPartition, SharedMap<i64, u64>>,
     /// Maps each (consumer, partition) to the (group generation, offset) of the last record read. Used to detect
     /// skipped records.
     came_to: BTreeMap<(NodeId, TopicPartition), (i32, i64)>,
-    /// The time (Unix milliseconds) at which each partition was recreated after its topic was deleted.
+    /// The time (Unix milliseconds) at which each partition was recreated after its topic was deleted. A record with an
+    /// older timestamp may come from the deleted topic, so reads of it are not checked.
     made: BTreeMap<TopicPartition, i64>,
     /// Maps each partition to the highest log start offset of any replica. Consumers may skip the records below it,
     /// because those may have been deleted.

@@ -41,7 +41,8 @@ struct PendingRequest {
 
 #[derive(Clone, Debug)]
 enum WatchedRequest {
-    /// An OffsetCommit request, with the group's generation when it arrived.
+    /// An OffsetCommit request, with the generation that the group had when the request arrived. The coordinator must
+    /// reject the request if it carries an older generation.
     OffsetCommit {
         request: OffsetCommitRequest,
         generation: i32,
@@ -176,7 +177,7 @@ impl Responses {
         }
     }
 
-    /// Drops the pending requests of a process that exited.
+    /// Discards the requests to server `id` that have no response yet, because the server's process has exited.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.asked.retain(|(node, _), _| *node != id);
     }

@@ -19,8 +19,8 @@ use lab_storage::disk::MemDisk;
 
 use super::{Findings, committed::Committed};
 
-/// The extra time allowed before a retention check counts as overdue, since it may have to wait for a running log
-/// cleaner pass.
+/// The slack that the checker adds to a broker's retention check interval before it reports expired records as not
+/// deleted. The broker's retention check may have to wait for a running log cleaner pass.
 const GRACE_MS: u64 = 5000;
 /// The time allowed for one log cleaner pass, which syncs each segment that it writes, before the cleaner counts as
 /// stalled.
@@ -35,9 +35,11 @@ pub(super) struct Retention {
     /// Maps each partition to the highest offset in any DeleteRecords request. Records below it may be deleted even if
     /// they have not expired.
     trimmed: BTreeMap<TopicPartition, i64>,
-    /// The time (Unix milliseconds) at which each broker last handled an input.
+    /// The time (Unix milliseconds) at which each broker last handled an input. The final check uses it as the broker's
+    /// current time, to tell how long a log has been idle.
     clocks: BTreeMap<NodeId, i64>,
-    /// The time (Unix milliseconds) at which each broker's log cleaner last finished a pass.
+    /// The time (Unix milliseconds) at which each broker's log cleaner last finished a pass. Used to detect a stalled
+    /// cleaner.
     cleaned_at: BTreeMap<NodeId, i64>,
 }
 
@@ -68,7 +70,7 @@ impl Retention {
         }
     }
 
-    /// The highest log start offset of any replica so far.
+    /// Returns the highest log start offset seen so far on any replica of partition `key`, or 0 if none has been seen.
     pub(super) fn highest_start(&self, key: PartitionKey) -> i64 {
         self.starts.get(&key).copied().unwrap_or(0)
     }
@@ -124,8 +126,9 @@ impl Retention {
         }
     }
 
-    /// Checks that retention and compaction are not stuck on broker `id`: its idle logs have no overdue expired records
-    /// or cleaning work. Call only once the cluster is quiescent.
+    /// Checks that retention and compaction are not stuck on broker `id`, and adds any violation to `found`. A log that
+    /// has been idle for long enough must have no expired records and nothing left to compact. Call only once the
+    /// cluster is quiescent.
     pub(super) fn check_quiescent(&self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         for partition in broker.replicas().partitions().filter(|partition| partition.offline.is_none()) {
             let (Some(seen), Some(now_ms)) = (self.replicas.get(&(id, partition.key)), self.clocks.get(&id)) else {

@@ -59,9 +59,10 @@ impl Replica {
 }
 
 impl Storage {
-    /// Checks the logs of the `changed` partitions on broker `id`: indexes agree with the batches, and segments were
-    /// deleted only when retention allowed it. Call this before the `retention` checker sees the same change, because
-    /// its earlier state is needed.
+    /// Checks the logs of the `changed` partitions on broker `id`, and adds any violation to `found`. Indexes must
+    /// agree with the batches, and segments may be deleted only when retention allows it. Call this before the
+    /// `retention` checker processes the same change, because this check needs the log start offsets from before the
+    /// change.
     pub(super) fn check(
         &mut self,
         (id, disk): (NodeId, &MemDisk),

@@ -21,9 +21,10 @@ pub(super) type Verdict = ((i64, i16), bool);
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
-    /// Records that the transaction with the (producer id, epoch) `of` committed or aborted. Adds a violation to
-    /// `found` if the opposite outcome was reported earlier, unless an unclean election may have lost its state. `who`
-    /// names the reporting partition or producer in the message.
+    /// Records whether a transaction committed or aborted. The transaction is identified by its (producer id, epoch).
+    /// Adds a violation to `found` if the opposite outcome was reported earlier, unless an unclean election may have
+    /// lost the transaction's state. The argument `who` names the partition or producer that reports the outcome, for
+    /// the violation message.
     pub(super) fn compare(
         &mut self,
         who: &dyn Display,
@@ -51,8 +52,9 @@ pub(super) struct Transactions {
     /// offset. Used to find the batches whose marker an unclean election lost.
     decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
-    /// Maps a batch's base offset to whether its transaction committed, for transactions whose marker is not yet known
-    /// to be replicated. Includes only those that a new leader already treats as ended.
+    /// The batches of transactions that a new leader already treats as ended, although their markers are not yet known
+    /// to be replicated. Maps each batch's base offset to whether its transaction committed. The checks allow the last
+    /// stable offset to pass these batches, and allow consumers to read the committed ones.
     inherited: BTreeMap<i64, bool>,
     /// The outcomes of transactions that ended in this partition, queued until `take_ended` is called. They are then
     /// compared with the outcomes reported elsewhere.
@@ -88,9 +90,10 @@ impl Transactions {
     }
 
     /// Records the transactions that a new leader treats as ended before their markers are replicated, so that the
-    /// checks allow this. `rest` holds the unreplicated batches from which the leader reloaded its producer state.
+    /// checks do not count them as open. The argument `rest` holds the unreplicated batches from which the leader
+    /// reloaded its producer state.
     ///
-    /// Kafka 4.3.1 does the same after a restart, because a producer snapshot does not store
+    /// Kafka 4.3.1 also treats such transactions as ended after a restart, because a producer snapshot does not store
     /// `ProducerStateManager.unreplicatedTxns`. The outcome of such a transaction does not change.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
