@@ -23,7 +23,7 @@ const SAME_MS: u64 = 100;
 /// by [`compare`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
-    /// The time at which the branches diverged.
+    /// The simulated time at which the two compared timeline branches diverged.
     pub parted: Time,
     /// The simulated time at which the branches are compared: the furthest that either has run. The shorter branch is
     /// run forward to this time with no further actions.
@@ -40,7 +40,8 @@ pub struct Side {
     /// The simulated milliseconds for which this branch was run forward to reach the same time as the other. Zero for
     /// the longer branch.
     pub played_on_ms: u64,
-    /// The notable events that occurred only in this branch, oldest first. Batch retries are left out.
+    /// The significant events, such as faults, elections and ISR changes, that occurred only in this timeline branch,
+    /// oldest first. Producers' batch retries are left out.
     pub events: Vec<Event>,
     /// The display text of each event in `events`, in the same order, written with this branch's node names.
     pub words: Vec<String>,
@@ -48,7 +49,8 @@ pub struct Side {
     pub more: usize,
 }
 
-/// A value that differs between the two branches.
+/// One property of a partition, node or client that differs between two timeline branches, with its value in each
+/// branch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     /// The name of the partition, node or client that differs between the branches, such as "orders-0" for a partition.

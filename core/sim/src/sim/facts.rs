@@ -25,13 +25,15 @@ use self::{requests::request, responses::response};
 /// The per-connection state used to match responses to requests, and to summarize each protocol frame for display.
 #[derive(Clone, Debug, Default)]
 pub struct ConnFacts {
-    /// In-flight requests, oldest first.
+    /// The requests sent on this connection that have had no response yet, oldest first. Each response is matched
+    /// against this queue.
     pub pending: VecDeque<Pending>,
     /// Whether the last Fetch response on this connection had nothing new. If so, the next Fetch request is displayed
     /// as background traffic.
     idle: bool,
-    /// Maps each fetched (topic id, partition) to the last high watermark sent and the end offset of the last displayed
-    /// records. Used to display a high watermark advance only if it commits displayed records.
+    /// The fetch progress of each (topic id, partition) on this connection: the last high watermark sent, and the end
+    /// offset of the last records that were shown to the user. A Fetch response that only advances the high watermark
+    /// is shown if the advance commits such records. Otherwise it counts as background traffic.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 
@@ -46,13 +48,14 @@ pub struct Pending {
     correlation_id: i32,
     pub api_key: i16,
     api_version: i16,
-    /// Set for Produce with acks=0, which gets no response.
+    /// Whether the request expects no response, which is the case for Produce with acks=0.
     unanswered: bool,
     pub arrives_at: Time,
 }
 
 impl ConnFacts {
-    /// The oldest request that is waiting for a response.
+    /// Returns the oldest request on this connection that is still waiting for a response, if any. Produce requests
+    /// with acks=0 are skipped, because they get none.
     pub fn waiting(&self) -> Option<&Pending> {
         self.pending.iter().find(|request| !request.unanswered)
     }

@@ -48,7 +48,8 @@ const OPERATOR_MS: u64 = 60_000;
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub seed: u64,
-    /// The name of the scenario that ran, or its full description if it was generated.
+    /// The text of the scenario that ran. It starts with a built-in scenario's name, and lists every setting of a
+    /// randomly generated scenario.
     pub scenario: String,
     /// The faults and other actions applied during the fault injection phase, each with its simulated time.
     pub actions: Vec<(Time, Action)>,
@@ -82,11 +83,12 @@ pub const BUILT: &str = "built";
 /// and one of the consumer group scenarios in [`GROUPS`].
 pub const ALL: &str = "all";
 
-/// The scenario that fuzzes applications with retry topics, a database and state stores. One instance also aborts some
-/// transactions, because faults alone rarely do.
+/// The scenario text for fuzzing applications that use retry topics, a database and state stores. It makes the
+/// application instance `T3` abort some of its transactions, because injected faults alone rarely cause aborts.
 pub const PIPELINES: &str = "pipelines,T3.aborts=25";
 
-/// Consumer group scenarios, modelled on Kafka's console consumer and on typical applications.
+/// The scenario texts with which the fuzzer tests consumer groups. They vary the assignor, the way of committing
+/// offsets and static membership, and are modelled on Kafka's console consumer and on typical applications.
 pub const GROUPS: [&str; 5] = [
     "groups",
     "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000",
@@ -154,8 +156,9 @@ pub fn run(seed: u64, scenario: &str) -> Result<Outcome, String> {
     })
 }
 
-/// Runs the fuzzer once with `seed` on the named scenario, and returns its coverage: how often each event kind, API
-/// error code and invariant case occurred. Fails if the scenario name is invalid.
+/// Runs the fuzzer once with `seed` on the named scenario, and returns the run's coverage. The coverage counts each
+/// event kind, each API error code, and each situation that exercises an invariant check. Fails if the scenario name is
+/// invalid.
 pub fn reach(seed: u64, scenario: &str) -> Result<Reach, String> {
     let mut fuzz = Fuzz::new(seed, scenario, Time::MAX)?;
     fuzz.world.reach = Some(Box::default());
@@ -184,7 +187,8 @@ struct Fuzz {
     /// The nodes whose disk a fault has filled. The fuzzer restarts them when it undoes the faults, because their
     /// failed partitions stay offline until then.
     filled: Vec<NodeId>,
-    /// Whether the scenario was randomly generated (scenario name `any`), which enables every kind of fault.
+    /// Whether the scenario was randomly generated (scenario name `any`). If so, the fuzzer may also inject slow disks,
+    /// late metadata, duplicate requests, admin operations and producer faults.
     any: bool,
 }
 
@@ -199,8 +203,9 @@ impl Fuzz {
         Self { until: Time::MAX, rng, world, faults: 0, filled: Vec::new(), any: false }
     }
 
-    /// Undoes all injected faults, waits for the cluster to recover, and runs the final invariant checks. The `enough`
-    /// callback ends the run early, with `Ok`, by returning true. The error describes what did not recover.
+    /// Undoes all injected faults, waits for the cluster to recover, and runs the final invariant checks. If the
+    /// `enough` callback returns true, stops early and returns `Ok`. Fails with a description of the remaining problem
+    /// if the cluster does not recover in time.
     fn heal_and_converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         self.heal();
         self.converge(&enough)?;
@@ -255,7 +260,9 @@ impl Fuzz {
         self.act(Action::Load { producer: Some(producer), topic, records_per_second, size_bytes, keys });
     }
 
-    /// Undoes every fault as an operator would, including restarting nodes whose disk was full.
+    /// Undoes the injected faults as an operator would: repairs links and disks, and resumes or restarts nodes. Also
+    /// stops the producers' load, so that the cluster can become quiescent. A killed producer stays down, so that the
+    /// cluster has to end its open transaction.
     fn heal(&mut self) {
         for node in self.world.slow_disks() {
             self.act(Action::SlowDisk { node, ms: 0 });

@@ -167,7 +167,8 @@ fn list_offsets(response: &ListOffsetsResponse) -> Summary {
     summary(format!("answers ListOffsets: {}", parts.join(", ")))
 }
 
-/// Summarizes a Metadata response and records its topic names.
+/// Returns the display summary of a Metadata response, which lists each partition's leader. Also adds the response's
+/// topic ids and names to `names`.
 fn metadata(names: &mut TopicNames, response: &MetadataResponse) -> Summary {
     let mut parts = Vec::new();
     for topic in &response.topics {

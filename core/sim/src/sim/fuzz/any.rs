@@ -100,9 +100,9 @@ impl Generator {
         self.option(if transactions { 0 } else { 60 }, "delete.retention.ms", &["1000", "10000"]);
     }
 
-    /// Randomly adds scenario settings that lead to log segments without timestamps, whose age for retention comes from
-    /// the file's modification time. These are segments emptied by compaction, and segments of records that have no
-    /// timestamp.
+    /// Randomly adds scenario settings that lead to log segments without timestamps. Such a segment was either emptied
+    /// by compaction, or holds only records that have no timestamp. Retention must take its age from the file's
+    /// modification time.
     fn segments_without_timestamps(&mut self) {
         if self.text.contains("cleanup.policy") && self.rng.u8(..100) < 20 {
             self.text = self.text.replace("cleanup.policy=compact", "cleanup.policy=\"compact,delete\"");

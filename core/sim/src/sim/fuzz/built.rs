@@ -6,8 +6,9 @@ use lab_common::random::index;
 use super::Outcome;
 use crate::sim::{Draft, World, starts, trial};
 
-/// The simulated time for which the fuzzer runs a cluster from the web page's cluster builder, with its scheduled
-/// faults, while checking invariants. This follows a trial run that shows that the cluster works.
+/// The simulated time for which the fuzzer runs a cluster that it generated with the web page's cluster builder. During
+/// this run the scenario's scheduled faults occur, and invariants are checked. A separate trial run has already shown
+/// that the cluster works.
 const WATCHED_MS: u64 = 20_000;
 
 /// Generates a random cluster definition as a user of the web page's cluster builder might: picks a template, then

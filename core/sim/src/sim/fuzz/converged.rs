@@ -54,8 +54,9 @@ fn replication_problem(view: &ClusterView) -> Option<String> {
     None
 }
 
-/// Describes the first transaction that is still being completed or is still open in a partition, unless `exemptions`
-/// allows it. Returns `None` if there is none.
+/// Returns a description of the first unfinished transaction that `exemptions` does not excuse, or `None` if there is
+/// none. A transaction is unfinished if it is in PrepareCommit or PrepareAbort, or if it is still open in some
+/// partition.
 fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     for (_, it) in view.transactions() {
         if it.state.starts_with("Prepare") && !exemptions.may_stay_prepared(it) {
@@ -97,7 +98,8 @@ fn client_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<Str
     None
 }
 
-/// Describes a group that has live members but is not stable, if any.
+/// Returns a description of the first consumer group that has a running consumer but is not in the Stable state, or
+/// `None` if there is none.
 pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
     let is_used = |id| view.consumers().any(|c| c.group_id.as_ref() == Some(id) && c.process == ProcessState::Alive);
     let groups = view.groups();
@@ -105,8 +107,9 @@ pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
     Some(format!("group {} is {}", group.id, group.state.name()))
 }
 
-/// Describes the first subscribed partition that is not read by exactly one running member of a consumer group, unless
-/// `exemptions` allows it to be unassigned. Returns `None` if there is none.
+/// Returns a description of the first partition that a consumer group subscribes to but that does not have exactly one
+/// running reader in the group. Returns `None` if there is none. A partition without a reader is ignored if
+/// `exemptions` allows it to be unassigned.
 fn assignment_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
     let members = |group: &str| {
         let mine = |c: &&ConsumerView| c.group_id.as_deref() == Some(group) && c.process == ProcessState::Alive;

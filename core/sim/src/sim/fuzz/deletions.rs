@@ -17,9 +17,9 @@ const TOOL_MS: u64 = 1500;
 const DELETIONS: [&str; 2] = ["--delete", "--delete-offsets --topic orders"];
 
 impl Fuzz {
-    /// Tries to delete a consumer group or its offsets while an open transaction holds offsets for that group. Does so
-    /// in half of the runs that have a consume-transform-produce application. Returns `None` if the run's time limit
-    /// was reached.
+    /// Injects a fault that deletes a consumer group, or its offsets, while an open transaction holds offset commits
+    /// for that group. The fault is attempted in half of the runs that have a consume-transform-produce application.
+    /// Returns `None` if the run's time limit was reached.
     pub(super) fn delete_pending_offsets(&mut self) -> Option<()> {
         // A separate generator, so that the other faults of a seed stay the same.
         let mut rng = fastrand::Rng::with_seed(self.world.seed() ^ 0xDE_1E);

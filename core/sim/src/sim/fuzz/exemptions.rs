@@ -81,10 +81,10 @@ impl<'a> Exemptions<'a> {
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, it)| (id, it.producer_epoch))
     }
 
-    /// Whether the liveness check must tolerate `transaction` staying in PrepareCommit or
-    /// PrepareAbort forever. Returns `true` if an unclean election may have lost the state of its producer
-    /// epoch. The coordinator can then fall back to an old transaction, and keep resending a marker that partition
-    /// leaders reject (see the scripted test `sim/marker-of-a-lost-past.txt`).
+    /// Whether the liveness check must tolerate `transaction` staying in PrepareCommit or PrepareAbort forever. That is
+    /// so if an unclean election may have lost the coordinator's state for the transaction's producer epoch. The
+    /// coordinator can then fall back to an old transaction, and keep resending a marker that partition leaders reject
+    /// (see the scripted test `sim/marker-of-a-lost-past.txt`).
     pub(super) fn may_stay_prepared(&mut self, transaction: &TransactionView) -> bool {
         let applies = self.checks.losses.affects_transaction((transaction.producer_id, transaction.producer_epoch));
         if applies {
@@ -97,10 +97,11 @@ impl<'a> Exemptions<'a> {
         transactional_id.is_some_and(|id| self.stuck.contains(id))
     }
 
-    /// Whether the liveness check must tolerate `consumer` staying at the partition position `at` forever.
+    /// Whether the liveness check must tolerate `consumer` never catching up in one partition. The argument `at` is the
+    /// consumer's position in that partition.
     ///
-    /// True if an exempted hanging or stuck transaction blocks the consumer. Also true if it may have resumed from an
-    /// offset of a deleted topic with the same name.
+    /// True if the consumer is blocked by a hanging or stuck transaction that has already been exempted. Also true if
+    /// the consumer may have resumed from an offset committed for a deleted topic of the same name.
     pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
         // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
         let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
@@ -116,10 +117,11 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// Whether the liveness check must tolerate the partition `name` having no consumer in `group`.
+    /// Whether the liveness check must tolerate the partition `name` having no consumer in `group`. That is so only if
+    /// a static member of the group has restarted, and the group has not rebalanced since (KIP-814).
     ///
-    /// A static member can restart without a rebalance (KIP-814). In Kafka, a new partition can then stay unassigned
-    /// until the next rebalance. So can one that the member was revoking cooperatively (see the scripted test
+    /// In Kafka, a newly created partition can then stay unassigned until the next rebalance. The same holds for a
+    /// partition that the member was revoking in a cooperative rebalance (see the scripted test
     /// `sim/group-static-cooperative.txt`).
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =

@@ -23,7 +23,7 @@ enum Fault {
     SlowDisk,
     /// Slows the links between one broker and all controllers, so that the broker receives metadata updates late.
     LateMetadata,
-    /// Delivers requests that a server has already received to it a second time.
+    /// Sends a broker or controller duplicates of requests that it has already received.
     Repeat,
     Errand,
     /// A producer is killed or paused, possibly within a transaction.
@@ -43,8 +43,9 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// The duration of the burst of produced records before each fault in a randomly generated scenario, so that the fault
-/// hits records in flight. In low-traffic runs, an equal burst follows the fault.
+/// The duration of the burst of load that producers send before each fault, so that the fault hits records in flight.
+/// Only randomly generated scenarios have such bursts. In runs that otherwise have little traffic, the burst continues
+/// for the same time after the fault.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {
@@ -191,8 +192,9 @@ impl Fuzz {
         }
     }
 
-    /// Kills, stops, pauses or slows down a random consumer, or starts another one. Returns the action that undoes a
-    /// pause or slowdown, and `None` in every other case.
+    /// Injects a fault into the consuming side: kills, stops, pauses or slows down a random consumer, or starts another
+    /// one. Sometimes cuts the power of a system outside Kafka instead, such as the database. Returns the action that
+    /// undoes a pause, slowdown or power loss, and `None` in every other case.
     fn inject_member_fault(&mut self) -> Option<Action> {
         let externals = self.world.scenario().externals();
         if !externals.is_empty() && self.rng.u8(..5) == 0 {
