@@ -9,10 +9,11 @@ const CHUNK: usize = 1024;
 /// pushed, counted from 0, even after older items are evicted.
 #[derive(Clone, Debug)]
 pub struct History<T> {
-    /// Full chunks of [`CHUNK`] items, shared between clones.
+    /// The older items, in full chunks of [`CHUNK`] items each. Clones of the history share these chunks, which makes
+    /// cloning cheap.
     chunks: VecDeque<Arc<Vec<T>>>,
     tail: Vec<T>,
-    /// The index of the oldest retained item.
+    /// The index of the oldest item still in the history, which equals the number of items evicted so far.
     first: usize,
     keep: usize,
 }
@@ -66,7 +67,7 @@ impl<T: Clone> History<T> {
         self.len() == 0
     }
 
-    /// The index of the oldest retained item.
+    /// Returns the index of the oldest item still in the history, which equals the number of items evicted so far.
     pub fn first(&self) -> usize {
         self.first
     }

@@ -4,8 +4,8 @@
 pub(super) const MAX_SCENARIO_BYTES: usize = 64 * 1024;
 pub(super) const MAX_STATEMENTS: usize = 1000;
 pub(super) const MAX_BROKERS: usize = 9;
-/// The maximum number of `traffic` statements in a scenario. It is limited because each one may generate 10,000 record
-/// keys.
+/// The maximum number of `traffic` statements in a scenario's text. Each one defines a stream of generated records with
+/// up to 10,000 keys, so their number must be bounded.
 pub(super) const MAX_TRAFFIC_STATEMENTS: usize = 200;
 pub(super) const MAX_TOPIC_PARTITIONS: u64 = 100;
 /// The maximum number of partitions over all topics that a scenario declares.

@@ -44,7 +44,7 @@ pub(super) struct Node {
     pub(super) endpoint: Endpoint,
     pub(super) state: ProcessState,
     pub(super) process: Option<Process>,
-    /// Whether the process accepts connections.
+    /// Whether the node's process has started listening, so that it accepts incoming connections.
     pub(super) listening: bool,
     /// Records the inputs that the process handles and the outputs that it produces. `None` unless the simulation is
     /// being recorded.
@@ -56,19 +56,21 @@ pub(super) struct Node {
     pub(super) incarnation: u32,
     /// The time of the earliest timer that the simulator has scheduled for this node, or `None` if there is none.
     pub(super) wake_at: Option<Time>,
-    /// The number of consecutive inputs after which the node's timer was already due. Used to detect a busy loop.
+    /// The number of inputs in a row after which the node's next timer was due immediately. A high count means that the
+    /// process is in a busy loop, and the simulation halts.
     pub(super) idle_wakes: u32,
     /// The extra latency in microseconds that a slow-disk fault adds to each disk sync.
     pub(super) sync_extra_us: u64,
     /// The most recent request frames that the node received, by API key. A fault can deliver one of them again.
     pub(super) heard: BTreeMap<i16, VecDeque<Bytes>>,
-    /// Inputs that arrived while the node was paused.
+    /// The inputs that arrived while the node's process was paused, oldest first. They are delivered when the process
+    /// resumes.
     pub(super) parked: VecDeque<Input>,
     pub(super) conns: BTreeMap<ConnId, ConnKey>,
     /// A counter that supplies the ids of events that the simulator records for this node, such as a kill or a pause.
     world_events: u64,
-    /// The id of the last event that started, stopped or paused the node's process. It is recorded as the cause of the
-    /// events that result from it.
+    /// The id of the last event that started, stopped or paused the node's process. The simulator records this id as
+    /// the cause of resulting events, such as the process's exit.
     pub(super) ended_by: Option<EventId>,
     pub(super) last_view: LastView,
 }
@@ -113,8 +115,9 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Stores the received request `frame`, so that a fault can deliver it again later. Ignores APIs that are not in
-    /// `REPEATED`. For those, the server could respond only to the duplicate and leave the real client waiting forever.
+    /// Stores the received request `frame`, so that a fault can later deliver a duplicate of it. Only requests of the
+    /// APIs in `REPEATED` are stored. For other APIs, the server might respond only to the duplicate and leave the real
+    /// client waiting forever.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

@@ -13,18 +13,19 @@ use crate::goal::{Evidence, Expr, Scope, Value};
 /// clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// The longest time for which a partition had no serving leader.
+    /// The longest continuous time during the run for which some partition had no serving leader, in milliseconds.
     pub unserved_ms: u64,
-    /// The longest time in which no record was acknowledged, not counting the time before the first acknowledgement.
+    /// The longest time during the run in which no producer received an acknowledgement, in milliseconds. The time
+    /// before the first acknowledgement is not counted.
     #[serde(default)]
     pub unacked_ms: u64,
-    /// Acknowledged records that are no longer in the log.
+    /// The number of acknowledged records that are missing from the log of their partition's current leader.
     pub lost: u64,
     /// The number of records that producers failed to deliver, summed over all producers.
     pub failed: u64,
     pub retries: u64,
     pub acked: u64,
-    /// Records delivered to consumers, including redeliveries.
+    /// The number of records delivered to consumers, summed over all consumers. A redelivered record counts again.
     pub read: u64,
 }
 
@@ -46,7 +47,8 @@ pub const MEASURES: [Measure; 7] = [
 ];
 
 impl Outcome {
-    /// Computes the metrics from the world's retained events, up to its current time.
+    /// Computes the metrics of the simulation run `world`, up to its current time. The durations and the count of lost
+    /// records cover only the events still in the simulation's history.
     pub fn of(world: &World) -> Self {
         let view = world.view();
         let events: Vec<&Event> = world.events_since(0).collect();

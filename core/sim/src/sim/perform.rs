@@ -123,7 +123,9 @@ impl World {
         })
     }
 
-    /// Changes a setting of a client for its next start, or the schema registry's compatibility mode immediately.
+    /// Sets `key` to `value` on `node`, which must be a client or the schema registry. A client's setting takes effect
+    /// when the client next starts. The registry accepts only the key `compatibility`, which takes effect immediately.
+    /// Fails for any other node, or for an invalid setting.
     fn configure(&mut self, node: NodeId, key: &str, value: &str) -> Result<(), String> {
         let ix = self.require_node(node)?;
         let mut scenario = Scenario::clone(&self.scenario);
@@ -460,7 +462,8 @@ impl World {
     }
 }
 
-/// Builds the error for an unknown topic setting, with suggestions.
+/// Returns the error message for `key`, which is not a Kafka topic config. The message suggests configs with similar
+/// names.
 fn unknown_setting_error(key: &str) -> String {
     let names = table::keys(Scope::Topic).iter().map(|known| known.name);
     let begins: Vec<&str> = names.clone().filter(|name| !key.is_empty() && name.starts_with(key)).collect();

@@ -18,12 +18,13 @@ pub(super) const ADMIN: NodeId = NodeId(1000);
 pub(super) enum Role {
     Controller,
     Broker,
-    /// A producer, consumer or application, with its index in `Scenario::clients`.
+    /// A producer, consumer or application. The number is the index of the client's configuration in
+    /// `Scenario::clients`.
     Client(NodeKind, usize),
     Admin,
     /// A Kafka command-line tool, with the index of its command among the lines typed into the simulated terminal.
     Tool(usize),
-    /// The database, the queue broker or the schema registry.
+    /// A simulated system outside Kafka that applications use: the database, the queue broker or the schema registry.
     External(ExternalKind),
     #[cfg(test)]
     Toy,
@@ -88,7 +89,7 @@ pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Ro
     config
 }
 
-/// Returns a server's listening address.
+/// Returns the host and port on which the simulated node `id` listens, given its `role`.
 pub(super) fn endpoint(id: NodeId, role: Role) -> Endpoint {
     match role {
         Role::Controller => scenario::controller_endpoint(id),

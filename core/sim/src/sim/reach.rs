@@ -17,8 +17,9 @@ use lab_protocol::wire::{
 };
 use lab_runtime::trace::EventKind;
 
-/// The situations that fuzzer coverage tracks: event kinds, API error codes and invariant cases. Each line is a
-/// situation's name. If no run is expected to reach it, the name is followed by `|` and the reason.
+/// The contents of `expected.txt`, which lists the situations that fuzzer runs should reach, one per line. A situation
+/// is an event kind, an API error code, or a case that exercises an invariant check. If no run is expected to reach a
+/// situation, its name is followed by `|` and the reason.
 const EXPECTED: &str = include_str!("reach/expected.txt");
 
 #[derive(Clone, Debug, Default)]
@@ -41,7 +42,8 @@ pub struct Row {
     pub times: u64,
     /// The reason why no fuzzer run is expected to reach this situation, or `None` if runs should reach it.
     pub reason: Option<&'static str>,
-    /// Whether this situation is listed in `expected.txt`, the list of expected fuzzer coverage.
+    /// Whether this row's situation, such as an event kind or an API error code, is listed in `expected.txt`. That file
+    /// lists the coverage expected of the fuzzer.
     pub known: bool,
 }
 
@@ -59,8 +61,8 @@ impl Reach {
         }
     }
 
-    /// Counts one occurrence of the situation named `what`. Invariant checkers report such situations to show that
-    /// their checks were exercised.
+    /// Adds one to the fuzzer's coverage count for the situation named `what`, such as "a replica joins the ISR".
+    /// Invariant checkers report such situations to show that their checks were exercised.
     pub(super) fn cover(&mut self, what: &str) {
         *self.times.entry(format!("promise {what}")).or_default() += 1;
     }

@@ -75,7 +75,8 @@ pub struct Traffic {
     pub topic: String,
     /// The record keys. Each record gets a random one of them, determined by the simulation's seed.
     pub keys: Vec<String>,
-    /// The record values, used in rotation. If empty, the records are numbered instead.
+    /// The values of the generated records, used in rotation. If this list is empty, each record gets a numbered value
+    /// instead.
     pub values: Vec<String>,
     /// Records to send once and in order, each written `KEY=VALUE` or `VALUE`. If there are any, `keys` and `values` are
     /// not used.
@@ -102,7 +103,8 @@ pub struct Load {
     pub keys: u32,
 }
 
-/// A fault scheduled by the scenario rather than by the user.
+/// A fault, such as killing a broker, that the scenario itself injects at the simulated time `at`, without any user
+/// action.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ScheduledFault {
     pub at: Time,
@@ -126,13 +128,16 @@ pub struct Scenario {
     pub of_one_broker: Vec<(NodeId, String, String)>,
     pub topics: Vec<TopicSpec>,
     pub clients: Vec<ClientConfig>,
-    /// The tables of the simulated database.
+    /// The tables of the simulated database, a system outside Kafka that the scenario's applications can read from or
+    /// write to.
     pub tables: Vec<TableSpec>,
-    /// The names of the simulated queue broker's queues.
+    /// The names of the queues on the simulated queue broker, a message broker outside Kafka that the scenario's
+    /// applications can use.
     pub queues: Vec<String>,
-    /// The compatibility mode of the simulated schema registry.
+    /// The compatibility rule that the simulated schema registry applies to each new version of a schema.
     pub compatibility: Compatibility,
-    /// Consumers that do not run until an action adds them.
+    /// The ids of the consumers that do not start with the simulation. Each one runs only after an `AddConsumer` action
+    /// starts it.
     pub spare: Vec<NodeId>,
     pub traffic: Vec<Traffic>,
     pub loads: Vec<Load>,
@@ -151,7 +156,8 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// Parses a scenario. The error says what was expected and, for multi-line text, on which line.
+    /// Parses a scenario from its text form, such as `sandbox,brokers=5`. The error message says what is wrong. If the
+    /// text has several lines, the message also gives the line number.
     pub fn parse(text: &str) -> Result<Self, String> {
         Self::read(text).map_err(|mistake| if text.contains('\n') { mistake.to_string() } else { mistake.why })
     }
@@ -333,8 +339,9 @@ pub fn controller_endpoint(id: NodeId) -> Endpoint {
     Endpoint { host: format!("controller-{id}"), port: 9093 }
 }
 
-/// Whether `first`, the first statement of a scenario's text, looks like the name of a base scenario rather than an
-/// option. Does not check that such a scenario exists.
+/// Whether `first`, the first statement of a scenario's text, looks like the name of a built-in scenario to extend,
+/// such as `sandbox`. An option such as `brokers=5` or `quiet` does not. The function does not check that a scenario
+/// with this name exists.
 fn is_name(first: &str) -> bool {
     !first.contains(|c: char| c == '=' || c.is_whitespace()) && !["quiet", "static"].contains(&first)
 }

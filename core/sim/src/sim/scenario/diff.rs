@@ -6,9 +6,9 @@ use super::{Line, Scenario};
 const MAX_LISTED: usize = 3;
 
 impl Scenario {
-    /// Returns a short, comma-separated summary of how this scenario differs from `other`, or an empty string if it
-    /// does not. For example, `brokers=3, consumer C, no producer P2` means that this one has a different broker count,
-    /// adds consumer C and lacks producer P2.
+    /// Returns a short, comma-separated summary of how this scenario differs from `other`, or an empty string if they
+    /// are the same. For example, `brokers=3, consumer C, no producer P2` means that this scenario has a different
+    /// broker count, adds consumer C and lacks producer P2.
     pub fn unlike(&self, other: &Self) -> String {
         let (ours, theirs) = (self.lines(), other.lines());
         let same =

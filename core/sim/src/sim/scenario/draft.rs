@@ -109,8 +109,9 @@ impl Draft {
         self.rewrite("");
     }
 
-    /// Adds a component to the scenario, with a free name and working defaults. `kind` is `topic`, `producer`,
-    /// `consumer`, `application`, `traffic` or `load`; any other value adds a scheduled fault.
+    /// Adds a component to the scenario being edited, with an unused name and working defaults. The argument `kind` is
+    /// `topic`, `producer`, `consumer`, `application`, `table`, `queue`, `traffic` or `load`. Any other value adds a
+    /// scheduled fault.
     pub fn add(&mut self, kind: &str) {
         let is_free = |name: &String| self.lines.iter().all(|line| line.name != *name);
         let topic = self.lines.iter().find(|line| line.kind == "topic").map_or("orders", |line| &line.name);

@@ -9,11 +9,12 @@ use lab_runtime::view::{ExternalKind, SourceKind};
 
 use super::{Choice, Line, Scenario, lines::canonical};
 
-/// The largest number of tables, and of queues, in a scenario.
+/// The maximum number of database tables that a scenario may declare. The same limit applies separately to queues.
 const MAX_OF_A_KIND: usize = 16;
 
 impl Scenario {
-    /// Returns the systems outside Kafka that the scenario runs. The schema registry runs if an application uses it.
+    /// Returns the simulated systems outside Kafka that this scenario needs. It needs the database if it declares a
+    /// table, the queue broker if it declares a queue, and the schema registry if an application uses schemas.
     pub fn externals(&self) -> Vec<ExternalKind> {
         let is_used = |kind: &ExternalKind| match kind {
             ExternalKind::Database => !self.tables.is_empty(),
@@ -28,8 +29,10 @@ impl Scenario {
         ExternalConfig { kind, tables, queues, compatibility: self.compatibility }
     }
 
-    /// Returns the node that takes records sent to `name` without a producer: the database for a table, the queue broker
-    /// for a queue, or an application that serves requests. Returns `None` for a topic.
+    /// Returns the node that receives generated records addressed to `name` directly, without a Kafka producer. This is
+    /// the database if the name is a table's, or the queue broker if it is a queue's. If it is the name of an
+    /// application that serves requests, that application is returned. Returns `None` for any other name, such as a
+    /// topic's.
     pub(in crate::sim) fn direct_receiver(&self, name: &str) -> Option<NodeId> {
         let serves = |client: &&ClientConfig| {
             client.name() == name
@@ -44,7 +47,9 @@ impl Scenario {
         }
     }
 
-    /// Declares a `table` or a `queue`, and returns its index among those of its kind.
+    /// Adds a database table or a queue called `name` to the scenario, depending on whether `kind` is `table` or
+    /// `queue`. Returns its index in the scenario's list of tables or queues. Fails if the name is invalid or that list
+    /// is full.
     pub(super) fn add_external(&mut self, kind: &str, name: &str) -> Result<usize, String> {
         let count = if kind == "table" { self.tables.len() } else { self.queues.len() };
         if count == MAX_OF_A_KIND {
@@ -69,7 +74,7 @@ impl Scenario {
         Ok(())
     }
 
-    /// Returns the statement of each table and queue, for the cluster builder's form.
+    /// Returns one entry of the cluster builder's form for each database table and each queue in the scenario.
     pub(super) fn external_lines(&self) -> impl Iterator<Item = Line> {
         let table = |it: &TableSpec| Line {
             kind: "table",

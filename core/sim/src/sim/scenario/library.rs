@@ -1,6 +1,6 @@
 //! The named scenarios, each a text file in the `library` directory. The first line of each is its description.
 
-/// The named scenarios, as (name, text).
+/// The built-in scenarios, as (name, scenario text).
 const SCENARIOS: &[(&str, &str)] = &[
     ("sandbox", include_str!("library/sandbox.txt")),
     ("three-brokers", include_str!("library/three-brokers.txt")),
@@ -23,7 +23,7 @@ const SCENARIOS: &[(&str, &str)] = &[
     ("compaction", include_str!("library/compaction.txt")),
 ];
 
-/// The scenarios offered as templates in the cluster builder.
+/// The names of the built-in scenarios that the web page's cluster builder offers as starting templates.
 const STARTS: &[&str] = &[
     "sandbox",
     "one-broker",
@@ -45,7 +45,7 @@ pub fn starts() -> impl Iterator<Item = (&'static str, &'static str)> {
     STARTS.iter().map(|name| (*name, text_of(name).expect("a start is a scenario")))
 }
 
-/// Returns each scenario's name and one-line description.
+/// Returns the name and one-line description of each built-in scenario.
 pub fn scenarios() -> impl Iterator<Item = (&'static str, &'static str)> {
     SCENARIOS.iter().map(|(name, text)| (*name, text.lines().next().unwrap_or_default().trim_start_matches("# ")))
 }
