@@ -119,8 +119,8 @@ pub(super) struct ResponseCache {
     began_ms: u64,
     answers: Vec<CachedResponse>,
     under_way: bool,
-    /// The number of cached responses that survive a retriable error: those received before the last
-    /// [`Cluster::checkpoint`]. Later ones are discarded, and their requests are sent again.
+    /// The number of responses that were cached at the last [`Cluster::checkpoint`]. After a retriable error, these
+    /// responses stay cached. Later responses are discarded, and their requests are sent again.
     kept: usize,
     /// The time at which the tool began to retry after a transient error. It stops retrying `api_timeout_ms` later.
     /// `Cluster::checkpoint` resets this to `None`.
@@ -328,9 +328,10 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Consumes the current cached response, and returns `Ok` unless its error `code` calls for a retry. A new
-    /// transient error, such as NOT_COORDINATOR, returns `Stop::Waits` and resends all requests since the last
-    /// `checkpoint`. Retries stop when the API timeout expires.
+    /// Advances past the current cached response, whose error code is `code`, and decides whether to retry. Returns
+    /// `Ok` if the tool should use the response. If the newest response has a transient error, such as NOT_COORDINATOR,
+    /// returns `Stop::Waits` instead. All requests since the last `checkpoint` are then sent again, until the API
+    /// timeout expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,

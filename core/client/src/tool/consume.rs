@@ -45,7 +45,7 @@ pub(super) struct ConsoleConsumer {
     skips_errors: bool,
     /// The number of records left until `--max-messages` is reached.
     left: Option<u64>,
-    /// The tool exits after this long without a record.
+    /// The value of `--timeout-ms`: the console consumer exits if no record arrives for this many milliseconds.
     timeout_ms: Option<u64>,
     last_ms: u64,
     read: u64,
@@ -55,7 +55,8 @@ pub(super) struct ConsoleConsumer {
     /// The number of printed records that the caller has not yet confirmed as written to standard output. `None` if no
     /// write is pending.
     unwritten: Option<u64>,
-    /// Whether to close the consumer as soon as all records are written.
+    /// Whether the tool has stopped polling and is about to exit. The consumer is closed once the pending write to
+    /// standard output completes.
     stopping: bool,
     close_by_ms: Option<u64>,
 }
@@ -107,7 +108,8 @@ impl ConsoleConsumer {
         })
     }
 
-    /// Handles an input. Returns `true` once the tool has finished and requested its exit.
+    /// Handles a network event, timer or interrupt, then polls the consumer and prints the records to `out`. Returns
+    /// `true` once the tool has finished and requested its exit.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
         match input {
             Input::Shutdown => self.stopping = true,
@@ -150,8 +152,8 @@ impl ConsoleConsumer {
         out.error("ERROR The consumer did not close in time: its last offsets may not be committed.");
     }
 
-    /// Completes the pending write to standard output. If it `succeeded`, its records count as processed. Otherwise the
-    /// tool stops and commits no further offsets.
+    /// Tells the console consumer that its pending write to standard output has finished. If the write `succeeded`, the
+    /// written records count as processed. Otherwise the tool stops and commits no further offsets.
     pub fn written(&mut self, now_ms: u64, succeeded: bool) {
         let records = self.unwritten.take().unwrap_or_default();
         self.last_ms = now_ms;

@@ -86,7 +86,7 @@ const TOOLS: [&Spec; 16] = [
     &storage::STORAGE,
 ];
 
-/// The tools that take a subcommand, each with its subcommands separated by spaces.
+/// The command-line tools that take a subcommand, as (tool name, the tool's subcommands separated by spaces).
 const SUBCOMMANDS: [(&str, &str); 4] = [
     (quorum::METADATA_QUORUM.name, "describe"),
     (transactions::TRANSACTIONS.name, "list describe describe-producers abort find-hanging forceTerminateTransaction"),
@@ -106,15 +106,15 @@ const KEPT_BYTES: usize = 64 << 10;
 struct Spec {
     name: &'static str,
     about: &'static str,
-    /// The arguments, as `--help` summarizes them.
+    /// The summary of the tool's arguments that `--help` prints on its `Usage:` line.
     usage: &'static str,
     /// The names of the flags that the tool accepts, separated by spaces. A suffix gives each flag's [`flags::Kind`].
     /// For example, `"list topic= config*"` declares `--list` with no value, `--topic` with one value, and a repeatable
     /// `--config`.
     flags: &'static str,
     run: Run,
-    /// The function that formats an error message as this tool prints it. It takes the error and the tool's
-    /// command-line arguments as one string.
+    /// The function that formats an error for printing, in the style of this tool. Its second argument is the tool's
+    /// command-line arguments, joined into one string.
     refused: fn(&ToolError, &str) -> String,
 }
 
@@ -213,9 +213,9 @@ impl Tool {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// Starts the command line in `config.line` in a web console that is connected to a real cluster. Unlike in
-    /// [`Self::start`], `localhost` refers to that cluster only with a broker's port or a port from 9092 to 9094. Other
-    /// ports may belong to another cluster.
+    /// Like [`Self::start`], but for a web console that is connected to a real cluster. A `localhost` bootstrap address
+    /// selects that cluster only if the port belongs to one of its brokers, or is from 9092 to 9094. Other ports may
+    /// belong to a different local cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }

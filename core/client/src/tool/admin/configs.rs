@@ -8,12 +8,13 @@ use lab_protocol::wire::{
 
 use super::{AdminResult, Destination, Transport, check, first, single};
 
-/// The resource type of a topic (Kafka: `ConfigResource.Type`).
+/// The `resource_type` code that selects a topic in a config request (Kafka: `ConfigResource.Type`).
 pub const TOPIC: i8 = 2;
-/// The resource type of a broker. An empty name selects the cluster-wide defaults.
+/// The `resource_type` code that selects a broker in a config request. With an empty resource name, it selects the
+/// cluster-wide broker defaults.
 pub const BROKER: i8 = 4;
 
-/// The config source ID of a setting that has its default value (KIP-226).
+/// The `config_source` code with which a DescribeConfigs response marks a setting that has its default value (KIP-226).
 pub const DEFAULT_CONFIG: i8 = 5;
 
 /// The IncrementalAlterConfigs operation code that sets a key to a value (KIP-339).

@@ -51,7 +51,7 @@ pub struct CommittedOffset {
 /// A group's committed offset for each partition that has one.
 pub type CommittedOffsets = BTreeMap<TopicPartition, CommittedOffset>;
 
-/// A group's progress in one partition.
+/// A consumer group's committed offset in one partition, with the partition's assigned member and end offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartitionOffsets<'a> {
     pub partition: &'a TopicPartition,
@@ -91,7 +91,8 @@ impl GroupDescription {
 }
 
 impl PartitionOffsets<'_> {
-    /// The distance from the committed offset to the end offset.
+    /// Returns the consumer lag: the partition's end offset minus the committed offset. Returns `None` if either is
+    /// unknown.
     pub fn lag(&self) -> Option<i64> {
         Some(self.end?.saturating_sub(self.committed?.offset))
     }

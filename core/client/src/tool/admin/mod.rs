@@ -59,8 +59,8 @@ pub trait Transport {
     /// Registers the address of a broker that the last metadata may not have listed.
     fn add_broker(&mut self, id: i32, host: &str, port: i32);
 
-    /// Decides whether an operation fails when the response omits the requested resource. `Ok` lets the operation
-    /// continue with a default result. `subject` is the kind of resource, such as `topic` or `group`.
+    /// Called when a response has no entry for the requested resource. Return an error to fail the admin operation, or
+    /// `Ok` to let it continue with a default result. `subject` is the kind of resource, such as `topic` or `group`.
     fn missing_result(subject: Option<&str>) -> Result<(), Self::Error>;
 }
 
@@ -75,10 +75,11 @@ pub enum Destination {
     Broker(i32),
 }
 
-/// The result of an operation over the transport `C`.
+/// The result of an admin operation whose requests are sent through the `Transport` implementation `C`.
 pub type AdminResult<T, C> = Result<T, AdminError<<C as Transport>::Error>>;
 
-/// Why an operation failed.
+/// The reason why an admin operation failed: either the `Transport` reported an error of type `E`, or a broker
+/// responded with an error code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminError<E> {
     Transport(E),

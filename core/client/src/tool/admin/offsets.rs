@@ -20,7 +20,7 @@ pub const EARLIEST: i64 = -2;
 
 /// The leader's broker ID for each partition.
 pub type Leaders = BTreeMap<TopicPartition, i32>;
-/// An offset for each partition.
+/// A map from partition to offset, such as the result of ListOffsets or the offsets to commit for a group.
 pub type Offsets = BTreeMap<TopicPartition, i64>;
 
 /// The policy for handling an error that a leader reports for one partition.

@@ -9,13 +9,15 @@ use super::{AdminResult, Destination, Transport, check};
 /// The state of the metadata quorum.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Quorum {
-    /// The leader, and the progress of each voter and observer.
+    /// The DescribeQuorum result for the metadata partition: the quorum leader, and the replication progress of each
+    /// voter and observer.
     pub partition: ResponsePartitionData,
     /// The node ID and listener endpoints of each voter.
     pub nodes: Vec<Node>,
 }
 
-/// Returns the state of the quorum, or `None` if the response does not have it.
+/// Sends DescribeQuorum and returns the state of the metadata quorum. Returns `None` if the response lists no
+/// partition.
 pub fn describe_quorum<C: Transport>(cluster: &mut C) -> AdminResult<Option<Quorum>, C> {
     let context = || "cannot describe the quorum".into();
     let partitions = vec![PartitionData { partition_index: 0 }];

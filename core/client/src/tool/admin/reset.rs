@@ -8,21 +8,23 @@ use super::{
     Transport, check, first, list_offsets,
 };
 
-/// The position to which offsets are reset.
+/// The position to which an offset reset moves a consumer group's committed offset in each partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetTarget {
     Earliest,
     Latest,
     Offset(i64),
-    /// The committed offset plus this number, which may be negative.
+    /// Moves the group's committed offset by this number of offsets. A negative number moves it backward.
     Shift(i64),
-    /// The first offset at or after this time, in Unix milliseconds. If all records are older, the end offset.
+    /// Resets to the first record at or after this time, in Unix milliseconds. If all records are older, resets to the
+    /// end offset.
     Time(i64),
-    /// The committed offset, or the end offset if there is none.
+    /// Keeps the group's committed offset. If the group has none, resets to the partition's end offset.
     Current,
 }
 
-/// The known offsets of one partition, from which its reset offset is computed.
+/// The inputs for computing a group's new offset in one partition: the log start offset, the end offset, the offset at
+/// the requested time, and the committed offset. Each is `None` if unknown.
 #[derive(Clone, Copy, Default)]
 struct Position {
     start: Option<i64>,
