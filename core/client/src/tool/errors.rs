@@ -5,7 +5,8 @@ use lab_protocol::wire::error::ErrorCode::{self, *};
 
 use super::cluster::ToolError;
 
-/// The errors that tools encounter, each with its exception class and default message.
+/// The Kafka errors that the command-line tools can print. Each entry is (error code, Java exception class without the
+/// `Exception` suffix, default message).
 const ERRORS: &[(ErrorCode, &str, &str)] = &[
     (UnknownServerError, "UnknownServer", "The server experienced an unexpected error when processing the request."),
     (

@@ -103,7 +103,8 @@ impl Flags {
         Ok(flags)
     }
 
-    /// Reads the files that the flags name.
+    /// Reads the properties files and the JSON document that the command-line flags refer to, through `host`. Stores
+    /// the contents in `entries` and `json`.
     pub fn load_files(&mut self, host: &dyn Host) -> Result<(), String> {
         for (flag, value) in &self.given {
             if PROPERTY_FILES.contains(flag) {
@@ -135,9 +136,9 @@ impl Flags {
         }
     }
 
-    /// Returns the single flag of `actions` that the user gave, such as `list` or `describe`. Fails with a usage error
-    /// that lists the actions if none or several were given. In that message, the separator `last` precedes the final
-    /// action, to match the wording of each Kafka tool.
+    /// Returns the one flag among `actions`, such as `list` or `describe`, that the user gave. If the user gave none or
+    /// several, fails with a usage error that lists `actions`. `last` is the text between the last two actions in that
+    /// list, such as `" or "`, because Kafka's tools differ in their wording.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {

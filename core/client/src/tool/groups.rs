@@ -114,8 +114,9 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     Ok(())
 }
 
-/// Parses the comma-separated value of `flag`, which is `state` or `type`, into entries of `valid`. Ignores case, and
-/// fails with a usage error on an unknown word. Returns an empty list if the flag is absent.
+/// Parses the comma-separated value of `--state` or `--type`, as selected by `flag`, and returns the matching names
+/// from `valid`. Matching ignores case. Fails with a usage error if a word is not in `valid`. Returns an empty list if
+/// the flag is absent.
 fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'static str>, Stop> {
     let list = flags.value(flag).unwrap_or_default();
     let find = |word: &str| valid.iter().copied().find(|name| name.eq_ignore_ascii_case(word.trim()));
@@ -125,7 +126,7 @@ fn selected(flags: &Flags, flag: &str, valid: &[&'static str]) -> Result<Vec<&'s
     }
 }
 
-/// Capitalizes the first letter, as in `Classic`.
+/// Returns `word` with its first letter in upper case, so that the group type `classic` prints as `Classic`.
 pub(super) fn capitalize(word: &str) -> String {
     let mut letters = word.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())

@@ -10,7 +10,7 @@ pub fn catalog() -> impl Iterator<Item = (&'static str, &'static str)> {
     TOOLS.into_iter().map(|tool| (tool.name, tool.about))
 }
 
-/// The output of `--help`.
+/// Returns the `--help` text of the tool that `spec` describes.
 pub(super) fn help(spec: &Spec) -> String {
     let mut text = format!("{}.\n\nUsage: {} {}\n\n{}\n", spec.about, spec.name, spec.usage, options(spec));
     let unsupported = known(spec.flags).filter(|(_, kind)| *kind == Kind::Unsupported);
@@ -21,7 +21,7 @@ pub(super) fn help(spec: &Spec) -> String {
     text
 }
 
-/// The supported options, one per line.
+/// Returns the table of the tool's supported flags, one per line, for `--help` and usage errors.
 pub(super) fn options(spec: &Spec) -> String {
     let mut text = "Option\n------".to_owned();
     for (name, kind) in known(spec.flags) {

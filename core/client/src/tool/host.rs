@@ -8,19 +8,20 @@ pub trait Host {
     /// Returns the contents of the file at `path`, or an error message for the user.
     fn read(&self, path: &str) -> Result<Vec<u8>, String>;
 
-    /// The entries of a file in the format of `java.util.Properties`, in order.
+    /// Reads the file at `path` in the format of `java.util.Properties`, and returns its (key, value) pairs in order.
     fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String>;
 
-    /// Resolves the bootstrap servers from the `HOST:PORT` addresses in `named`, which is empty if the command gives
-    /// none.
+    /// Returns the bootstrap servers that the tool should connect to. `named` holds the `HOST:PORT` addresses from the
+    /// tool's command line, and is empty if the user gave none.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String>;
 }
 
 /// The `Host` for tools that run in the web page's console. It has no files and reaches only the brokers in `cluster`.
 pub(super) struct Console<'a> {
     pub cluster: &'a [Endpoint],
-    /// Whether the console is connected to a real cluster rather than a simulated one. If so, `localhost` refers to it
-    /// only with a broker's port or one of `USUAL_PORTS`, because another local cluster may be running.
+    /// Whether the console is connected to a real cluster rather than a simulated one. For a real cluster, a
+    /// `localhost` address is accepted only with the port of one of its brokers or one of `USUAL_PORTS`. Other ports
+    /// may belong to a different local cluster.
     pub is_live: bool,
 }
 

@@ -12,10 +12,11 @@ use super::{
     host::Host,
 };
 
-/// JSON text, from a file or from the command line.
+/// The unparsed JSON input of a tool, such as a reassignment plan. It comes from a file or directly from the command
+/// line.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Document {
-    /// The document's name in error messages.
+    /// The name by which error messages refer to this document: the file name, or `the argument` for inline JSON.
     origin: String,
     text: String,
 }

@@ -56,7 +56,8 @@ impl LineSplitter {
         self.is_too_long
     }
 
-    /// Takes the next complete line.
+    /// Removes and returns the next complete line of the buffered input. Returns `None` if no complete line is
+    /// buffered.
     pub fn next_line(&mut self) -> Option<Line> {
         if !self.buffer.is_empty() && std::mem::take(&mut self.after_cr) && self.buffer[0] == b'\n' {
             self.buffer.advance(1);

@@ -35,7 +35,7 @@ pub(super) const CONSOLE_PRODUCER: Spec = Spec {
     refused: |refusal, _| refusal.text.clone(),
 };
 
-/// Deprecated flags and their replacements (KIP-1147).
+/// The deprecated flags of `kafka-console-producer`, as (old name, new name). Using one prints a warning (KIP-1147).
 const DEPRECATED: [(&str, &str); 3] =
     [("producer.config", "command-config"), ("producer-property", "command-property"), ("property", "reader-property")];
 
@@ -62,7 +62,8 @@ pub(super) struct ConsoleProducer {
     topic: String,
     lines: LineSplitter,
     reader: Reader,
-    /// Whether `--sync` is set: records are sent one at a time, and the first failure ends the input.
+    /// Whether `--sync` is set. If so, the tool sends one record at a time, and stops reading input after the first
+    /// failure.
     is_sync: bool,
     /// Whether the user set Kafka Lab's `aborts` property, which makes the producer abort some transactions on purpose.
     /// If so, aborted transactions are not reported as errors.
@@ -147,7 +148,8 @@ impl ConsoleProducer {
         }
     }
 
-    /// Handles an input. Returns `true` once the tool has finished and requested its exit.
+    /// Handles a network event, timer, typed line or interrupt, then passes the buffered input lines to the producer.
+    /// Returns `true` once the tool has finished and requested its exit.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: Input, out: &mut Out) -> bool {
         match input {
             // A second interrupt does not wait for acknowledgements.
