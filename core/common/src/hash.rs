@@ -26,8 +26,8 @@ impl Fold {
     }
 }
 
-/// Derives a new seed from `seed`, deterministically. Callers pass a different second argument for each purpose, so
-/// that each gets an independent seed.
+/// Derives a new random seed from `seed`, deterministically. The argument `what` is a number that identifies the new
+/// seed's purpose. Different values of `what` give independent seeds.
 pub fn child_seed(seed: u64, what: u64) -> u64 {
     mix(seed ^ mix(what))
 }

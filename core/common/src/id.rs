@@ -16,8 +16,8 @@ use strum::IntoStaticStr;
 pub struct NodeId(pub i32);
 
 impl NodeId {
-    /// The lowest node ID that is generated for an external client. It is far above typical `node.id` values, to avoid
-    /// collisions with brokers and controllers.
+    /// The lowest node ID that Kafka Lab generates to identify a client. It is far above typical `node.id` values, so
+    /// that it does not collide with the ID of a broker or controller.
     pub const FIRST_CLIENT: i32 = 1_000_000;
 }
 
@@ -78,10 +78,10 @@ impl ConnId {
     }
 }
 
-/// The listener that accepted a connection.
+/// The kind of listener on which a node accepted a connection: the broker listener or the controller listener.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Listener {
-    /// Serves clients and other brokers.
+    /// The broker listener. It serves clients and other brokers.
     Broker,
     /// The controller listener. It serves the other controllers in the metadata quorum, and brokers, which follow the
     /// metadata log as observers.

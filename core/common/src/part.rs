@@ -4,12 +4,13 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// A handle from `Disk::open`. It does not outlive the process.
+/// The handle of an open file, as returned by `Disk::open`. The handle is valid only until the process that opened the
+/// file stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct FileId(pub u32);
 
 impl FileId {
-    /// An invalid handle. Closing it does nothing, and other operations fail.
+    /// A placeholder handle that refers to no file. Closing it does nothing, and all other file operations on it fail.
     pub const NONE: Self = Self(u32::MAX);
 }
 

@@ -4,7 +4,8 @@ use regex_lite::{Regex, RegexBuilder};
 
 /// The longest accepted pattern, in bytes.
 const MAX_PATTERN_BYTES: usize = 16 * 1024;
-/// The largest compiled pattern. Matching takes time proportional to this size times the length of the text.
+/// The maximum size in bytes of a compiled regular expression. The limit bounds the matching time, which is
+/// proportional to the compiled size times the length of the text.
 const MAX_COMPILED_BYTES: usize = 128 * 1024;
 
 /// A regular expression that must match the whole text, like Java's `Matcher.matches`.

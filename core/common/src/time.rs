@@ -19,7 +19,8 @@ impl Time {
         self.0 / 1000
     }
 
-    /// Returns `self + ms`, saturating, so that an overflowing deadline never expires.
+    /// Returns the time `ms` milliseconds after `self`. On overflow the result is `Time::MAX`, so a deadline that is
+    /// too far away never expires.
     #[must_use]
     pub const fn plus_ms(self, ms: u64) -> Self {
         Self(self.0.saturating_add(ms.saturating_mul(1000)))

@@ -40,7 +40,8 @@ const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.of
 /// The configuration of an admin client, producer or consumer, to which a tool can apply `KEY=VALUE` properties.
 pub(super) trait Configurable {
     const NAME: &'static str;
-    /// The property keys that this client supports in addition to the common ones, separated by spaces.
+    /// The property keys that this type of client supports, separated by spaces. The keys in `COMMON`, which all
+    /// clients support, are not listed.
     const KEYS: &'static str;
 
     fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop>;

@@ -39,7 +39,8 @@ pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     refused: |refusal, _| format!("Error: {}", refusal.text),
 };
 
-/// The `log_dirs` value that lets the broker choose the directory.
+/// The value in the `log_dirs` list of a reassignment JSON file that lets the broker choose the replica's log
+/// directory.
 const ANY_DIR: &str = "any";
 
 /// One entry of a reassignment JSON file: a partition and the replicas that it should have.
@@ -109,7 +110,8 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     if is_over && !flags.has("preserve-throttles") { throttles::clear(&moves, &metadata, cluster, out) } else { Ok(()) }
 }
 
-/// The reassignments in progress.
+/// Queries the controller with ListPartitionReassignments, and returns each partition that is being reassigned, with
+/// the details of its reassignment.
 fn ongoing(cluster: &mut Cluster<'_, '_>) -> Result<Vec<(TopicPartition, OngoingPartitionReassignment)>, Stop> {
     let request = ListPartitionReassignmentsRequest::default();
     let answer =
@@ -146,8 +148,8 @@ fn current_replicas(metadata: &MetadataResponse, partition: &TopicPartition) -> 
     Some(found.replica_nodes.clone())
 }
 
-/// Returns the path of the log directory, among one broker's `dirs`, that holds `partition`. If none holds it, falls
-/// back to the broker's only directory, or returns `None` if there is not exactly one.
+/// Returns the path of the log directory that holds `partition`, among the `dirs` of one broker. If no directory holds
+/// the partition and the broker has exactly one directory, returns that directory. Otherwise returns `None`.
 fn dir_of<'a>(dirs: &'a [DescribeLogDirsResult], partition: &TopicPartition) -> Option<&'a str> {
     let holds = dirs.iter().find(|dir| {
         let mut topics = dir.topics.iter().filter(|topic| topic.name == partition.topic);

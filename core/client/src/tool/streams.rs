@@ -54,7 +54,7 @@ impl Out {
         self.chunks.is_empty()
     }
 
-    /// Whether any buffered standard output has not been taken yet.
+    /// Whether the buffer holds standard output that `take` has not returned yet.
     pub fn has_stdout(&self) -> bool {
         self.chunks.iter().any(|(stream, _)| *stream == Stream::Stdout)
     }

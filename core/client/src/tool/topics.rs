@@ -135,7 +135,8 @@ fn create(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result
     Ok(())
 }
 
-/// Parses `--replica-assignment`, such as `1:2,2:3`, into the replicas of each partition.
+/// Parses `--replica-assignment` into the list of broker IDs for each partition. For example, `1:2,2:3` puts partition
+/// 0 on brokers 1 and 2, and partition 1 on brokers 2 and 3.
 fn assignment(flags: &Flags) -> Result<Vec<Vec<i32>>, Stop> {
     let mut partitions: Vec<Vec<i32>> = Vec::new();
     for text in flags.value("replica-assignment").into_iter().flat_map(|text| text.split(',')) {
@@ -177,7 +178,7 @@ fn alter(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Formats IDs as `1,2,3`.
+/// Formats broker IDs or partition numbers as a comma-separated list, such as `1,2,3`.
 pub(super) fn ids(ids: &[i32]) -> String {
     ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",")
 }

@@ -115,7 +115,8 @@ fn list(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(
     print(&rows, out)
 }
 
-/// Lists the transactions of all coordinators, each with its coordinator's broker ID.
+/// Sends the ListTransactions `request` to every broker, and returns all listed transactions. Each is paired with the
+/// ID of the broker that coordinates it.
 fn list_transactions(
     request: &ListTransactionsRequest,
     cluster: &mut Cluster<'_, '_>,
@@ -312,7 +313,8 @@ fn row<const N: usize>(cells: [&str; N]) -> Vec<String> {
     cells.map(|cell| printable(cell).into_owned()).to_vec()
 }
 
-/// Prints a table with each column as wide as its widest cell and followed by a tab.
+/// Prints `rows` to `out` as a table. Each cell is padded to the width of the widest cell in its column, and followed
+/// by a tab.
 fn print(rows: &[Vec<String>], out: &mut Out) -> Result<(), Stop> {
     for row in rows {
         for (column, cell) in row.iter().enumerate() {

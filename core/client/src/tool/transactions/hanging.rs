@@ -100,8 +100,9 @@ fn partitions_to_search(
     Ok(all)
 }
 
-/// Queries the coordinators about the producers in `open`, and maps each producer ID to the partitions that will still
-/// get a transaction marker. An open transaction in any other partition is hanging.
+/// Returns, by producer ID, the partitions to which the transaction coordinators will still write a commit or abort
+/// marker. Covers the producers in `open`. If a producer has an open transaction in a partition that is not returned,
+/// that transaction is hanging.
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,
