@@ -81,10 +81,12 @@ pub fn run(text: &str) -> Result<String, String> {
 #[derive(Default)]
 struct Script {
     world: Option<World>,
-    /// The index of the simulation event at which the script's next `events` command starts.
+    /// The index of the first simulation event that the script's next `events` command examines. Each `events` command
+    /// prints only what happened since the previous one.
     seen: usize,
     evidence: Option<Evidence>,
-    /// The scenario statements that `declare` has collected for the next `start`.
+    /// The scenario statements from the script's `declare` commands. The next `start` command adds them to the scenario
+    /// that it starts.
     declared: Vec<String>,
 }
 

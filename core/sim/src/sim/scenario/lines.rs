@@ -16,7 +16,8 @@ use lab_runtime::view::Action;
 use super::{Load, Scenario, ScheduledFault, TopicSpec, Traffic};
 use crate::sim::print_action;
 
-/// One component of a scenario, such as `topic orders partitions=3 rf=3`.
+/// One component of a scenario, such as a topic or a client, with its settings. It corresponds to one statement of
+/// scenario text, such as `topic orders partitions=3 rf=3`, and to one entry of the cluster builder's form.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
     /// The keyword that starts this component's statement: `topic`, `producer`, `consumer`, `application`, `broker`,
@@ -33,7 +34,8 @@ pub struct Choice {
     pub value: String,
     /// The value that the setting has if the scenario text does not set it.
     pub default: String,
-    /// Whether the scenario text sets this setting explicitly. Only such settings are written back to the text.
+    /// Whether this setting appears explicitly in the scenario text. When the text is regenerated from the cluster
+    /// builder's form, only explicit settings are written.
     pub said: bool,
 }
 

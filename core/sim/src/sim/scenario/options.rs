@@ -168,7 +168,8 @@ pub(super) fn node_setting(
     Ok((value, field))
 }
 
-/// Returns the Kafka names of the topic, client and node settings that a scenario can set and the lab implements.
+/// Returns the names of the Kafka topic, client, broker and controller configs that a scenario can set and that Kafka
+/// Lab implements.
 pub fn settings() -> impl Iterator<Item = &'static str> {
     TOPIC_ACTED_ON.iter().copied().chain(client_settings()).chain(FIELDS.iter().map(|field| field.name))
 }

@@ -13,8 +13,8 @@ use crate::sim::{
     limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
 };
 
-/// A reference to a named component of a scenario: a topic or client by its index in the scenario's list, or a broker
-/// by its node id.
+/// A reference to a named component of a scenario. A topic, client or database table is identified by its index in the
+/// scenario's list, and a broker by its node id. A queue needs no index, because it has no settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Topic(usize),
@@ -29,9 +29,9 @@ pub(super) enum Part {
 pub(super) const TRAFFIC_FROM: Time = Time::from_ms(4000);
 
 impl Scenario {
-    /// Applies a statement such as `topic orders partitions=3`: adds the topic or client called `name` if it is new,
-    /// then applies `settings`, each written `KEY=VALUE`. `kind` is `topic`, `producer`, `consumer`, `application` or
-    /// `broker`; a broker must already exist.
+    /// Applies a statement such as `topic orders partitions=3`. Adds the component called `name` if it is new, then
+    /// applies `settings`, each written `KEY=VALUE`. The argument `kind` is `topic`, `producer`, `consumer`,
+    /// `application`, `table`, `queue` or `broker`. A broker must already exist.
     pub(super) fn add_part(&mut self, kind: &str, name: &str, settings: &[&str]) -> Result<(), String> {
         let part = match (self.part(name), kind) {
             (Some(part), _) if self.kind_of(part) == kind => part,
@@ -182,7 +182,9 @@ impl Scenario {
         Ok(())
     }
 
-    /// Adds background traffic from a statement such as `traffic orders every=400 keys="ana,bob" by="P1,P2"`.
+    /// Adds a slow stream of generated records to `topic`, from a statement such as `traffic orders every=400
+    /// keys="ana,bob" by="P1,P2"`. In that example, producers P1 and P2 take turns to send one record every 400 ms,
+    /// with the key `ana` or `bob`. The argument `settings` holds the statement's `KEY=VALUE` words.
     pub(super) fn add_traffic(&mut self, topic: &str, settings: &[&str]) -> Result<(), String> {
         if self.traffic.len() == MAX_TRAFFIC_STATEMENTS {
             return Err(format!("there is too much traffic; write at most {MAX_TRAFFIC_STATEMENTS} such statements"));

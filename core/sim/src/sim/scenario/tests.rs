@@ -99,7 +99,8 @@ fn a_mistake_names_line_and_cure() {
     assert!(Scenario::parse("sandbox,x=1").unwrap_err().starts_with("a scenario has"));
 }
 
-/// Round-trips the library's scenarios and the fuzzer's generated ones through their text form.
+/// Checks that a scenario stays the same when it is written as text and parsed again. Covers every built-in scenario,
+/// and 300 scenarios that the fuzzer generates.
 #[test]
 fn what_is_written_down_is_the_scenario() {
     let drawn = (0..300).map(crate::sim::fuzz::generated_scenario);
@@ -163,7 +164,8 @@ fn a_draft_is_its_text() {
     assert!(draft.wrong().unwrap().starts_with("line 1: ") && draft.is_behind());
 }
 
-/// The messages are those of the classes in Apache Kafka 4.3.1.
+/// Checks that the cluster builder reports the client settings that Kafka's Java clients reject at startup. The
+/// expected messages are those of Apache Kafka 4.3.1.
 #[test]
 fn a_builder_hears_what_kafkas_clients_refuse() {
     for (line, words) in [

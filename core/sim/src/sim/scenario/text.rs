@@ -8,7 +8,7 @@ use crate::sim::limits::excerpt;
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("line {line}: {why}")]
 pub struct ScenarioError {
-    /// The 1-based line number.
+    /// The number of the line of scenario text that contains the error, counted from 1.
     pub line: usize,
     pub why: String,
 }
@@ -66,7 +66,8 @@ pub(in crate::sim) fn normalize(text: &str) -> String {
     statements(text).into_iter().map(|statement| statement.text).collect::<Vec<_>>().join(",")
 }
 
-/// Splits `text` at separators outside double quotes, and returns the non-empty parts.
+/// Splits `text` at each character that satisfies `is_separator` and is outside double quotes. Returns the non-empty
+/// parts, with their quotes.
 fn split_unquoted(text: &str, is_separator: fn(char) -> bool) -> impl Iterator<Item = &str> {
     let mut quoted = false;
     let parts = text.split(move |c| {

@@ -9,12 +9,14 @@ use super::Scenario;
 use crate::goal::closest;
 
 impl Scenario {
-    /// Returns the applications that have processors or other topology settings of their own.
+    /// Returns the configuration of each application that defines its own topology, such as a chain of processors.
+    /// Applications with the default topology are omitted.
     pub(in crate::sim) fn topologies(&self) -> impl Iterator<Item = &ApplicationConfig> {
         self.applications().filter(|application| !application.topology.is_default())
     }
 
-    /// Checks every application's topology. The error is the application's name, and a message that states the cause.
+    /// Checks that each application's topology is valid: the topics, tables and queues that it uses must exist, and
+    /// records must not circulate without a delay. The error is (name of the first invalid application, error message).
     pub(in crate::sim) fn check_topologies(&self) -> Result<(), (String, String)> {
         let mut next: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         // A scenario in which no application has a topology stays valid as in earlier releases, even with a cycle.
@@ -78,7 +80,8 @@ impl Scenario {
         })
     }
 
-    /// Fails unless every name in `used` is among the `declared` components of this `kind`, such as `topic`.
+    /// Checks that every name in `used` is among the names in `declared`. The argument `kind` is the type of component,
+    /// such as `topic`. The error names the first undeclared component and suggests a fix.
     fn require<'a>(
         &self,
         kind: &str,
@@ -97,8 +100,9 @@ impl Scenario {
     }
 }
 
-/// Returns the names along a path from `from` to `to`, including both, if `next` has one. `seen` holds the names that
-/// have been visited.
+/// Searches a directed graph for a path from the node `from` to the node `to`. The graph `next` maps each node's name
+/// to the names of its successors. Returns the names along the path, including both ends, or `None` if there is no
+/// path. The set `seen` collects the nodes already visited.
 fn path<'a>(
     next: &'a BTreeMap<String, BTreeSet<String>>,
     from: &'a str,

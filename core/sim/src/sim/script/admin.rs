@@ -12,7 +12,8 @@ use lab_runtime::{command::admin, view::ProcessState};
 use super::{parse_node, parse_partition};
 use crate::sim::{ExternalResponse, World};
 
-/// Sends a request to the first live broker and returns the response.
+/// Sends `request` in the given API `version` to the first running broker, and runs the simulation until the response
+/// arrives. Returns the response. Fails if no broker is running or no valid response arrives.
 fn send_request<R: Request>(world: &mut World, version: i16, request: &R) -> Result<R::Response, String> {
     let view = world.view();
     let alive = view.nodes.iter().find(|n| n.broker.is_some() && n.process == ProcessState::Alive);

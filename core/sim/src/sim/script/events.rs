@@ -8,8 +8,9 @@ use serde_json::Value;
 use super::{duration_ms, seconds};
 use crate::sim::World;
 
-/// Runs the script command `events`: prints the matching simulation events from index `seen` onwards to `out`. `words`
-/// holds a comma-separated list of event kinds, followed by optional `FIELD=VALUE` conditions.
+/// Runs the script command `events`, which prints selected simulation events to `out`. The first of `words` is a
+/// comma-separated list of the event kinds to print. Any further words are `FIELD=VALUE` conditions that an event must
+/// meet. Events before the index `seen` are skipped.
 pub(super) fn events(world: &World, seen: usize, words: &[String], out: &mut String) -> Result<(), String> {
     let (kinds, conditions) = words.split_first().ok_or("events needs a list of event kinds")?;
     let kinds: Vec<&str> = kinds.split(',').collect();
