@@ -28,7 +28,7 @@ pub struct Session {
 
 const FARTHEST: Time = Time::from_ms(2 * 60 * 60 * 1000);
 
-/// The reason why a link cannot be parsed.
+/// The reason why a shareable link cannot be parsed into a session, the description of a simulation run.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LinkError {
     #[error("the link is empty")]
@@ -67,7 +67,8 @@ impl Session {
         format!("{text}~{check}")
     }
 
-    /// Parses the output of [`Self::to_link`]. Never panics, whatever the input.
+    /// Parses a session from link text that [`Self::to_link`] produced. Returns an error for any invalid text, and
+    /// never panics.
     pub fn from_link(link: &str) -> Result<Self, LinkError> {
         let link = link.trim();
         if link.is_empty() {

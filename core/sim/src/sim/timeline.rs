@@ -17,14 +17,14 @@ use super::{
     world::RetainedHistory,
 };
 
-/// The simulated time between keyframes, the snapshots of the simulation from which a rewind replays. Some are dropped
-/// later, once there are too many.
+/// The simulated time between keyframes. A keyframe is a snapshot of the simulation, from which a rewind replays.
+/// Keyframes can end up further apart, because some are dropped once a branch has too many.
 const KEYFRAME_MS: u64 = 5000;
 /// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Beyond it, snapshots far from the
 /// playback position are dropped first, which makes seeking there slower.
 const MAX_KEYFRAMES: usize = 24;
-/// The minimum simulated time that a rewind replays before its target if the events there were evicted from memory. The
-/// replay records those events again, so that they can be displayed.
+/// The minimum simulated time that a rewind replays if the events just before its target time have been evicted from
+/// memory. Replaying that period records the events again, so that they can be displayed.
 const REPLAY_MS: u64 = 30_000;
 
 /// One alternative history of a simulation run. Branch 0 is the original; another is created when the user rewinds and
@@ -77,7 +77,8 @@ impl Timeline {
         Ok((Self::of(World::new(scenario, session.seed), session.actions.clone()), cursor))
     }
 
-    /// Creates a timeline that starts at `world`, with `actions` scheduled.
+    /// Creates a timeline whose initial state is the simulation `world`. Each of `actions` is applied when playback
+    /// reaches its simulated time.
     pub(super) fn of(world: World, actions: Vec<(Time, Action)>) -> Self {
         let head = actions.last().map_or(world.now(), |(at, _)| *at);
         let (keyframes, memory) = (vec![vec![Rc::new(world.clone())]], world.retained_history());
@@ -218,8 +219,9 @@ impl Timeline {
         now
     }
 
-    /// Returns the index of the branch from which the current branch was rerun with changed settings, so that the two
-    /// can be compared. A fork of a rerun counts as that rerun. Returns `None` for any other branch.
+    /// Returns the index of the branch with which to compare the current branch, if the current branch is a rerun with
+    /// changed settings or a fork of such a rerun. The result is the branch from which the rerun was started. Returns
+    /// `None` for any other branch.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -276,8 +278,9 @@ impl Timeline {
             .or_else(|| self.replay_intervals(self.head()).find_map(|world| world.frame(event)))
     }
 
-    /// Lazily replays each interval between the current branch's snapshots before time `to`, newest first. Yields the
-    /// simulation at the end of each interval, which holds that interval's events.
+    /// Replays the current branch up to time `to` in pieces, in order to recover evicted events. Each piece runs from
+    /// one snapshot to the next, and the newest piece comes first. The iterator is lazy, and yields the simulation at
+    /// the end of each piece, which holds that piece's events.
     fn replay_intervals(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {
@@ -316,7 +319,8 @@ impl Timeline {
         Ok(other.world)
     }
 
-    /// Returns the time at which two branches diverged, or `Time::MAX` for the same branch.
+    /// Returns the simulated time at which the branches with the indexes `a` and `b` diverged, or `Time::MAX` if they
+    /// are the same branch.
     pub fn parted(&self, a: usize, b: usize) -> Time {
         // Lists a branch and its ancestors, each with the time until which the branch shares its history.
         let line = |mut branch: usize| {

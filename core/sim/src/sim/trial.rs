@@ -25,7 +25,7 @@ const RESPONSE_TIMEOUT_MS: u64 = 5000;
 const MOST_STEPS: usize = 400_000;
 
 /// The hint shown when a scenario from the cluster builder does not give a working cluster, and no single setting is
-/// found to be the cause. The fuzzer has never triggered it.
+/// found to be the cause. The fuzzer treats this hint as a failure of the builder, and has never triggered it.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
 /// Checks that the scenario in `text` gives a working cluster, by running it once without its scheduled faults. Returns
@@ -86,8 +86,8 @@ fn serves(scenario: &Scenario, seed: u64) -> Result<Time, Unserved> {
     }
 }
 
-/// Returns the cluster's reason for not creating one of the scenario's topics, obtained by sending a validate-only
-/// CreateTopics request for each missing topic. Returns `None` if no request yields an error message.
+/// Returns the error message that explains why one of the scenario's topics was not created. To obtain it, sends a
+/// validate-only CreateTopics request for each missing topic. Returns `None` if no response has an error message.
 fn topic_creation_error(world: &mut World, scenario: &Scenario) -> Option<String> {
     const VERSION: i16 = 5;
     let view = world.view();

@@ -62,7 +62,8 @@ impl World {
         view
     }
 
-    /// Returns the node's current view, or its last one if the node is down or paused.
+    /// Returns the state of the broker or controller `ix` for display. If the node is down or paused, returns the state
+    /// saved when its process exited or was paused.
     fn node_view(&self, ix: NodeIndex) -> NodeView {
         let node = &self.nodes[ix];
         let mut view = match &node.last_view.node {

@@ -5,7 +5,8 @@ use lab_runtime::{command::AdminCommand, seam::Time, view::Action};
 
 use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Timeline};
 
-/// How long a run continues after the last action, so that broker sessions can expire and new leaders be elected.
+/// The simulated time for which each run of a what-if experiment continues after its last action. This lets broker
+/// sessions expire and new leaders be elected before the runs are compared.
 const AFTERMATH_MS: u64 = 20_000;
 
 /// An experiment that runs a scenario with and without one changed setting. Both runs replay a session's actions at the

@@ -16,7 +16,7 @@ use crate::sim::{
     process::Role,
 };
 
-/// The bandwidth of a simulated link: 1 Gbit/s.
+/// The bandwidth of a simulated network link in bytes per microsecond, which equals 1 Gbit/s.
 const BYTES_PER_US: u64 = 125;
 
 impl World {
@@ -261,7 +261,8 @@ impl World {
         }
     }
 
-    /// Resets a connection at both ends simultaneously.
+    /// Resets the connection `key` at both ends simultaneously, and discards the frames in flight on it. The argument
+    /// `cause` is the event that led to the reset.
     pub(in crate::sim) fn break_conn(&mut self, key: ConnKey, cause: Option<EventId>) {
         let Some(conn) = self.net.conns.remove(&key) else { return };
         for end in conn.ends {

@@ -12,11 +12,11 @@ use crate::sim::network::NodeIndex;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExternalResponse {
     Frame(Bytes),
-    /// The server closed the connection.
+    /// The server closed the connection without sending a response.
     Closed,
-    /// The server is not accepting connections.
+    /// The request was not sent, because the server is down or not yet listening.
     Refused,
-    /// The request timed out.
+    /// The server sent no response within the caller's time limit.
     Nothing,
 }
 
@@ -86,12 +86,13 @@ impl World {
         self.enqueue(self.now.plus_ms(EXTERNAL_TIMEOUT_MS), ScheduledTask::HangUp { node: ix, incarnation, conn });
     }
 
-    /// Returns a node's disk for inspection.
+    /// Returns the simulated disk of `node`, so that its files can be inspected. Returns `None` if there is no such
+    /// node.
     pub fn disk(&self, node: NodeId) -> Option<&MemDisk> {
         self.index(node).map(|ix| &self.nodes[ix].disk)
     }
 
-    /// Returns a node's disk for fault injection.
+    /// Returns the simulated disk of `node`, so that a fault can be injected into it. Fails if there is no such node.
     pub(in crate::sim) fn disk_mut(&mut self, node: NodeId) -> Result<&mut MemDisk, String> {
         let ix = self.index(node).ok_or_else(|| format!("there is no node {node}"))?;
         Ok(&mut self.nodes[ix].disk)

@@ -20,8 +20,8 @@ use crate::{
 /// per millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
-/// The number of bytes sent on the simulated network that count as one extra step against a step budget. Simulating
-/// that many bytes takes about as much real time as one step.
+/// The number of bytes sent on the simulated network that count as one extra simulator step when a caller limits how
+/// many steps to run. Simulating that many bytes takes about as much real time as one step.
 const STEP_BYTES: u64 = 2048;
 /// The memory in MiB that logs and queued records may use before the simulation is halted. A rewindable timeline has
 /// the lower limit `MAX_TIMELINE_MIB`, because it runs in a browser.
@@ -30,7 +30,8 @@ const MAX_TIMELINE_MIB: u64 = 512;
 /// The limit on files across all disks. A replica starts with about four files, and each further segment adds about
 /// four.
 const MAX_FILES: usize = 100_000;
-/// The limit on replicas across all partitions, however they were created.
+/// The maximum number of partition replicas in the simulated cluster, including those of topics created during the run.
+/// The simulation halts if the cluster exceeds it.
 const MAX_REPLICAS: usize = 20_000;
 /// The number of simulator steps between checks of the cluster's replica count against its limit. It is small because
 /// one request can create thousands of replicas.
@@ -38,7 +39,8 @@ const COUNT_STEPS: u64 = 32;
 /// The maximum total size in bytes of the network frames kept for inspection. Above this size, all kept frames are
 /// dropped. A replay of the run can rebuild them.
 const MAX_KEPT_FRAME_BYTES: usize = 64 << 20;
-/// The estimated memory of a queued input or record, without its payload.
+/// The estimated memory in bytes of one queued input, frame or record, without its payload. Used to check the
+/// simulation's memory limit.
 const ITEM_BYTES: usize = 200;
 /// The maximum number of simulator steps between measurements of memory use. Memory is measured sooner if
 /// `MEASURE_BYTES` bytes have been sent.
@@ -77,8 +79,8 @@ pub(super) struct Guard {
     /// The total size in bytes of all Produce requests so far. Used to estimate the memory of the logs when snapshots
     /// keep deleted segments.
     produced_bytes: u64,
-    /// The baseline disk usage in bytes: the lowest total on all simulated disks since their identical files were last
-    /// deduplicated. The next deduplication is due at `SHARE_BYTES` above it.
+    /// The lowest total size in bytes of all simulated disks since their identical files were last deduplicated. The
+    /// files are deduplicated again once the total has grown by `SHARE_BYTES` from this value.
     shared_at_bytes: u64,
 }
 

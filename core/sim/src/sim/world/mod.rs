@@ -59,8 +59,8 @@ use super::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// The estimated memory of one retained event, in bytes. To bound total memory, a timeline keeps one event fewer for
-/// each such amount on the simulated disks.
+/// The estimated memory of one event in the simulation's history, in bytes. To bound total memory, a timeline keeps one
+/// event fewer for every this many bytes stored on the simulated disks.
 ///
 /// The estimate includes the event's share of frames, checker state and snapshots. It was measured in WASM, where an
 /// event is smaller than in a native build (`cargo xtask bench chromium`).
@@ -77,7 +77,8 @@ pub struct World {
     pub(in crate::sim) now: Time,
     queue: BinaryHeap<Reverse<Entry>>,
     next_entry: u64,
-    /// The scenario's nodes in ID order, followed by nodes added later. Indexes are stable.
+    /// All simulated nodes: the scenario's servers and clients in ID order, followed by nodes added later. A node's
+    /// index in this list never changes.
     pub(in crate::sim) nodes: Vec<Node>,
     pub(in crate::sim) net: Network,
     /// The random number generator for the jitter that is added to network latency.
@@ -123,11 +124,13 @@ pub struct World {
     /// The active streams of generated records. Maps (producer's node index, topic) to (records per second, bytes per
     /// record).
     pub(in crate::sim) loads: BTreeMap<(NodeIndex, String), (u32, u32)>,
-    /// A buffer for a state machine's outputs, reused between steps.
+    /// A scratch buffer that holds a process's outputs, such as sends and disk syncs, while the simulator carries them
+    /// out. It is reused to avoid an allocation per step.
     outputs: Vec<Output>,
 }
 
-/// A world's retained history: its most recent events and frames.
+/// A saved copy of a simulation's most recent events and network frames. A timeline keeps one per branch, so that past
+/// events can still be shown after a rewind.
 #[derive(Clone)]
 pub(in crate::sim) struct RetainedHistory {
     pub events: History<Event>,
@@ -136,7 +139,7 @@ pub(in crate::sim) struct RetainedHistory {
 
 impl RetainedHistory {
     /// Returns the summary and raw bytes of the request or response whose `Sent` event has the id `event`, or `None` if
-    /// it is not retained.
+    /// this saved history does not contain it.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
@@ -155,8 +158,9 @@ impl World {
         RetainedHistory { events: self.events.clone(), frames: self.frames.clone() }
     }
 
-    /// Reduces memory use before the timeline saves a snapshot. Deduplicates the replicas' files, and retains fewer
-    /// events and frames as the simulated disks grow. A replay can regenerate the evicted ones.
+    /// Reduces memory use before the timeline saves a snapshot. Makes the replicas' identical files share memory. Also
+    /// lowers the number of events and frames kept in the history as the simulated disks grow. Replaying the run
+    /// produces the evicted ones again.
     pub(in crate::sim) fn trim_history(&mut self) {
         self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
@@ -166,7 +170,8 @@ impl World {
         self.frames.keep(events * KEPT_FRAMES / KEPT_EVENTS);
     }
 
-    /// Returns a copy of this world without its retained events and frames.
+    /// Returns a copy of this simulation whose history of past events and network frames is empty. A timeline saves
+    /// such copies as snapshots, to use less memory.
     pub(in crate::sim) fn without_history(&self) -> Self {
         Self { events: self.events.forgotten(), frames: self.frames.forgotten(), ..self.clone() }
     }
@@ -182,12 +187,14 @@ impl World {
         }
     }
 
-    /// Creates a cluster with formatted disks and starts its processes.
+    /// Creates a simulation of `scenario` at time zero: formats the servers' disks and starts the processes. All
+    /// randomness in the run derives from `seed`.
     pub fn new(scenario: Scenario, seed: u64) -> Self {
         Self::begin(scenario, seed, false)
     }
 
-    /// Like [`Self::new`], but records every process from start to exit. See [`Self::recordings`].
+    /// Creates a simulation like [`Self::new`], but also records each process's inputs from start to exit, so that the
+    /// process can be replayed on its own. [`Self::recordings`] returns the results.
     pub fn recorded(scenario: Scenario, seed: u64) -> Self {
         Self::begin(scenario, seed, true)
     }
@@ -296,19 +303,21 @@ impl World {
         self.now
     }
 
-    /// Returns the actions performed so far, with their times.
+    /// Returns the user actions, such as faults and client commands, that have been applied so far, each with its
+    /// simulated time.
     pub fn actions(&self) -> &[(Time, Action)] {
         &self.actions
     }
 
-    /// Returns the retained events, indexed from the start of the run. A world retains about the newest 70,000. A
-    /// [`super::timeline::Timeline`] lowers that to as few as 20,000 when the partition logs are large.
+    /// Returns the simulation's history of recent events, indexed from the start of the run. The history keeps about
+    /// the newest 70,000 events. A [`super::timeline::Timeline`] lowers that to as few as 20,000 when the partition
+    /// logs are large.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }
 
-    /// Returns the retained events from position `index` onward, oldest first. Positions count from the first event of
-    /// the run.
+    /// Returns the events still in the simulation's history from position `index` onward, oldest first. Positions count
+    /// from the first event of the run.
     pub fn events_since(&self, index: usize) -> impl DoubleEndedIterator<Item = &Event> {
         self.events.since(index)
     }
@@ -318,17 +327,19 @@ impl World {
     }
 
     /// Returns the summary and raw bytes of the request or response whose `Sent` event has the id `event`, or `None` if
-    /// it is no longer retained.
+    /// it is no longer in the simulation's history.
     pub fn frame(&self, event: EventId) -> Option<(FrameFacts, Bytes)> {
         frame(&self.events, &self.frames, event)
     }
 
-    /// Returns a hash of all state machine inputs and outputs so far, excluding traces.
+    /// Returns a hash of the inputs and outputs of all processes so far, excluding trace events. Comparing the hashes
+    /// of two runs shows whether they behaved identically.
     pub fn hash(&self) -> u64 {
         self.hash.finish()
     }
 
-    /// Sets whether events are recorded. Without tracing, a run is several times faster and has the same hash.
+    /// Sets whether the simulation records trace events, which describe the run for display. Without them, a run is
+    /// several times faster and behaves identically, so its hash is the same.
     pub fn set_tracing(&mut self, tracing: bool) {
         self.tracing = tracing;
         self.nodes.iter_mut().for_each(|node| node.out.set_tracing(tracing));
@@ -354,12 +365,12 @@ impl World {
         first.map(|first| self.violated_at[first])
     }
 
-    /// Returns the nodes with injected fsync latency.
+    /// Returns the ids of the nodes whose fsyncs are currently delayed by a slow-disk fault.
     pub(in crate::sim) fn slow_disks(&self) -> Vec<NodeId> {
         self.nodes.iter().filter(|node| node.sync_extra_us > 0).map(|node| node.id).collect()
     }
 
-    /// Returns the number of frames delivered so far.
+    /// Returns the number of requests and responses that the simulated network has delivered so far.
     pub fn frames_delivered(&self) -> u64 {
         self.frames_delivered
     }
@@ -379,9 +390,9 @@ impl World {
         self.events.push(event);
     }
 
-    /// Records an event that the simulator itself generates for `node`, such as a fault, and returns its id. `cause` is
-    /// the event that led to it. With tracing off, `kind` is not called and nothing is stored, but an id is still
-    /// allocated.
+    /// Records an event that the simulator itself generates for `node`, such as a fault, and returns the event's id.
+    /// The argument `cause` is the event that led to this one, and the callback `kind` builds its content. If tracing
+    /// is off, only the id is allocated: the callback is not called and nothing is stored.
     pub(in crate::sim) fn record_event(
         &mut self,
         node: NodeIndex,
