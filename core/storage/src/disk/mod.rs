@@ -14,7 +14,7 @@ pub use self::mem::MemDisk;
 /// The file that a sync request (`Output::Sync`) makes durable, identified by open handle or by path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SyncTarget {
-    /// Syncs the contents of an open file, but not its directory entry.
+    /// An open file. Its contents are synced, but its directory entry is not.
     File(FileId),
     /// The file at this path, such as one written by [`Disk::replace`]. Its contents are synced first, then its
     /// directory entry.
@@ -53,7 +53,8 @@ pub trait Disk {
     fn len(&self, file: FileId) -> DiskResult<u64>;
     /// Appends the parts as one write and returns its start position. A failed append leaves the length unchanged.
     fn append(&mut self, file: FileId, parts: &[&[u8]]) -> DiskResult<u64>;
-    /// Reads up to `len` bytes from `position`, or fewer at the end of the file.
+    /// Reads and returns `len` bytes of `file`, starting at the byte `position`. Returns fewer bytes if the file ends
+    /// first.
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
     /// Shortens the file to `len` bytes, which invalidates every `FileSlice` taken from it earlier.
     ///
@@ -72,9 +73,11 @@ pub trait Disk {
     fn modified_ms(&self, _file: FileId) -> Option<i64> {
         None
     }
-    /// Sets the modification time. If that fails, the file keeps the time of its last write.
+    /// Sets the file's modification time, in Unix milliseconds. A failure is ignored, and the file then keeps the time
+    /// of its last write.
     fn set_modified_ms(&mut self, _file: FileId, _ms: i64) {}
-    /// Reads the whole of a small file.
+    /// Returns the entire contents of the file at `path`, without keeping the file open. Intended for small files, such
+    /// as checkpoints.
     fn read(&self, path: &str) -> DiskResult<Bytes>;
     /// Atomically replaces a small file by writing a temporary file and renaming it. If `durable` is set, the contents
     /// are synced before the rename, so that a power loss leaves either the old or the new file. The rename is durable

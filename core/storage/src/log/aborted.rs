@@ -12,10 +12,11 @@ pub struct AbortedTxn {
     pub producer_id: i64,
     /// Offset of the transaction's first record in this partition.
     pub first_offset: i64,
-    /// Offset of the abort marker.
+    /// The offset of the transaction's abort marker in this partition.
     pub last_offset: i64,
-    /// The partition's last stable offset just after the abort marker was appended. No transaction that is aborted
-    /// later starts below it, so a search for aborted transactions below this offset can stop here.
+    /// The partition's last stable offset just after this transaction's abort marker was appended. No transaction that
+    /// is aborted later starts below this offset. A search for aborted transactions in a range that ends at or below it
+    /// can therefore stop at this entry.
     pub last_stable_offset: i64,
 }
 

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::disk::{Disk, DiskResult};
 
-/// The result of a successful append.
+/// The result of a successful append to a partition log: the offsets, leader epoch and size of what was written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
     pub base_offset: i64,
@@ -226,7 +226,8 @@ impl Log {
         })
     }
 
-    /// Updates producer state for an appended batch, and indexes the transaction if the batch aborts one.
+    /// Updates the log's producer state with a batch that was just appended. If the batch is an abort marker, also adds
+    /// the aborted transaction to the active segment's transaction index.
     fn update_producer_state(&mut self, disk: &mut dyn Disk, header: &BatchHeader, records: &Bytes) {
         if let Some(completed) = self.producers.update(header, records)
             && let Some(aborted) = self.producers.aborted(&completed)
@@ -244,7 +245,8 @@ impl Log {
     }
 }
 
-/// Parses `bytes` as exactly one batch, as Produce requires since version 3.
+/// Parses `bytes` as one record batch and returns it. Fails unless the bytes hold exactly one batch, as Produce
+/// requests must since version 3.
 fn one_batch(bytes: &Bytes) -> Result<Batch, AppendError> {
     if bytes.is_empty() {
         return Err(AppendError::NotOneBatch(0));

@@ -64,9 +64,9 @@ impl World {
         self.check_drained(ix);
     }
 
-    /// Records an invariant violation if server `ix` left work pending after its last input. The test wakes a clone of
-    /// the server, which must produce no output. It is skipped if a timer is due, and runs only once every
-    /// `DRAIN_CHECK_INTERVAL` calls.
+    /// Records an invariant violation if server `ix` left work pending after its last input. To find out, wakes a clone
+    /// of the server, which must produce no output. The check runs only once every `DRAIN_CHECK_INTERVAL` calls, and is
+    /// skipped if one of the server's timers is due.
     fn check_drained(&mut self, ix: NodeIndex) {
         self.checked += 1;
         let node = &self.nodes[ix];
@@ -132,8 +132,9 @@ impl World {
         }
     }
 
-    /// Checks that all replica logs are identical and match what was committed. Call it only on a healthy cluster whose
-    /// producers have stopped.
+    /// Runs the final invariant checks, and records a violation for each failure. Every replica's log must match what
+    /// was committed, and the applications' results must be complete. Call only on a healthy cluster whose producers
+    /// have stopped.
     pub fn check_converged(&mut self) {
         let Some(mut checks) = self.checks.take() else { return };
         for ix in 0..self.nodes.len() {

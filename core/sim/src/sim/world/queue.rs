@@ -156,7 +156,7 @@ impl World {
         self.queue.peek().filter(|_| self.halted().is_none()).map(|Reverse(entry)| entry.at)
     }
 
-    /// Runs everything scheduled up to and including `to`.
+    /// Runs every task scheduled up to and including the simulated time `to`, then advances the clock to that time.
     pub fn run_until(&mut self, to: Time) {
         while self.next_at().is_some_and(|at| at <= to) {
             self.step();

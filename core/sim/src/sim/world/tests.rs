@@ -9,7 +9,8 @@ use crate::{
     program::{Process, test_machine::Toy},
 };
 
-/// Creates two toy nodes that ping each other. Node 1 goes first only because of its position in the queue.
+/// Creates a simulation with two nodes that run the `Toy` test state machine, and so ping each other. When both are due
+/// at the same time, node 1 runs first, because it was scheduled first.
 fn toys(seed: u64) -> World {
     let scenario = Scenario::cluster("toys", 0, 2);
     World::with_nodes(scenario, seed, vec![(NodeId(1), Role::Toy), (NodeId(2), Role::Toy)])
@@ -159,8 +160,8 @@ fn a_setting_that_no_topic_has_is_refused_at_once() {
     assert_eq!(world.actions(), []);
 }
 
-/// Kafka allows any `node.id`, so a node's role must not be inferred from its ID. These two IDs look like a
-/// controller's and a producer's.
+/// Checks that brokers are treated as brokers even if their IDs look like a controller's (150) or a producer's (1001).
+/// Kafka allows any `node.id`, so a node's role must not be inferred from its ID.
 #[test]
 fn a_broker_is_a_broker_whatever_its_number() {
     let brokers = vec![NodeId(150), NodeId(1001)];

@@ -8,7 +8,8 @@ use bytes::{Bytes, BytesMut};
 /// write after a sync or snapshot copies only the last, partial one.
 const CHUNK: usize = 4 << 10;
 
-/// The bytes of a file, stored as full chunks that clones share, followed by a partial tail.
+/// The bytes of one file on the in-memory disk. They are stored as fixed-size chunks, which clones of the file share,
+/// followed by a shorter tail.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Content {
     chunks: Arc<Vec<Bytes>>,

@@ -35,7 +35,7 @@ impl MemDisk {
         self.recount();
     }
 
-    /// Sets whether writes fail as on a full file system.
+    /// Sets whether the disk is full. While it is, appends and file replacements fail with `DiskError::Full`.
     pub fn set_full(&mut self, full: bool) {
         self.full = full;
     }

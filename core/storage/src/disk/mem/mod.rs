@@ -90,7 +90,8 @@ impl MemDisk {
         Self::default()
     }
 
-    /// Creates a disk with these files, all durable.
+    /// Creates a disk that holds `files`, each given as (path, contents). The files count as synced, so they survive a
+    /// power loss.
     pub fn with_files(files: impl IntoIterator<Item = (String, Bytes)>) -> Self {
         let mut disk = Self::new();
         for (path, bytes) in files {
@@ -104,7 +105,8 @@ impl MemDisk {
         disk
     }
 
-    /// Sets the modification time for subsequent writes. Files written before the first call have none.
+    /// Sets the disk's clock, in Unix milliseconds. Later writes store this time as their file's modification time. A
+    /// file written before the first call has no modification time.
     pub fn set_clock(&mut self, wall_ms: i64) {
         self.clock_ms = Some(wall_ms);
     }
@@ -153,12 +155,12 @@ impl MemDisk {
         Ok(())
     }
 
-    /// Returns the total size of all files.
+    /// Returns the total size in bytes of all files on this disk, including removed files that are still open.
     pub fn used(&self) -> u64 {
         self.used
     }
 
-    /// Paths of all files, sorted, with their lengths.
+    /// Returns the path and the length in bytes of every file, sorted by path.
     pub fn files(&self) -> impl Iterator<Item = (&str, u64)> {
         self.names.iter().map(|(path, file)| (path.as_str(), self.files[file].content.len() as u64))
     }
@@ -181,7 +183,8 @@ impl MemDisk {
         Ok(&self.files[&file])
     }
 
-    /// Returns `path` and all paths below it, without scanning every name.
+    /// Returns the paths of the files that `path` covers: the file at that path if there is one, and all files in the
+    /// directory at that path, at any depth.
     fn names_under(&self, path: &str) -> Vec<String> {
         let itself = self.names.get_key_value(path).into_iter();
         // `0` is the next character after `/`.

@@ -40,7 +40,8 @@ fn a_power_loss_keeps_what_was_synced() {
     }
 }
 
-/// Every possible outcome occurs for some seed.
+/// Checks that a power loss can leave unsynced data in each possible state: lost, torn, partly zeroed or intact. It
+/// must also be able to undo an unsynced replacement or truncation. Each outcome must occur for at least one seed.
 #[test]
 fn a_power_loss_takes_what_was_not_synced() {
     let (mut lost, mut torn, mut kept, mut zeros) = (0, 0, 0, 0);
@@ -105,7 +106,8 @@ fn faults_are_errors_and_change_nothing() {
     assert_eq!(disk.read("d/a").unwrap(), "helloxy");
 }
 
-/// Otherwise a log could recover with its truncated records, followed by the records that replaced them.
+/// Checks that a file created after a truncation survives a power loss only if the truncation survives too. Otherwise a
+/// log could recover with its truncated records, followed by the records that replaced them.
 #[test]
 fn a_file_made_after_a_truncation_does_not_survive_without_it() {
     let outcomes = (0..100).map(|seed| {
