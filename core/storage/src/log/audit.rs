@@ -57,7 +57,8 @@ impl Log {
         })
     }
 
-    /// The number of truncations since the log was opened.
+    /// Returns the number of times that the log has been truncated since it was opened. A caller can compare two values
+    /// to detect a truncation.
     pub fn truncations(&self) -> u32 {
         self.truncations
     }
@@ -220,7 +221,7 @@ fn audit_time_index(segment: &Segment, disk: &dyn Disk, batches: &Batches) -> Re
     Ok(())
 }
 
-/// Picks about [`LOOKUPS`] items, evenly spaced.
+/// Returns at most [`LOOKUPS`] of `items`, evenly spaced, so that an audit tests only a sample of a log's batches.
 fn sample<T>(items: impl ExactSizeIterator<Item = T>) -> impl Iterator<Item = T> {
     let step = items.len().div_ceil(LOOKUPS).max(1);
     items.step_by(step)

@@ -68,7 +68,8 @@ pub fn partition_metadata(dir: &str) -> String {
     format!("{dir}/partition.metadata")
 }
 
-/// Writes `partition.metadata`. The file is synced later, together with the log's records.
+/// Writes `topic_id` to the `partition.metadata` file in the partition directory `dir`. The file is not synced here,
+/// but later, together with the log's records.
 pub fn write_partition_metadata(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) -> DiskResult<()> {
     disk.replace(&partition_metadata(dir), format!("version: 0\ntopic_id: {topic_id}").as_bytes(), false)
 }

@@ -27,16 +27,18 @@ pub struct LogConfig {
     /// `min.cleanable.dirty.ratio`: the fraction of the log's bytes, from 0 to 1, that may be uncompacted before
     /// compaction starts.
     pub min_cleanable_dirty_ratio: f64,
-    /// Minimum age of a record before it can be compacted.
+    /// `min.compaction.lag.ms`: the minimum age that a record must reach before compaction may remove it.
     pub min_compaction_lag_ms: u64,
     /// `max.compaction.lag.ms`: the age at which an uncompacted record triggers compaction, even if
     /// `min.cleanable.dirty.ratio` has not been reached.
     pub max_compaction_lag_ms: u64,
-    /// Time for which a tombstone stays readable after the first cleaning pass that sees it.
+    /// `delete.retention.ms`: the time for which a tombstone stays readable after the first compaction pass that
+    /// processes it.
     pub delete_retention_ms: u64,
     /// The codec and level from `compression.type`. `None` means `producer`: batches keep the producer's codec.
     pub compression: Option<Compression>,
-    /// Whether `message.timestamp.type` is `LogAppendTime`.
+    /// Whether `message.timestamp.type` is `LogAppendTime`, so that the broker replaces the producer's timestamps with
+    /// the time of the append.
     pub log_append_time: bool,
     pub message_timestamp_before_max_ms: i64,
     pub message_timestamp_after_max_ms: i64,

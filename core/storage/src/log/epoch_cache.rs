@@ -6,7 +6,7 @@ use std::fmt::Write;
 
 use crate::disk::{Disk, DiskResult};
 
-/// The undefined leader epoch.
+/// The value that stands for an unknown leader epoch in the Kafka protocol.
 const NO_EPOCH: i32 = -1;
 
 /// A log's leader epochs, each with the offset at which it starts, in increasing order. They are persisted in the
@@ -15,11 +15,14 @@ const NO_EPOCH: i32 = -1;
 pub struct EpochCache {
     path: String,
     entries: Vec<(i32, i64)>,
-    /// Whether the file has changed since the last flush.
+    /// Whether the `leader-epoch-checkpoint` file has been written since the log's last flush, so that the next flush
+    /// must sync it.
     pub(super) dirty: bool,
-    /// Whether changes stay in memory because the log has no files yet.
+    /// Whether changes to the cache are kept only in memory, without writing `leader-epoch-checkpoint`. This is the
+    /// case while the log has no files yet.
     in_memory: bool,
-    /// Whether the file is out of date because the disk was full. If so, it is written before the next append.
+    /// Whether the `leader-epoch-checkpoint` file is out of date because a write failed, for example on a full disk. If
+    /// so, the file is written before the next append to the log.
     deferred: bool,
 }
 
@@ -71,7 +74,8 @@ impl EpochCache {
         self.entries.last().map(|&(epoch, _)| epoch)
     }
 
-    /// The epoch that the record at `offset` was written in.
+    /// Returns the leader epoch in which the record at `offset` was written, or `None` if the offset precedes all known
+    /// epochs.
     pub fn epoch_at(&self, offset: i64) -> Option<i32> {
         let at = self.entries.partition_point(|&(_, start)| start <= offset);
         Some(self.entries[at.checked_sub(1)?].0)
@@ -192,7 +196,8 @@ impl EpochCache {
     }
 }
 
-/// Formats the file: version 0, the entry count, then one line per entry.
+/// Returns the text of a `leader-epoch-checkpoint` file with these `entries`. It has a line with the version 0, a line
+/// with the entry count, and then one line per entry with the epoch and its start offset.
 fn format(entries: &[(i32, i64)]) -> String {
     let mut text = format!("0\n{}\n", entries.len());
     for (epoch, start) in entries {

@@ -45,7 +45,8 @@ pub enum AppendError {
     Invalid(BatchError),
     #[error("expected one record batch, found {0}")]
     NotOneBatch(usize),
-    /// The batch that a follower fetched does not continue its log.
+    /// A follower fetched a batch whose offsets do not fit after the end of its log. The batch either overlaps existing
+    /// records or lies too far beyond them.
     #[error("batch at offset {found} does not follow the log end {log_end_offset}")]
     OffsetsOutOfOrder { log_end_offset: i64, found: i64 },
     #[error(transparent)]
@@ -53,7 +54,8 @@ pub enum AppendError {
 }
 
 impl AppendError {
-    /// Returns the error code for the client.
+    /// Returns the Kafka protocol error code to send to the producer. A duplicate batch gives 0, because it is reported
+    /// as a success.
     pub fn code(&self) -> i16 {
         match self {
             Self::Duplicate { .. } => 0,
@@ -100,7 +102,7 @@ impl From<BatchError> for AppendError {
     }
 }
 
-/// The reason that a read failed.
+/// The reason why reading records from a partition log failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum ReadError {
     /// The requested offset is outside the log's offset range. The client receives `OFFSET_OUT_OF_RANGE` (error code
@@ -120,11 +122,11 @@ impl ReadError {
     }
 }
 
-/// The reason that a lookup by timestamp failed.
+/// The reason why a search for an offset by timestamp in a partition log failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LookupError {
-    /// A stored batch cannot be decoded. Such a batch can pass validation on append, which skips parts of compressed
-    /// records, as in Kafka. A lookup by timestamp reads those parts.
+    /// A batch in the log cannot be decoded. This is possible because validation on append skips parts of compressed
+    /// records, as in Kafka, whereas a lookup by timestamp reads those parts.
     #[error("unreadable batch: {0}")]
     Unreadable(#[from] BatchError),
     #[error(transparent)]

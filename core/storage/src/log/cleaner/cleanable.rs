@@ -11,9 +11,10 @@ use crate::{
 /// not yet compacted (dirty) parts.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Cleanable {
-    /// Start of the dirty section. All earlier offsets have been cleaned.
+    /// The first offset that has not been compacted yet. The log's dirty section starts here.
     pub first_dirty_offset: i64,
-    /// Base offset of the first segment that must not be cleaned.
+    /// The exclusive end of the range to compact. It is the base offset of the first segment that must not be compacted
+    /// yet, such as the active segment.
     pub first_uncleanable_offset: i64,
     /// Whether a dirty record is older than `max.compaction.lag.ms` (KIP-354).
     pub is_overdue: bool,
@@ -22,7 +23,8 @@ pub struct Cleanable {
 }
 
 impl Cleanable {
-    /// Returns the fraction of bytes that are dirty, from 0 to 1.
+    /// Returns the fraction of the log's bytes that have not been compacted yet, from 0 to 1. Segments that must not be
+    /// compacted yet are not counted.
     pub fn dirty_ratio(&self) -> f64 {
         let total = self.clean_bytes + self.dirty_bytes;
         if total == 0 { 0.0 } else { self.dirty_bytes as f64 / total as f64 }
@@ -42,8 +44,8 @@ impl Log {
         self.cleaned_to = offset;
     }
 
-    /// Returns the range to clean, like [`Self::cleanable_range`], except that `min.compaction.lag.ms` does not protect
-    /// segments without timestamps.
+    /// Returns the offset range that compaction may clean now, like [`Self::cleanable_range`]. The difference is that a
+    /// segment without timestamps can be included even if it is younger than `min.compaction.lag.ms`.
     #[deprecated(note = "use `cleanable_range`, which can read the modification times of segments")]
     pub fn cleanable(&self, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
         self.cleanable_range(&MemDisk::new(), last_stable_offset, now_ms)

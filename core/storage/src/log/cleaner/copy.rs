@@ -48,11 +48,11 @@ impl SegmentCopy {
         })
     }
 
-    /// Reads the next batches of the segments being compacted, and classifies each for the filter job. Returns `None`
-    /// once all segments are read.
+    /// Reads the next batches of the segments being compacted, and returns them with flags that say which parts
+    /// compaction must keep. Returns `None` once all segments are read.
     ///
-    /// Updates `transactions`, which tracks the transactions open at the read position. `cleaned_to` is the end offset
-    /// of the range being compacted. `now_ms` decides which transaction markers have expired.
+    /// Updates `transactions`, which tracks the transactions open at the read position. The argument `cleaned_to` is
+    /// the end offset of the range being compacted. The time `now_ms` decides which transaction markers have expired.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
@@ -134,7 +134,8 @@ impl SegmentCopy {
         Ok(files.into_iter().chain(aborted.map(|aborted| SyncTarget::Path(aborted.path().into()))).collect())
     }
 
-    /// Replaces the source segments with the new segment.
+    /// Replaces the source segments in `log` with the cleaned segment that was written from them. The cleaned segment
+    /// must already be synced.
     pub fn swap(self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         self.into.close(disk);
         log.replace_segments(disk, &self.sources, now_ms)
@@ -145,7 +146,8 @@ impl SegmentCopy {
         files::remove_as(disk, &log.dir, self.into.base_offset, CLEANED)
     }
 
-    /// Whether all source segments are still in `log`, unchanged.
+    /// Whether every segment that this copy reads from is still in `log`, unchanged. If not, the cleaned segment must
+    /// be discarded.
     pub fn is_valid_for(&self, log: &Log) -> bool {
         self.sources.iter().all(|source| source.is_in(log))
     }

@@ -58,14 +58,17 @@ pub enum Step {
     /// segments may be deleted only once the cleaned one is durable.
     Sync(Vec<SyncTarget>),
     Done,
-    /// The log was truncated or lost a segment, so the pass was aborted and its unfinished segment discarded.
+    /// The compaction pass was aborted, because the log was truncated or a segment that the pass needed was deleted.
+    /// The partly written cleaned segment has been discarded.
     GivenUp,
 }
 
-/// Statistics of a completed cleaning pass.
+/// The statistics of one log compaction pass: the offset range that it covered, and the numbers of records and bytes
+/// before and after.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cleaned {
-    /// The dirty range that was cleaned, `from..to`.
+    /// The first offset of the previously uncompacted range that the pass compacted. The field `to` is the range's
+    /// exclusive end.
     pub from: i64,
     pub to: i64,
     pub records_before: u64,
@@ -113,7 +116,7 @@ impl Cleaning {
         }
     }
 
-    /// Returns the statistics, which are complete once the pass is done.
+    /// Returns the statistics of this compaction pass. They are complete only after `step` has returned `Step::Done`.
     pub fn outcome(&self) -> Cleaned {
         self.cleaned
     }
@@ -190,7 +193,8 @@ impl Cleaning {
         }
     }
 
-    /// Appends the records that a filter job retained to the new segment.
+    /// Appends the batches in `filtered`, which are the ones that compaction keeps, to the cleaned segment being
+    /// written. Also updates the statistics of the pass.
     fn append_filtered(&mut self, log: &Log, disk: &mut dyn Disk, filtered: &Filtered) -> DiskResult<()> {
         self.cleaned.records_before += filtered.records_read;
         self.cleaned.records_after += filtered.records_kept;

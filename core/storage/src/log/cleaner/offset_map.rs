@@ -26,7 +26,8 @@ impl KeyHash {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetMap {
     offsets: BTreeMap<KeyHash, i64>,
-    /// Maximum number of keys.
+    /// The maximum number of keys that this map can hold. Once it is full, the rest of the log waits for a later
+    /// compaction pass.
     keys_max: usize,
     /// The highest log offset that this key-to-offset map covers, or -1 if it covers none yet. Records after it have
     /// not been scanned, so compaction keeps them.

@@ -42,7 +42,8 @@ struct RandomLog {
     disk: CrashingDisk,
     log: Log,
     sequences: [i32; PRODUCERS],
-    /// Keys by offset, for each producer's open transaction and for all committed transactions.
+    /// For each producer, the records of its open transaction, as a map from offset to key. The next field holds the
+    /// same for all committed transactions.
     open: [BTreeMap<i64, u8>; PRODUCERS],
     committed: BTreeMap<i64, u8>,
 }
@@ -58,7 +59,7 @@ impl RandomLog {
         Self { rng, disk, log, sequences: [0; PRODUCERS], open: Default::default(), committed: BTreeMap::new() }
     }
 
-    /// Appends a record for a random producer, or ends its transaction.
+    /// Makes a random producer either append a transactional record, or commit or abort its open transaction.
     fn write(&mut self) {
         let producer = lab_common::random::index(&mut self.rng, PRODUCERS);
         let batch = BatchBuilder::new().transactional();
@@ -78,7 +79,8 @@ impl RandomLog {
         self.log.append_internal(&mut self.disk, &marker.build(), 0).unwrap();
     }
 
-    /// Runs a cleaning pass. Returns whether it failed on a full disk.
+    /// Runs one compaction pass with a random limit on disk space and a small key-to-offset map. Returns whether the
+    /// pass failed because the disk was full.
     fn clean(&mut self) -> bool {
         let capacity = self.disk.disk.used() + self.rng.u64(..5000);
         self.disk.disk.set_capacity(Some(capacity));
@@ -97,7 +99,8 @@ impl RandomLog {
         by_key.into_values().collect()
     }
 
-    /// Returns the offsets that one fetch delivers to a `read_committed` consumer, and the next fetch offset.
+    /// Simulates one fetch by a `read_committed` consumer from offset `from`. Returns (offsets of the records
+    /// delivered, offset of the next fetch).
     fn fetch(&self, from: i64) -> (Vec<i64>, i64) {
         let fetched = self.log.read(&self.disk, from, usize::MAX, self.stable(), true).unwrap();
         let aborted = self.log.aborted_transactions(&self.disk, from, &fetched).unwrap();

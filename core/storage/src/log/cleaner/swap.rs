@@ -102,7 +102,8 @@ impl Log {
     }
 }
 
-/// Recovers from a crash during cleaning: swaps in complete cleaned segments and removes incomplete ones.
+/// Repairs the partition directory `dir` after a crash during log compaction. Each complete cleaned segment (`.swap`)
+/// replaces its old segments, and incomplete ones (`.cleaned`) are removed.
 pub(in crate::log) fn finish_or_undo(disk: &mut dyn Disk, dir: &str) -> DiskResult<()> {
     let names = disk.list(dir)?;
     let base = |name: &str| name.split_once('.')?.0.parse::<i64>().ok();

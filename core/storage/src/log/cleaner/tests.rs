@@ -11,7 +11,8 @@ use crate::{
     log::{Log, LogConfig, OpenFrom},
 };
 
-/// A disk that simulates a process crash: every write fails after `left` successful ones.
+/// A disk wrapper that simulates a process crash. The field `left` counts the modifying calls that may still succeed,
+/// and all later ones fail.
 pub struct CrashingDisk {
     pub disk: MemDisk,
     pub left: usize,
@@ -86,7 +87,8 @@ impl Disk for CrashingDisk {
     }
 }
 
-/// Cleans a log as a broker does, if it is dirty enough.
+/// Runs one whole compaction pass on `log`, performing its jobs and syncs as a broker would. Returns the statistics of
+/// the pass, or `None` if the log is not dirty enough or the pass was aborted.
 pub fn clean(
     log: &mut Log,
     disk: &mut CrashingDisk,
@@ -112,7 +114,8 @@ pub fn clean(
 const DIR: &str = "t-0";
 const NOW_MS: i64 = 1_000_000;
 
-/// Builds a dirty log that was cleaned once before, so that its segments are small enough to merge.
+/// Builds a log that is ready for compaction, and returns it with its disk and config. Its older records have been
+/// compacted once already, so those segments are small enough for the next pass to merge.
 fn dirty() -> (MemDisk, Log, LogConfig) {
     let config = LogConfig { compacted: true, segment_bytes: 300, delete_retention_ms: 0, ..LogConfig::default() };
     let mut disk = MemDisk::new();
@@ -126,7 +129,8 @@ fn dirty() -> (MemDisk, Log, LogConfig) {
     (disk, log, config)
 }
 
-/// Repeatedly writes three keys, one of which ends as a tombstone, in segments of a few records. Then syncs the log.
+/// Appends one batch for each number in `rounds`, then syncs the log. Each batch writes the keys `a`, `b` and `c`, and
+/// from round 9 onwards `b` is a tombstone. Every third batch also has a unique key.
 fn write(log: &mut Log, disk: &mut MemDisk, rounds: std::ops::Range<i32>) {
     for round in rounds {
         let mut batch = BatchBuilder::new();

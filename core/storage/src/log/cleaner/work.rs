@@ -32,7 +32,8 @@ pub enum WorkResult {
 }
 
 impl Work {
-    /// Runs the job. Returns an error message if a batch cannot be read.
+    /// Runs this compaction job, and returns the key hashes that it found or the batches that it kept. Returns an error
+    /// message if a batch cannot be decoded.
     pub fn run(&self) -> Result<WorkResult, String> {
         let worked = match self {
             Self::FindKeys { batches, from } => find_keys(batches, *from).map(WorkResult::Found),
@@ -50,7 +51,8 @@ impl Work {
     }
 }
 
-/// The key hashes of a batch, each with its record's offset, in offset order.
+/// The result of scanning one batch for compaction: the batch's last offset, and the (key hash, offset) of each record,
+/// in offset order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keys {
     pub last_offset: i64,
@@ -165,7 +167,7 @@ impl Filter {
     }
 }
 
-/// Calls `visit` with the offset, timestamp and content of each record.
+/// Decompresses `batch`, and calls `visit` with the offset, timestamp and content of each of its records.
 fn each_record(batch: &Batch, mut visit: impl FnMut(i64, i64, &BorrowedRecord<'_>)) -> Result<(), BatchError> {
     let body = batch.header.codec()?.decompress(&batch.records_bytes(), DEFAULT_DECOMPRESSED_LIMIT)?;
     each_record_of(batch, &body, |offset, timestamp, _, record| visit(offset, timestamp, record))
