@@ -45,7 +45,8 @@ fn usage() -> ExitCode {
     ExitCode::FAILURE
 }
 
-/// Starts a watchdog that exits the process if a block of inputs hangs.
+/// Starts a watchdog thread that exits the process if the fuzzer spends more than ten seconds on one block of inputs.
+/// `at` holds the seed of the block that is running.
 fn watch(at: Arc<AtomicU64>) {
     std::thread::spawn(move || {
         let mut last = (u64::MAX, Instant::now());

@@ -84,7 +84,7 @@ fn type_name(kind: &Kind) -> String {
     }
 }
 
-/// Formats a version range in Kafka's notation.
+/// Formats a version range as Kafka's JSON message schemas write it, such as `none`, `3`, `3+` or `0-12`.
 fn versions(versions: Versions) -> String {
     match versions {
         _ if versions.is_empty() => "none".to_owned(),

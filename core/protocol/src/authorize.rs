@@ -105,9 +105,9 @@ pub fn authorized_operations(acls: Option<&[Acl]>, principal: &str, resource: Re
     allowed.fold(0, |bits, &operation| bits | 1 << operation as i8)
 }
 
-/// Whether `acls` allows `principal` to access resources of the type of `resource` (`Authorizer.authorize`). `None`
-/// means that there is no authorizer, so everything is allowed. The operation is ignored, because each ACL allows all
-/// operations.
+/// Whether one of `acls` grants `principal` access to `resource` (`Authorizer.authorize`). Only the resource's type is
+/// compared, because each ACL allows every operation on all resources of one type. If `acls` is `None`, there is no
+/// authorizer and everything is allowed.
 pub fn is_allowed(acls: Option<&[Acl]>, principal: &str, _operation: Operation, resource: Resource<'_>) -> bool {
     let matches = |acl: &Acl| acl.principal == principal && acl.resource_type == resource.resource_type();
     acls.is_none_or(|acls| acls.iter().any(matches))

@@ -29,35 +29,36 @@ pub struct AdvertisedListener {
     pub endpoint: Endpoint,
 }
 
-/// The configuration of a broker or controller. Field names are Kafka's keys with underscores. Units are milliseconds
-/// and bytes unless the name specifies otherwise.
+/// The configuration of a broker or controller. Most fields are named after a Kafka config key, with underscores in
+/// place of dots. Times are in milliseconds and sizes in bytes, unless the name gives another unit.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NodeConfig {
     pub cluster_id: String,
     pub node_id: NodeId,
-    /// The log directory's ID, from `meta.properties`. It is part of the replica's identity in votes and fetches
-    /// (KIP-853).
+    /// The ID of the node's log directory, from `meta.properties`. Together with the node ID, it identifies this node
+    /// in the metadata quorum's Vote and Fetch requests (KIP-853).
     pub directory_id: Uuid,
     /// The incarnation ID (KIP-631), generated at each process start from the seed or the system's randomness.
     pub incarnation_id: Uuid,
-    /// The absolute path of the node's only log directory (`log.dirs`). It is used only for display; the node opens its
-    /// files by paths relative to it.
+    /// The absolute path of the node's only log directory (`log.dirs`). This field is used only for display, because
+    /// the node opens its files with paths relative to the log directory.
     pub log_dir: String,
     /// Seed of all randomness inside the node.
     pub seed: u64,
     pub rack: Option<String>,
     /// The address at which other brokers reach this broker.
     pub advertised: Endpoint,
-    /// The listeners that a broker registers. If the list is empty, the broker registers `advertised` as its
-    /// inter-broker listener.
+    /// The listeners that a broker advertises when it registers with the controller (`advertised.listeners`). If the
+    /// list is empty, the broker registers one inter-broker listener, with the address in the `advertised` field.
     pub advertised_listeners: Vec<AdvertisedListener>,
     pub inter_broker_listener_name: String,
     pub voters: Vec<Voter>,
     /// The keys and values of the node's properties file, exactly as written. They are kept so that the node can report
     /// its static configuration.
     pub properties: BTreeMap<String, String>,
-    /// The ACLs. `None` means there is no authorizer (`authorizer.class.name`) and everything is allowed.
+    /// The ACLs against which this node authorizes requests. `None` means that there is no authorizer
+    /// (`authorizer.class.name`), so every request is allowed.
     pub acls: Option<Vec<Acl>>,
 
     pub controller_quorum_election_timeout_ms: u64,

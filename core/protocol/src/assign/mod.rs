@@ -25,7 +25,7 @@ use crate::wire::{
 /// The partitions assigned to each member, by member ID.
 pub type Assignment = BTreeMap<String, Vec<TopicPartition>>;
 
-/// One entry of `partition.assignment.strategy`.
+/// A partition assignor of the classic consumer group protocol, as selected by `partition.assignment.strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Assignor {
@@ -69,8 +69,8 @@ impl Assignor {
         matches!(self, Self::CooperativeSticky)
     }
 
-    /// Runs this assignor, and returns the partitions of each of `members`. `topics` maps each topic name to its
-    /// partition count. Subscriptions to topics that are not in it are ignored.
+    /// Runs this assignor, and returns the partitions assigned to each of `members`. `topics` maps each topic name to
+    /// its partition count. A subscription to a topic that is missing from `topics` is ignored.
     pub fn assign(self, topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
         match self {
             Self::Range => range::assign(topics, members),
@@ -122,7 +122,8 @@ impl Assignor {
     }
 }
 
-/// Sorts static members first, by instance ID, then the others by member ID (`MemberInfo.compareTo`).
+/// Returns `members` sorted as Kafka's assignors sort them (`MemberInfo.compareTo`). Static members come first, ordered
+/// by instance ID. The other members follow, ordered by member ID.
 fn in_order(members: &[Member]) -> Vec<&Member> {
     let mut sorted: Vec<&Member> = members.iter().collect();
     sorted.sort_by_key(|m| (m.instance_id.is_none(), m.instance_id.clone().unwrap_or_default(), m.id.clone()));

@@ -60,9 +60,10 @@ struct Claims {
 }
 
 impl Claims {
-    /// Determines each partition's owner from the partitions that `members` claim. In a conflict the newer generation
-    /// wins, and a tie leaves no owner. `eager` reproduces Java's `StickyAssignor`, where the claim processed last wins
-    /// if it has a generation.
+    /// Determines each partition's owner from the partitions that `members` report as owned. If two members report the
+    /// same partition, the member with the newer generation wins, and a tie leaves no owner. If `eager` is set, a
+    /// conflict is resolved as in Java's `StickyAssignor` instead: the member processed last wins, provided that it
+    /// reports a generation.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();
@@ -111,7 +112,8 @@ struct Constrained {
     over_min_expected: usize,
     over_min: usize,
     assignment: Assignment,
-    /// Partitions taken from members that owned more than their share, each with that member's ID.
+    /// The partitions taken from members that owned more than their quota. Each maps to the member ID of that previous
+    /// owner, which shows whether the partition ends up changing owner.
     revoked: BTreeMap<TopicPartition, String>,
     under_min: Vec<String>,
     exactly_min: VecDeque<String>,

@@ -60,7 +60,8 @@ fn partitions_go_where_the_java_client_sends_them() {
     assert!(count >= 300, "only {count} cases");
 }
 
-/// Members may claim partitions that no longer exist, because the topic was recreated with fewer partitions.
+/// Checks that the sticky assignor assigns each existing partition exactly once, whatever the members report as owned.
+/// A member may report a partition that no longer exists, if the topic was recreated with fewer partitions.
 #[test]
 fn whatever_members_claim_each_partition_that_exists_is_given_once() {
     let mut rng = fastrand::Rng::with_seed(1);

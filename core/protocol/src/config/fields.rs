@@ -52,8 +52,8 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "unclean.leader.election.enable",
 ];
 
-/// The implemented broker config keys that set a node's ID, addresses, roles and directories. They are parsed as a
-/// group when the node starts, and cannot take effect later.
+/// The broker config keys that Kafka Lab implements for a node's ID, addresses, roles and directories. The node reads
+/// these keys only at startup, so changing one at run time has no effect.
 pub const NODE_ACTED_ON: &[&str] = &[
     "advertised.listeners",
     "broker.id",
@@ -124,7 +124,8 @@ macro_rules! fields {
     };
 }
 
-/// All implemented node keys that map to a field, sorted by name.
+/// The broker and controller config keys that are stored in a `NodeConfig` field, each with that field's accessors.
+/// Sorted by key name, for binary search.
 pub static FIELDS: &[Field] = fields! {
     "auto.create.topics.enable" auto_create_topics_enable flag;
     "auto.leader.rebalance.enable" auto_leader_rebalance_enable flag;
@@ -201,8 +202,9 @@ pub static FIELDS: &[Field] = fields! {
 };
 
 impl NodeConfig {
-    /// Returns the value of the config key `name` in the node's properties file, or `None` if it is not set. A field
-    /// that differs from Kafka's default also counts as set, because a simulated node has no file.
+    /// Returns the static value of the config key `name`, meaning the value in the node's properties file, or `None` if
+    /// the key is not set. A simulated node has no such file, so a `NodeConfig` field that differs from Kafka's default
+    /// also counts as set.
     pub fn static_value(&self, name: &str) -> Option<String> {
         if let Some(value) = self.properties.get(name) {
             return Some(value.clone());
@@ -237,8 +239,9 @@ impl NodeConfig {
     }
 }
 
-/// Returns Kafka's default for the broker key `name`, and panics if there is no such key. A key without a default, such
-/// as `log.retention.ms`, takes that of the matching topic key. The result is empty if neither has one.
+/// Returns Kafka's default for the broker config key `name`. If the key has no default, as with `log.retention.ms`,
+/// returns the default of the corresponding topic config key, or else an empty string. Panics if `name` is not a broker
+/// config key.
 pub fn default_of_field(name: &str) -> String {
     let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {
