@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 
 use super::{fields, value::Limit};
 
-/// The kind of resource that a key applies to.
+/// The kind of resource that a config key applies to, such as a topic or a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
     Topic,
@@ -22,7 +22,7 @@ pub enum Scope {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum Kind {
-    /// The type of a key that Kafka does not define.
+    /// The type reported for a config key that Kafka does not define.
     Unknown = 0,
     Boolean = 1,
     String = 2,
@@ -36,7 +36,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// The type's name in Kafka.
+    /// Returns Kafka's name for this config type, such as `INT` or `PASSWORD`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Unknown => "UNKNOWN",
@@ -59,16 +59,16 @@ impl Kind {
     }
 }
 
-/// A key's dynamic update mode (Kafka: `DynamicBrokerConfig`).
+/// Whether and how a broker config key can be changed at run time (Kafka: `DynamicBrokerConfig`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Update {
-    /// Set only in `server.properties`, and read at startup.
+    /// The key cannot be changed at run time. The broker reads it from `server.properties` at startup.
     ReadOnly,
-    /// Can be updated per broker or as a cluster-wide default.
+    /// The key can be changed at run time, for one broker or as a default for the whole cluster.
     ClusterWide,
-    /// Can be updated per broker.
+    /// The key can be changed at run time, but only for one broker at a time.
     PerBroker,
-    /// Can be updated per broker, and only with a listener prefix.
+    /// The key can be changed at run time for one listener of one broker, by using the prefix `listener.name.NAME.`.
     PerListener,
 }
 
@@ -102,7 +102,7 @@ pub struct ConfigKey {
 }
 
 impl ConfigKey {
-    /// Whether Kafka Lab implements this key.
+    /// Whether this config key has an effect in Kafka Lab.
     pub fn is_acted_on(&self) -> bool {
         match self.scope {
             Scope::Topic => fields::TOPIC_ACTED_ON.contains(&self.name),
@@ -125,7 +125,8 @@ impl ConfigKey {
         self.scope == Scope::Broker && self.update != Update::ReadOnly && fields::NODE_ACTED_ON.contains(&self.name)
     }
 
-    /// The description for users and `DescribeConfigs`, with a note if the key has no effect.
+    /// Returns this config key's description, as shown to users and in `DescribeConfigs` responses. A note is appended
+    /// if Kafka Lab ignores the key, or reads it only at startup.
     pub fn describe(&self) -> String {
         let effect = if !self.is_acted_on() {
             " The lab does not act on it yet: it has no effect."
@@ -138,7 +139,7 @@ impl ConfigKey {
     }
 }
 
-/// All keys of a scope, sorted by name.
+/// Returns the definitions of all config keys in `scope`, such as all topic keys, sorted by name.
 pub fn keys(scope: Scope) -> &'static [ConfigKey] {
     &table()[scope as usize]
 }
@@ -185,7 +186,8 @@ const MECHANISM_KEYS: [&str; 5] = [
     "connections.max.reauth.ms",
 ];
 
-/// Returns the type of a broker config, which may have a listener prefix (Kafka: `KafkaConfig.configType`).
+/// Returns the data type of the broker config key `name`, or `Kind::Unknown` if Kafka has no such key (Kafka:
+/// `KafkaConfig.configType`). `name` may have a listener prefix.
 pub fn broker_kind(name: &str) -> Kind {
     let of = |name: &str| key(Scope::Broker, name).or_else(|| key(Scope::Quota, name)).map(|key| key.kind);
     of(name).or_else(|| broker_synonyms(name).into_iter().find_map(of)).unwrap_or(Kind::Unknown)

@@ -16,8 +16,8 @@ pub enum Limit {
         words: &'static str,
         any_case: bool,
     },
-    /// A list whose items must be among the comma-separated `words`, or only non-empty if `words` is `None`. The flag
-    /// `empty` allows a list with no items.
+    /// The value is a list. Each item must be one of the comma-separated `words`. If `words` is `None`, any non-empty
+    /// item is valid. A list with no items is valid only if `empty` is true.
     List {
         words: Option<&'static str>,
         empty: bool,
@@ -274,12 +274,14 @@ pub fn integer(text: &str) -> Option<i64> {
     text.chars().map(ascii_digit).collect::<String>().parse().ok()
 }
 
-/// Parses like Java's `Integer.parseInt`.
+/// Parses `text` as a 32-bit integer, like Java's `Integer.parseInt`. Returns `None` if the text is invalid or out of
+/// range.
 pub fn int(text: &str) -> Option<i32> {
     integer(text).and_then(|number| number.try_into().ok())
 }
 
-/// Converts a digit that Java's `Character.digit` accepts to ASCII, and leaves other characters unchanged.
+/// Converts a decimal digit of another script, such as Arabic-Indic, to the ASCII digit with the same value. Java's
+/// `Character.digit` accepts such digits. Any other character is returned unchanged.
 fn ascii_digit(c: char) -> char {
     let digit = ZEROS.iter().find_map(|&zero| u32::from(c).checked_sub(zero).filter(|digit| *digit < 10));
     digit.and_then(|digit| char::from_digit(digit, 10)).unwrap_or(c)

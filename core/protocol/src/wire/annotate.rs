@@ -34,7 +34,7 @@ pub struct Note {
     pub range: Range<usize>,
     /// The field's path, such as `topics[0].partitions[2].fetch_offset`. Header fields start with `header.`.
     pub path: String,
-    /// Kafka's name of the type: `int32`, `compact string`, `tagged fields`, ...
+    /// The name of the field's type in Kafka's protocol, such as `int32`, `compact string` or `tagged fields`.
     pub kind: &'static str,
     /// The value, formatted for display: `42`, `"orders"`, `NOT_LEADER_OR_FOLLOWER (6)`.
     pub value: String,
@@ -42,7 +42,7 @@ pub struct Note {
 
 /// The maximum number of field annotations (`Note`s) per frame. One final annotation covers all remaining bytes.
 const MAX_NOTES: usize = 20_000;
-/// The maximum displayed length of a string or byte field.
+/// The maximum number of characters that an annotation shows of a string or bytes field. Longer values are truncated.
 const MAX_CHARS: usize = 120;
 
 /// Decodes a request or response frame for display, and returns one `Note` per header and body field. If decoding
@@ -370,9 +370,9 @@ impl<'a> Walk<'a> {
         self.blob(end - self.reader.position(), "malformed record")
     }
 
-    /// Tries to annotate the bytes up to position `end` with the closure `walk`. If it fails or stops elsewhere,
-    /// discards its annotations, rewinds the reader and returns `false`. The only error is reaching the limit on
-    /// annotations.
+    /// Calls the closure `walk` to annotate the bytes up to position `end`, and returns whether that succeeded. If
+    /// `walk` fails or does not stop exactly at `end`, its annotations are discarded and the reader is rewound. Returns
+    /// an error only if `MAX_NOTES` is reached.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -428,8 +428,9 @@ impl<'a> Walk<'a> {
         self.within(name, |walk| walk.note(from, "bytes", value))
     }
 
-    /// Annotates a record's key. If the record is in a control batch (`control`), its key names the record type, and
-    /// this returns the schema of that type's value. Returns `None` for other records and for types without a schema.
+    /// Annotates a record's key. `control` is whether the record is in a control batch, where the key gives the control
+    /// record's type. For a control record, returns the schema of the record's value. Returns `None` for a data record,
+    /// and for a control type without a schema.
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {
@@ -445,8 +446,9 @@ impl<'a> Walk<'a> {
         Ok(schema.flatten())
     }
 
-    /// Annotates the value of a record that ends at byte `end` of the frame. A control record is decoded with the
-    /// schema `control`, and a `__cluster_metadata` record with its own schema. Other values are shown as bytes.
+    /// Annotates the value of a record that ends at byte `end` of the frame. `control` is the value's schema if the
+    /// record is a control record. The value of a `__cluster_metadata` record is decoded as a metadata record. Other
+    /// values are shown as bytes.
     fn record_value(&mut self, control: Option<&'static Schema>, end: usize) -> Result<(), Stop> {
         let mut ahead = self.reader.clone();
         let len = usize::try_from(ahead.varint()?).ok();

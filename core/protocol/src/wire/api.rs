@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{message::Message, primitive::DecodeError, schema::Schema};
 
-/// A request message, associated with its response type.
+/// A Kafka request message. The trait links the request type to its API key and its response type.
 pub trait Request: Message {
     const KEY: ApiKey;
     type Response: Message;
@@ -43,7 +43,7 @@ macro_rules! apis {
                 }
             }
 
-            /// Returns the name as Kafka's tools print it.
+            /// Returns the API's name as Kafka's tools print it, such as `Produce` or `ListOffsets`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$name => stringify!($name),)*

@@ -133,7 +133,8 @@ impl BatchBuilder {
         self.count == 0
     }
 
-    /// Encodes the batch.
+    /// Finishes the batch and returns its encoded bytes: the header with its checksum, then the records, compressed
+    /// with the builder's codec.
     pub fn build(self) -> Bytes {
         let codec = self.codec;
         if codec != Codec::None {
@@ -189,7 +190,8 @@ pub enum ControlType {
 }
 
 impl ControlType {
-    /// The key of a control record of this type.
+    /// Returns the record key that identifies a control record of this type: the 16-bit version 0, then the 16-bit type
+    /// code.
     pub fn key(self) -> [u8; 4] {
         let [high, low] = (self as i16).to_be_bytes();
         [0, 0, high, low]

@@ -96,7 +96,7 @@ impl Batch {
         Records::new(&self.header, self.records_bytes(), limit)
     }
 
-    /// Returns the bytes after the header.
+    /// Returns the batch's encoded records, which are all bytes after the batch header. The bytes are not decompressed.
     pub fn records_bytes(&self) -> Bytes {
         self.bytes.slice(HEADER_LEN..)
     }
