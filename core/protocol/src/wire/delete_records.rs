@@ -23,7 +23,7 @@ pub struct DeleteRecordsTopic {
 pub struct DeleteRecordsPartition {
     #[wire(versions = "0+")]
     pub partition_index: i32,
-    /// The first offset to retain, or -1 to delete up to the high watermark.
+    /// The offset before which the partition's records are deleted. -1 means the high watermark.
     #[wire(versions = "0+")]
     pub offset: i64,
 }

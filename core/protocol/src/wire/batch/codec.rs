@@ -32,7 +32,7 @@ impl Codec {
         Self::ALL.get(usize::from(id)).copied().ok_or(BatchError::UnknownCodec(id))
     }
 
-    /// Kafka's name, as in `compression.type`.
+    /// Returns the codec's name as written in `compression.type`, such as `gzip` or `none`.
     pub fn name(self) -> &'static str {
         match self {
             Self::None => "none",

@@ -6,9 +6,10 @@ use super::{BatchError, Codec};
 
 /// Length of the header: everything before the records.
 pub const HEADER_LEN: usize = 61;
-/// The size of the base offset and batch length fields, which `batch_length` does not count.
+/// The combined size in bytes of a batch's first two fields, the base offset and the batch length. The `batch_length`
+/// value excludes these bytes.
 pub const LOG_OVERHEAD: usize = 12;
-/// The only record format that Kafka 4 accepts.
+/// The magic byte of record batch format 2, which is the only format that Kafka 4 accepts.
 pub const MAGIC: i8 = 2;
 pub const NO_PRODUCER_ID: i64 = -1;
 pub const NO_PRODUCER_EPOCH: i16 = -1;
@@ -32,14 +33,16 @@ pub(super) const DELETE_HORIZON: i16 = 0x40;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchHeader {
     pub base_offset: i64,
-    /// The number of bytes after this field. [`Self::total_len`] gives the size of the whole batch.
+    /// The size of the batch in bytes, excluding the base offset and this length field. [`Self::total_len`] gives the
+    /// size of the whole batch.
     pub batch_length: i32,
     pub partition_leader_epoch: i32,
     pub crc: u32,
     pub attributes: i16,
     pub last_offset_delta: i32,
-    /// The base timestamp in milliseconds. If [`Self::has_delete_horizon`] is true, this field holds the delete horizon
-    /// instead.
+    /// The timestamp, in Unix milliseconds, to which each record's timestamp delta is added. If
+    /// [`Self::has_delete_horizon`] is true, it is also the delete horizon: the time after which compaction may remove
+    /// the batch's tombstones.
     pub base_timestamp: i64,
     pub max_timestamp: i64,
     /// The producer ID, or -1 if the producer is not idempotent.
@@ -122,7 +125,7 @@ impl BatchHeader {
         self.base_offset + i64::from(self.last_offset_delta)
     }
 
-    /// The offset after the batch.
+    /// Returns the batch's last offset plus one.
     pub fn next_offset(&self) -> i64 {
         self.last_offset() + 1
     }
@@ -173,8 +176,9 @@ impl BatchHeader {
         if computed == self.crc { Ok(()) } else { Err(BatchError::Crc { stored: self.crc, computed }) }
     }
 
-    /// Sets the batch's maximum timestamp and timestamp type (`DefaultRecordBatch.setMaxTimestamp`). If either changes,
-    /// clears undefined attribute bits and recomputes the checksum, for which it needs the batch's encoded `records`.
+    /// Sets the batch's maximum timestamp, and whether its timestamp type is LogAppendTime
+    /// (`DefaultRecordBatch.setMaxTimestamp`). If either value changes, the checksum is recomputed and undefined
+    /// attribute bits are cleared. `records` must be the batch's bytes after the header, which the checksum covers.
     pub fn set_max_timestamp(&mut self, log_append_time: bool, max_timestamp: i64, records: &[u8]) {
         if self.is_log_append_time() == log_append_time && self.max_timestamp == max_timestamp {
             return;

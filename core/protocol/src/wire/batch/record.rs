@@ -11,7 +11,7 @@ use super::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     pub offset: i64,
-    /// Milliseconds since 1970.
+    /// The record's timestamp, in Unix milliseconds.
     pub timestamp: i64,
     pub key: Option<Bytes>,
     pub value: Option<Bytes>,
@@ -121,8 +121,8 @@ impl<'a> BorrowedRecord<'a> {
         Self::parse_body(body, len)
     }
 
-    /// Parses a record from `body`, which must be exactly the bytes after its length prefix. `len` is stored as the
-    /// record's size.
+    /// Parses a record from `body`, which must be exactly the bytes after the record's length prefix. The argument
+    /// `len` is only copied into the `len` field of the result.
     pub(super) fn parse_body(body: &'a [u8], len: usize) -> Result<Self, BatchError> {
         const CUT: BatchError = BatchError::Record("cut short");
         let mut body = body.get(1..).ok_or(CUT)?; // Attributes: none are defined.

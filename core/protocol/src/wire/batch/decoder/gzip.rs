@@ -12,10 +12,12 @@ const MAGIC: [u8; 2] = [0x1f, 0x8b];
 const DEFLATE: u8 = 8;
 /// The base-2 logarithm of the largest deflate window, which is 32 KiB.
 const WINDOW_BITS: u8 = 15;
-/// The size of the inflater's input buffer.
+/// The maximum number of compressed bytes passed to the gzip inflater in one call. It matches the input buffer size of
+/// Kafka's Java reader, so that corrupt data fails in the same `read` call.
 const CHUNK_BYTES: usize = 8192;
-/// The size up to which the data after a gzip member is not searched for another member, as in Java's
-/// `GZIPInputStream`. The size is in bytes and includes the member's 8-byte trailer.
+/// If at most this many bytes follow a gzip member's compressed data, the decoder does not look for another
+/// concatenated member. The count includes the member's 8-byte trailer. Java's `GZIPInputStream` uses the same
+/// threshold.
 const NO_ROOM_FOR_MEMBER: usize = 26;
 
 pub(in super::super) struct GzipDecoder<'a> {
@@ -23,8 +25,8 @@ pub(in super::super) struct GzipDecoder<'a> {
     inflate: Inflate,
     crc: Crc,
     done: bool,
-    /// The number of bytes left in the current input chunk. The inflater gets the same chunks as in Java, so that
-    /// corrupt data fails in the same `read` call.
+    /// The number of compressed bytes that the inflater has yet to consume from the current input chunk. Input is split
+    /// into the same chunks as in Java, so that corrupt data fails in the same `read` call.
     chunk_left: usize,
 }
 

@@ -17,7 +17,7 @@ use std::io::{self, Error, ErrorKind, Read};
 pub(super) use self::snappy::XERIAL_MAGIC;
 use super::{BatchError, Codec};
 
-/// The decompressor of one batch.
+/// A reader that decompresses the records of one batch, with one variant per compression codec.
 pub(super) enum Decoder<'a> {
     None(&'a [u8]),
     Gzip(Box<gzip::GzipDecoder<'a>>),

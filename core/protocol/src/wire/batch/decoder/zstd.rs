@@ -14,13 +14,14 @@ use super::invalid;
 const MAGIC: u32 = 0xFD2F_B528;
 /// The lowest of the 16 consecutive magic numbers that mark a skippable frame.
 const SKIPPABLE: u32 = 0x184D_2A50;
-/// The frame descriptor flag for a checksum after the blocks.
+/// The bit in a zstd frame's header descriptor byte that is set if a checksum follows the frame's last block.
 const CHECKSUM: u8 = 0x04;
-/// The block header flag for a frame's last block.
+/// The bit in a zstd block header that is set on the frame's last block.
 const LAST_BLOCK: u8 = 0x01;
 const BLOCK_HEADER_LEN: usize = 3;
 const MAX_BLOCK_BYTES: u64 = 128 << 10;
-/// The size of each read that Kafka makes from zstd-jni (`ZstdCompression.decompressionOutputSize`).
+/// The number of decompressed bytes that this decoder produces at a time. Kafka reads from zstd-jni in chunks of the
+/// same size (`ZstdCompression.decompressionOutputSize`).
 const CHUNK_BYTES: usize = 16 << 10;
 /// The type code of a zstd block whose content is stored uncompressed.
 const RAW: u8 = 0;
@@ -33,7 +34,8 @@ pub(in super::super) struct ZstdDecoder<'a> {
     frame: Option<Box<Frame<'a>>>,
     /// Whether at least one frame has been read to its end.
     some_finished: bool,
-    /// The error for a truncated first frame, held back until the frame's complete blocks have been read.
+    /// The pending error if the first zstd frame is truncated. The decoder returns this error only after the output of
+    /// the frame's complete blocks has been read.
     fault: Option<io::Error>,
     /// The most recently decompressed output, up to 16 KiB. Its first `given` bytes have already been returned to the
     /// reader.
@@ -140,8 +142,8 @@ impl<'a> Frame<'a> {
         Ok(Box::new(Self { decoder, source, given: 0, content_size, last_block: None, fault: None }))
     }
 
-    /// Decompresses into `buf` until it is full or the zstd frame ends, and returns the number of bytes written. If the
-    /// frame has an invalid block, the call that reaches the end of the valid output fails.
+    /// Decompresses into `buf` until `buf` is full or the zstd frame ends, and returns the number of bytes written. If
+    /// the frame has an invalid block, the call that would return the last valid bytes returns an error instead.
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {
@@ -169,12 +171,12 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Recovers from an invalid zstd block, so that reads return the data before it and then the error `fault`. Fails
-    /// immediately if no earlier block was valid. `filled` is the number of bytes that the current `read` call has
-    /// written.
+    /// Handles an invalid zstd block, so that later reads return the output of the earlier blocks and then the error
+    /// `fault`. Returns `fault` immediately if no earlier block was valid. `filled` is the number of bytes that the
+    /// current `read` call has written.
     ///
-    /// The decoder holds back output until a frame ends, so it is restarted on a copy of the frame without the invalid
-    /// block.
+    /// The underlying decoder holds back output until a frame ends. This function therefore restarts that decoder on a
+    /// copy of the frame that ends before the invalid block.
     fn end_before(&mut self, fault: io::Error, filled: usize) -> io::Result<()> {
         let Some((header, end)) = self.last_block else { return Err(fault) };
         let whole = finish(&self.source.get_ref()[..end as usize], header as usize);
