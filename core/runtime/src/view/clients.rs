@@ -10,8 +10,10 @@ use strum::IntoStaticStr;
 
 use super::{PendingBatch, PositionView, ProcessState, TopologyView};
 
-/// The displayed state of one producer, consumer or read-process-write application. When adding a variant, also handle
-/// it in the method [`Self::who`] and in the JSON serialization in [`by_kind`].
+/// The displayed state of one producer, consumer or read-process-write application.
+///
+/// A new variant must also be handled in [`Self::who`], which returns the fields common to all clients, and in
+/// [`by_kind`], which serializes clients to JSON.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum ClientView {
@@ -98,7 +100,8 @@ pub struct ProducerView {
     pub id: NodeId,
     /// The display name, such as "P1".
     pub name: String,
-    /// Whether this is an external client, known only through the brokers.
+    /// Whether the producer is an external client, one that Kafka Lab does not run. The state of an external client is
+    /// limited to what the brokers observe.
     pub foreign: bool,
     pub process: ProcessState,
     pub acks: String,
@@ -114,7 +117,7 @@ pub struct ProducerView {
     pub retries: u64,
     pub failed: u64,
     pub last_error: Option<String>,
-    /// Per partition: the last acknowledged offset.
+    /// For each partition, the offset of the producer's last record that the leader acknowledged.
     pub acked_offsets: Vec<(TopicPartition, i64)>,
     /// The brokers that lead partitions of the producer's topics, according to its own metadata. Empty before the first
     /// Metadata response.
@@ -170,20 +173,21 @@ pub enum ApplicationPhase {
     BackingOff,
 }
 
-/// A read-process-write application.
+/// The displayed state of a read-process-write application, which consumes records, processes them and produces the
+/// results.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ApplicationView {
-    /// The application's consumer. Its ID, name and process state also stand for the application as a whole.
+    /// The application's consumer. The consumer's ID, name and process state are also used as those of the application.
     pub consumer: ConsumerView,
     pub producer: ProducerView,
-    /// The first output topic, or an empty string if there is none.
+    /// The first topic that the application writes to, or an empty string if the application has no output topic.
     pub into: String,
     /// Whether processing is exactly-once rather than at-least-once.
     pub exactly_once: bool,
     #[serde(default)]
     pub phase: ApplicationPhase,
-    /// The number of side effects outside Kafka since the application started. The simulated application makes one
-    /// payment per processed record.
+    /// The number of simulated payments since the application started. The application makes one payment per processed
+    /// record, as an example of a side effect outside Kafka.
     pub effects: u64,
     /// The number of simulated payments that were repeated because a record was reprocessed. They are side effects
     /// outside Kafka, so no transaction can undo them.
@@ -191,7 +195,8 @@ pub struct ApplicationView {
     /// The number of transactions committed since the application started.
     pub committed: u64,
     pub aborted: u64,
-    /// The application's processors and their progress. `None` if it only turns orders into payments.
+    /// The processing steps that a scenario defined for the application, and their progress. `None` for the built-in
+    /// example application, which only turns order records into payment records.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub topology: Option<Box<TopologyView>>,
 }
@@ -202,7 +207,8 @@ pub struct ConsumerView {
     pub id: NodeId,
     /// The display name, such as "A".
     pub name: String,
-    /// Whether this is an external client, known only through the brokers.
+    /// Whether the consumer is an external client, one that Kafka Lab does not run. The state of an external client is
+    /// limited to what the brokers observe.
     pub foreign: bool,
     pub process: ProcessState,
     pub read: u64,
@@ -225,8 +231,8 @@ pub struct ConsumerView {
     pub working_on: Option<(TopicPartition, i64)>,
     /// The number of polled records not yet processed, including the current one.
     pub unprocessed: u64,
-    /// The time that the simulated application takes to process each record. If it is 0, no `RecordProcessed` trace
-    /// events are recorded.
+    /// The time in milliseconds that the simulated consumer takes to process each record. If the time is 0, the
+    /// consumer emits no `RecordProcessed` trace events.
     pub processing_ms: u64,
     /// The worker pool, if the consumer processes several records concurrently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -237,8 +243,8 @@ pub struct ConsumerView {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PoolView {
     pub workers: usize,
-    /// The (partition, offset) of each record that was polled but is not fully processed. The first `workers` of them
-    /// are in progress, and the rest wait.
+    /// The (partition, offset) of each record that the consumer has polled but not fully processed. Each worker is
+    /// processing one record from the front of this list, and the remaining records wait for a worker.
     pub unfinished: Vec<(TopicPartition, i64)>,
 }
 

@@ -6,14 +6,14 @@ use strum::IntoStaticStr;
 
 use super::ProcessState;
 
-/// The definition and the progress of an application that a scenario builds from processors. Its counters restart with
-/// the application.
+/// The displayed definition and progress of an application that a scenario defines as a chain of processing steps
+/// (processors). The counters in this view are reset when the application restarts.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TopologyView {
     pub source: SourceKind,
     /// The names of the topics, the table or the queue that the application reads. Excludes retry topics.
     pub inputs: Vec<String>,
-    /// The text of each processor, in order, such as `filter value>0`.
+    /// The application's processing steps in order, each as written in the scenario, such as `filter value>0`.
     pub steps: Vec<String>,
     /// The topics that the processors write to.
     pub outputs: Vec<String>,
@@ -25,15 +25,20 @@ pub struct TopologyView {
     /// Each retry topic in order, with its delay in milliseconds.
     pub retry_topics: Vec<(String, u64)>,
     pub dead_letter: Option<String>,
-    /// The topic that backs up the state store or, for a table source, the position in the table.
+    /// The changelog topic from which the application restores its state store after a restart. If the application
+    /// reads a database table, this topic stores the application's read position in that table instead.
     pub changelog: Option<String>,
-    /// The record being processed, or else the one that was processed last.
+    /// The input record that the application is processing. If there is none, the record that the application processed
+    /// last.
     pub record: Option<RecordInProgress>,
-    /// The number of successful and failed attempts for each input or retry topic that has had any.
+    /// The number of successful and failed attempts to process a record, per input or retry topic. Topics with no
+    /// attempts are omitted.
     pub attempts: Vec<AttemptCounts>,
-    /// One state store for each task that this instance owns. Empty for a stateless application.
+    /// The state stores of this application instance, one for each task (input partition) that the instance owns. Empty
+    /// for a stateless application.
     pub stores: Vec<StoreView>,
-    /// The number of table changes that a table source has passed to Kafka. `None` unless it runs the source task.
+    /// For an application that reads a database table, the number of the table's changes that have been passed to
+    /// Kafka. `None` unless this application instance runs the task that reads the table.
     pub position: Option<i64>,
 }
 
@@ -43,26 +48,29 @@ pub struct TopologyView {
 pub enum SourceKind {
     #[default]
     Topics,
-    /// The committed changes of a database table, as in change data capture.
+    /// The application reads the committed changes of a database table, as in change data capture.
     Table,
     Queue,
     /// Requests sent directly to the application. They are not stored, so a crash loses them.
     Requests,
 }
 
-/// An input record, and how far an application has got with it.
+/// The input record that an application is processing or last processed, with the progress and outcome of the attempt.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RecordInProgress {
-    /// The record's partition. For other sources, partition 0 of a topic named after the table, queue or `requests`.
+    /// The topic and partition that the record was read from. Input from outside Kafka is shown as partition 0 of a
+    /// placeholder topic. That topic has the name of the source table or queue, or `requests` for direct requests.
     pub partition: TopicPartition,
     pub offset: i64,
     pub key: Option<String>,
     /// The start of the value as text. If the value is binary, its first bytes in hexadecimal.
     pub value: String,
     pub headers: Vec<(String, String)>,
-    /// The number of this attempt, from 1. It includes attempts on earlier retry topics.
+    /// The number of this attempt to process the record, starting at 1. The count continues when the record moves to a
+    /// retry topic.
     pub attempt: u32,
-    /// The index of the processor that is running, or of the one that failed. `None` once the record has succeeded.
+    /// The index, in `TopologyView::steps`, of the step that is processing the record or that failed on it. `None` once
+    /// the record has been processed successfully.
     pub step: Option<usize>,
     /// The exception, if this attempt failed.
     pub exception: Option<String>,
@@ -76,12 +84,14 @@ pub struct AttemptCounts {
     pub failed: u64,
 }
 
-/// The state store of one task.
+/// The displayed contents of one task's key-value state store. A task is the part of an application that processes one
+/// input partition.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StoreView {
     /// The number of the input partition that the task processes.
     pub task: i32,
-    /// The first entries in key order, as (key, value). A windowed key is written `KEY@START`, in milliseconds.
+    /// The store's first entries in key order, as (key, value). In a windowed store, a key is written `KEY@START`,
+    /// where `START` is the window's start time in milliseconds.
     pub entries: Vec<(String, String)>,
     /// The total number of entries.
     pub size: usize,
@@ -110,13 +120,15 @@ impl ExternalKind {
         self.into()
     }
 
-    /// Returns the node id by which actions such as `kill 1301` refer to this system.
+    /// Returns the node ID of this external system. Scenario actions use the ID to name their target: for example,
+    /// `kill 1301` kills the database.
     pub const fn id(self) -> NodeId {
         NodeId(1301 + self as i32)
     }
 }
 
-/// The state of a system outside Kafka. Only the fields of its kind are filled in.
+/// The displayed state of a simulated database, queue broker or schema registry. Fields that do not apply to the
+/// system's `kind` are empty.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ExternalView {
     pub id: NodeId,
@@ -126,7 +138,7 @@ pub struct ExternalView {
     pub queues: Vec<QueueView>,
     /// The registered schemas, oldest first.
     pub schemas: Vec<SchemaView>,
-    /// The registry's compatibility mode, such as `backward`.
+    /// The schema registry's compatibility mode, such as `backward`.
     pub compatibility: String,
 }
 
@@ -134,9 +146,10 @@ pub struct ExternalView {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TableView {
     pub name: String,
-    /// The column with a unique constraint: `id`, `key` or `off`.
+    /// The name of the column that has a unique constraint (`id` or `key`), or `off` if the table has no such
+    /// constraint.
     pub unique: String,
-    /// The newest rows, oldest first.
+    /// The rows most recently added to the table, listed in insertion order.
     pub tail: Vec<Row>,
     /// The total number of rows.
     pub rows: usize,
@@ -149,13 +162,14 @@ pub struct TableView {
 /// A row of a database table.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Row {
-    /// The id of the event that the row came from. It stays the same when the event is delivered again.
+    /// The ID of the input event that caused this row to be written. A redelivered event has the same ID, so a repeated
+    /// ID reveals a duplicate row.
     pub id: String,
     pub key: String,
     pub value: String,
 }
 
-/// A queue of the queue broker.
+/// The displayed state of one queue in the simulated queue broker, a traditional message broker outside Kafka.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct QueueView {
     pub name: String,
@@ -176,7 +190,8 @@ pub struct MessageView {
     pub number: i64,
     pub key: String,
     pub value: String,
-    /// The name of the application that holds the message, or `None` if it waits for a consumer.
+    /// The name of the application that has received the message but not yet acknowledged it. `None` if the message is
+    /// waiting for delivery.
     pub holder: Option<String>,
     /// The number of times that the message has been delivered.
     pub deliveries: u32,
@@ -185,11 +200,12 @@ pub struct MessageView {
 /// A schema in the schema registry.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SchemaView {
-    /// The id that serialized records carry.
+    /// The schema's ID in the registry. Each record serialized with the schema contains this ID.
     pub id: u32,
     /// The name under which the versions of a schema are grouped, such as `orders-value`.
     pub subject: String,
     pub version: u32,
-    /// The fields, such as `amount:int currency:string=EUR`.
+    /// The schema's fields, separated by spaces. Each is written `name:type` or `name:type=default`, as in `amount:int
+    /// currency:string=EUR`.
     pub fields: String,
 }

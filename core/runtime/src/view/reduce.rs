@@ -108,8 +108,8 @@ impl ClusterView {
         clients
     }
 
-    /// Returns every group as its coordinator sees it, with the members' positions and the lag. If two brokers claim to
-    /// coordinate a group, the newer generation wins.
+    /// Returns every consumer group as its coordinator sees it, adding each member's fetch positions and the group's
+    /// total lag. If two brokers claim to coordinate a group, the view with the newer group generation is used.
     pub fn groups(&self) -> Vec<GroupView> {
         let alive = |n: &&NodeView| n.process != ProcessState::Down;
         let mut groups: Vec<GroupView> = Vec::new();

@@ -19,7 +19,7 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 use super::{Broker, api::Api, metadata::is_internal, transactions::downgrade_fenced_error};
 use crate::transaction::{EPOCH_BUMP, Producer, Requester, add_partitions::Add};
 
-/// The first version that is sent by brokers rather than clients.
+/// The first AddPartitionsToTxn version that brokers send. Clients send only earlier versions.
 const FIRST_BROKER_VERSION: i16 = 4;
 const FENCED_SINCE: i16 = 2;
 
@@ -71,12 +71,12 @@ impl Api for AddPartitionsToTxnRequest {
 }
 
 impl Broker {
-    /// Checks one transaction of an AddPartitionsToTxn request: the sender must be authorized and the partitions must
-    /// exist. In verify-only mode, the partitions must also be in the transaction already. `of_client` is true if the
-    /// sender is a client rather than a broker.
+    /// Checks one transaction (`asked`) of an AddPartitionsToTxn request. The sender must be authorized, and the
+    /// partitions must exist. If the request is verify-only, the partitions must also be in the transaction already.
+    /// `of_client` is true if the sender is a client rather than a broker.
     ///
-    /// Returns each partition's error code, and the operation that tells the coordinator to add the partitions. There
-    /// is no operation in verify-only mode or after a failed check.
+    /// Returns each partition's error code, and the `Add` operation that the caller must submit to the transaction
+    /// coordinator. The operation is `None` if the request is verify-only or a check failed.
     fn check_partitions(
         &self,
         reply: &Reply,

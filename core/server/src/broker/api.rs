@@ -60,17 +60,18 @@ use lab_runtime::{
 use super::Broker;
 use crate::{metadata::alter_configs::AlterRequest, security};
 
-/// A request that the broker handles itself.
+/// A request type that the broker handles itself, instead of forwarding it to the controller.
 pub(super) trait Api: Request {
     /// Handles the request. The implementation either responds through `reply` immediately, or stores `reply` to
     /// respond later.
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply);
 }
 
-/// A request that is rejected as a whole if the principal is not authorized.
+/// A request type that is authorized once, against a single resource, before its handler runs. If authorization fails,
+/// the whole request is rejected.
 pub(super) trait Guarded: Api {
-    /// Returns the resource on which the client needs permission for this request. `None` if no check is needed, or if
-    /// the request will be rejected for another reason.
+    /// Returns the resource, such as a group, on which the client needs permission for this request. Returns `None` to
+    /// skip authorization, either because none is needed or because the handler will reject the request as invalid.
     fn needs(&self, version: i16) -> Option<Resource<'_>>;
 
     /// Builds a response with `error` for every item in the request (Kafka: `AbstractRequest.getErrorResponse`).

@@ -66,7 +66,8 @@ impl<T> BrokerChannel<T> {
         self.waiting.entry(node).or_default().push(item);
     }
 
-    /// Handles an event on one of this channel's connections, and ignores all others.
+    /// Handles a network event, such as a received response, if the event is for one of this channel's connections.
+    /// Ignores any other input.
     pub fn handle_connection(&mut self, ctx: &mut Ctx, input: &Input) {
         self.network.handle(ctx, input);
         self.take_events();
@@ -95,11 +96,11 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Sends the queued items in one request per destination broker, connecting first if needed. The closure `write`
-    /// builds that request, and `version` is its API version.
+    /// Sends the queued work items, in one request per destination broker, connecting first if needed. The closure
+    /// `write` builds a request from one broker's items, and `version` is that request's API version.
     ///
-    /// An item fails if its request times out, or if its broker is fenced or unknown. Failed items are returned by
-    /// `take_responses`, without a response.
+    /// An item fails if its request times out, or if its destination broker is fenced or unknown. `take_responses`
+    /// later returns the failed items in a `BrokerResponse` that contains no response.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

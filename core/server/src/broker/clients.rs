@@ -27,8 +27,8 @@ pub struct Client {
     versions: BTreeMap<i16, i16>,
     requests: u64,
     last: Option<(i16, Time)>,
-    /// The ID of the consumer's latest fetch session, or 0 if it has none. It is used to look up the consumer's fetch
-    /// offsets for display.
+    /// The ID of the latest fetch session on this connection, or 0 if there is none. The broker uses the ID to look up
+    /// the consumer's fetch offsets for display.
     session: i32,
     /// The partitions and offsets in the consumer's latest Fetch request, kept for display. Empty if the consumer uses
     /// a fetch session, because the session stores them.

@@ -48,8 +48,8 @@ pub(super) trait Component {
 }
 
 impl Broker {
-    /// Routes an event on an outbound connection to the component that owns it. `Closed` goes to every component,
-    /// because it may also be for a client connection.
+    /// Passes a connection event to the broker component that opened the connection. An `Input::Closed` event goes to
+    /// every component instead, because any of them may hold pending requests from a closed client connection.
     pub(super) fn route_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         if matches!(input, Input::Closed { .. }) {
             COMPONENTS.iter().for_each(|component| component.handle_connection(self, ctx, conn, input));
@@ -76,7 +76,8 @@ impl Broker {
         self.conns.mute_busy(ctx);
     }
 
-    /// Sends completed responses and handles requests until no more are ready.
+    /// Polls every component, which sends the responses that are complete, and then handles the next client request.
+    /// Repeats until no client request is ready.
     fn process_requests(&mut self, ctx: &mut Ctx) {
         loop {
             // In reverse, because work flows toward the log: verified transactional offsets pass on to the group
@@ -88,7 +89,7 @@ impl Broker {
         }
     }
 
-    /// The earliest deadline of any component.
+    /// Returns the earliest time at which a timer of any broker component is due, or `None` if no timer is set.
     pub(super) fn next_deadline(&self) -> Option<Time> {
         COMPONENTS.iter().filter_map(|component| component.deadline(self)).min()
     }

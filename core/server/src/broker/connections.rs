@@ -87,7 +87,8 @@ impl Broker {
         COMPONENTS.iter().for_each(|component| component.cancel_requests(self, conn));
     }
 
-    /// Queues a request. Closes the connection if too many requests or bytes are waiting.
+    /// Queues the request `bytes` that arrived on `conn`, to be handled later. Closes the connection if too many of its
+    /// requests or bytes are already queued.
     pub(super) fn receive(&mut self, ctx: &mut Ctx, conn: ConnId, bytes: Bytes, cause: Option<EventId>) {
         let max_bytes = self.config.socket_request_max_bytes as usize;
         if !self.conns.received(conn, bytes, cause, ctx.now.mono, max_bytes) {

@@ -16,7 +16,8 @@ use lab_runtime::{
     seam::{Ctx, Input, Part, Time},
 };
 
-/// The backoff after a connection is lost or refused, or the node is no longer the active controller.
+/// The delay before reconnecting to the controller after any disconnection, including a refused connection or a
+/// NOT_CONTROLLER response.
 const BACKOFF_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
@@ -52,7 +53,8 @@ impl<P> ControllerResponse<P> {
 }
 
 impl<P: Clone> ControllerChannel<P> {
-    /// Creates a channel that reconnects and retries when no response arrives within `retry_timeout_ms`, capped at
+    /// Creates a channel to the controller, with `name` as part of its client ID. If a request gets no response in
+    /// time, the channel reconnects and resends it. The time limit is the smaller of `retry_timeout_ms` and
     /// `controller.socket.timeout.ms`.
     pub fn new(config: &NodeConfig, name: &str, retry_timeout_ms: u64) -> Self {
         let settings = NetworkSettings {
@@ -76,9 +78,11 @@ impl<P: Clone> ControllerChannel<P> {
         self.enqueue(ctx, request, purpose, deadline);
     }
 
-    /// Queues a request for the controller, encoded by the closure `write` from a correlation ID. The request is
-    /// retried until `deadline`, or forever if that is `None`. The caller's context, `purpose`, is returned with the
-    /// response.
+    /// Queues a request that the caller encodes itself. The closure `write` takes a correlation ID and returns the
+    /// encoded request, whose API version is `version`.
+    ///
+    /// The request is retried until `deadline`, or forever if `deadline` is `None`. `purpose` is the caller's context,
+    /// and is returned with the response.
     pub fn send_raw(
         &mut self,
         ctx: &Ctx,

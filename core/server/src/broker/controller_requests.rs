@@ -35,7 +35,8 @@ pub(super) enum Purpose {
     ProducerIds,
     AutoCreate(Vec<String>),
     Forward(Forwarded),
-    /// A client request that is forwarded without an Envelope (DescribeQuorum).
+    /// A client's DescribeQuorum request. Unlike other forwarded requests, it is sent to the controller without being
+    /// wrapped in an Envelope request.
     Relay(Forwarded),
 }
 
@@ -98,8 +99,9 @@ impl Broker {
         }
     }
 
-    /// Handles an event on a connection to the controller. If it completes a request, passes the response to the code
-    /// that sent it, or retries the request.
+    /// Handles an event on a connection to the controller. If the event delivers a response, passes the response to the
+    /// handler for the request's `Purpose`. A malformed or NOT_CONTROLLER response usually causes the request to be
+    /// retried.
     fn handle_controller_response(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         let Some(channel) = self.channels.all_mut().into_iter().find(|c| c.owns(conn)) else { return };
         let Some(answer) = channel.handle(ctx, input) else { return };

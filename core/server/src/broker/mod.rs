@@ -94,13 +94,13 @@ use crate::{
 /// The directory of the broker's replica of the metadata log. In a combined node, the controller has a separate one.
 pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 
-/// The broker's subsystems, in the order in which they are called. To add one, give [`Broker`] a field for its state
-/// and list it here.
+/// The broker's subsystems, in the order in which the broker calls their methods. To add a subsystem, give [`Broker`] a
+/// field for its state and list it here.
 ///
-/// The order matters. [`Component::poll`] alone is called in reverse, so a coordinator must be listed after the
-/// replicas and after any coordinator that it passes work to. A component that sends controller requests must be listed
-/// before the controller channels. Reordering the list also reorders the broker's outputs, which changes the hash of
-/// every simulated run.
+/// The order matters. [`Component::poll`] is the only method that is called in reverse order. A coordinator must
+/// therefore be listed after the replicas, and after any other coordinator that it passes work to. A subsystem that
+/// sends requests to the controller must be listed before `ControllerChannelsComponent`. Reordering the list also
+/// reorders the broker's outputs, which changes the hash of every simulated run.
 const COMPONENTS: &[&dyn Component] = &[
     &observer::ObserverComponent,
     &replicas::ReplicasComponent,
@@ -145,8 +145,8 @@ pub struct Broker {
 }
 
 impl Broker {
-    /// Opens the partition logs and the metadata log in the data directory. The broker then joins the cluster on its
-    /// own.
+    /// Starts a broker by opening the partition logs and the metadata log in its data directory. The returned broker
+    /// registers with the controller as it handles inputs, so no separate call is needed.
     ///
     /// # Errors
     /// If the directory is not formatted, belongs to another node, or cannot be read.
