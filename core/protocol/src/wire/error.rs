@@ -8,7 +8,7 @@ macro_rules! error_codes {
     (@retriable retriable) => { true };
     (@retriable fatal) => { false };
     ($($variant:ident = $code:literal, $name:literal, $retriable:ident, $message:literal;)*) => {
-        /// All codes of Kafka 4.3.1 (`org.apache.kafka.common.protocol.Errors`).
+        /// The error codes of the Kafka protocol, as of Kafka 4.3.1 (`org.apache.kafka.common.protocol.Errors`).
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[repr(i16)]
         pub enum ErrorCode {

@@ -55,8 +55,8 @@ pub struct Coordinator {
 }
 
 impl FindCoordinatorRequest {
-    /// Builds a request that looks up one key, in the layout of `version`. Keys are batched from version 4 on
-    /// (KIP-699).
+    /// Builds a FindCoordinator request for one `key`, a group ID or transactional ID as indicated by `key_type`. From
+    /// `version` 4 on, the key goes into the `coordinator_keys` list instead of the `key` field (KIP-699).
     pub fn for_key(version: i16, key_type: i8, key: &str) -> Self {
         if version >= 4 {
             Self { key_type, coordinator_keys: vec![key.to_owned()], ..Self::default() }

@@ -29,7 +29,8 @@ pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
         Self::read(reader, Self::format(version))
     }
 
-    /// Appends the message. After an error the writer holds a partial message and must be discarded.
+    /// Encodes this message in `version` and appends the bytes to `writer`. After an error, `writer` holds a partial
+    /// message and must be discarded.
     fn encode(&self, version: i16, writer: &mut Writer) -> Result<(), EncodeError> {
         if !Self::versions().contains(&version) {
             return Err(EncodeError::Version { message: Self::SCHEMA.name, version });
@@ -44,7 +45,7 @@ pub trait Message: Value + Default + Clone + PartialEq + std::fmt::Debug {
         Ok(writer.into_bytes())
     }
 
-    /// Decodes a message that fills `bytes` exactly.
+    /// Decodes `bytes` as this message in `version`. Fails if any bytes are left over after the message.
     fn from_bytes(version: i16, bytes: &Bytes) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let message = Self::decode(version, &mut reader)?;

@@ -6,12 +6,13 @@ use lab_derive::Message;
 
 use super::schema::Schema;
 
-/// Returns the schema of the record type `api_key`, if it is defined here.
+/// Returns the schema of the metadata record whose type ID is `api_key`, or `None` if Kafka Lab does not define that
+/// record type.
 pub fn schema(api_key: i16) -> Option<&'static Schema> {
     SCHEMAS.iter().copied().find(|schema| schema.api_key == Some(api_key))
 }
 
-/// The schemas of all record types, in order of definition.
+/// The schemas of all metadata record types that Kafka Lab defines.
 pub const SCHEMAS: &[&Schema] = &[
     RegisterBrokerRecord::SCHEMA,
     UnregisterBrokerRecord::SCHEMA,
@@ -165,7 +166,8 @@ pub struct ClientQuotaRecord {
 pub struct EntityData {
     #[wire(versions = "0+")]
     pub entity_type: String,
-    /// The entity's name, or `None` for the default of its type.
+    /// The user name, client ID or IP address to which the quota applies. `None` selects the default quota for all
+    /// entities of `entity_type`.
     #[wire(versions = "0+", nullable = "0+")]
     pub entity_name: Option<String>,
 }

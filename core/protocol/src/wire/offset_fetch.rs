@@ -116,7 +116,7 @@ pub struct OffsetFetchResponsePartitions {
 }
 
 impl OffsetFetchRequest {
-    /// The first version that carries several groups (KIP-709).
+    /// The first version of OffsetFetch in which one request can query several groups (KIP-709).
     pub const BATCHED_SINCE: i16 = 8;
 
     /// Builds a request for all committed offsets of one group, using the fields that `version` supports.

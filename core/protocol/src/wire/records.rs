@@ -8,8 +8,9 @@ use super::{
     schema::Kind,
 };
 
-/// Opaque record data. Decoding yields `Bytes`, a zero-copy slice of the frame. A sender may supply `Parts`, which are
-/// sent unchanged.
+/// The undecoded record batches in a message field, such as the records of a Produce request or a Fetch response.
+/// Decoding a message yields `Bytes`, a zero-copy slice of the frame. A sender may instead supply `Parts`, which are
+/// buffers or file ranges that are sent unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Records {
     #[default]

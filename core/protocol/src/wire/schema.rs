@@ -19,7 +19,8 @@ impl Versions {
     }
 }
 
-/// The schema of a top-level or nested struct. Nested structs inherit their versions and flexibility from the message.
+/// The schema of a Kafka message, or of a struct nested in one. For a nested struct, the versions and flexible versions
+/// of the enclosing message apply.
 #[derive(Debug)]
 pub struct Schema {
     pub name: &'static str,
@@ -27,7 +28,7 @@ pub struct Schema {
     /// such as a metadata record.
     pub api_key: Option<i16>,
     pub versions: Versions,
-    /// Versions with compact lengths and tagged fields (KIP-482).
+    /// The versions of this message that use the flexible encoding, with compact lengths and tagged fields (KIP-482).
     pub flexible: Versions,
     pub fields: &'static [Field],
 }
@@ -47,7 +48,8 @@ pub struct Field {
     /// The versions in which this field uses the compact ("flexible") encoding. `None` means the same versions as its
     /// message.
     pub flexible: Option<Versions>,
-    /// The default as written in Kafka's schema. If absent, it is zero, empty or false.
+    /// The field's default value as written in Kafka's schema. `None` means that the schema gives no default, so the
+    /// default is zero, empty or false.
     pub default: Option<&'static str>,
     /// Whether a non-default value is silently dropped when encoding a version that lacks this field. If false, such a
     /// value is an encoding error.

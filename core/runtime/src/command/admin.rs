@@ -194,8 +194,9 @@ pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeade
 pub trait AdminSender {
     type Answer;
 
-    /// Sends `request` in the given API `version`. The function `result` extracts the error code and message from the
-    /// response, or returns `None` if the response omits the operation. Each implementation chooses what to return.
+    /// Sends `request` in the given API `version`, and returns the implementation's own `Answer` type. The function
+    /// `result` extracts the error code and message from the response. That function returns `None` if the response has
+    /// no entry for the requested topic or partition.
     fn ask<R: Request>(
         self,
         version: i16,
@@ -204,7 +205,7 @@ pub trait AdminSender {
     ) -> Self::Answer;
 }
 
-/// The result of an admin request: (Kafka error code, 0 for success; optional error message).
+/// The result of an admin request, as (Kafka error code, optional error message). Error code 0 means success.
 pub type AdminOutcome = (i16, Option<String>);
 
 struct FrameEncoder;

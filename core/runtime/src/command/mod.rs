@@ -14,17 +14,17 @@ pub use self::{
 /// A command from a user or script to a simulated client.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Command {
-    /// Producer: send one record. A missing `partition` is chosen by the partitioner.
+    /// Makes a producer send one record. If `partition` is `None`, the partitioner chooses the partition.
     Produce { topic: String, partition: Option<i32>, key: Option<String>, value: String },
     /// Makes a producer send records of `size_bytes` bytes to `topic` at a steady rate. `keys` is the number of
     /// distinct keys (`k0`, `k1`, ...), or 0 for records without a key.
     Load { topic: String, records_per_second: u32, size_bytes: u32, keys: u32 },
-    /// Producer: send all buffered records now.
+    /// Makes a producer send all its buffered records now, without waiting for `linger.ms`.
     Flush,
-    /// Admin: create a topic, retrying until it succeeds or fails permanently.
+    /// Makes an admin client create a topic. The client retries until the request succeeds or fails permanently.
     CreateTopic { topic: String, partitions: i32, replication_factor: i16, configs: Vec<(String, String)> },
-    /// Consumer: control the simulated application, for example by seeking or pausing a partition.
+    /// Controls a consumer's simulated application, for example by making it seek or pause a partition.
     Consumer(ConsumerCommand),
-    /// CLI tool: a line of text that the user typed.
+    /// Passes a line of text that the user typed to a running command-line tool.
     Type(String),
 }

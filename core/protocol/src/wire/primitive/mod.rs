@@ -66,7 +66,7 @@ impl EncodeError {
     }
 }
 
-/// A type that can be a field of a message.
+/// A type that can be a field of a Kafka protocol message, and so can be read from and written to the wire format.
 pub trait Value: Sized {
     const KIND: &'static Kind;
 
@@ -77,7 +77,8 @@ pub trait Value: Sized {
     fn write(&self, writer: &mut Writer, format: Format) -> Result<(), EncodeError>;
 }
 
-/// A type that can be null in the versions where its field is nullable.
+/// A field type that has a wire encoding for null, such as a string or an array. Its methods are used in the message
+/// versions in which the field is nullable.
 pub trait Nullable: Value {
     fn read_nullable(reader: &mut Reader<'_>, format: Format) -> Result<Option<Self>, DecodeError>;
     fn write_nullable(value: Option<&Self>, writer: &mut Writer, format: Format) -> Result<(), EncodeError>;

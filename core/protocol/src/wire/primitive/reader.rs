@@ -49,7 +49,8 @@ impl<'a> Reader<'a> {
         DecodeError::Short { at: self.position(), needed, left: self.remaining() }
     }
 
-    /// The next `len` bytes as a slice that shares the frame's memory.
+    /// Consumes the next `len` bytes, and returns them without copying: the result shares the frame's memory. Fails if
+    /// fewer bytes are left.
     pub fn slice(&mut self, len: usize) -> Result<Bytes, DecodeError> {
         let at = self.position();
         self.take(len)?;
@@ -125,15 +126,16 @@ impl<'a> Reader<'a> {
         Err(DecodeError::Varint { at })
     }
 
-    /// Reads the length of bytes, records or an array, without validating it. Returns `None` for null, which in Kafka
-    /// is any negative length.
+    /// Reads the length prefix of a bytes, records or array field. Returns `None` if the length is negative, which
+    /// means null. Does not check that the frame holds that much data.
     #[inline]
     pub fn length(&mut self, format: Format) -> Result<Option<usize>, DecodeError> {
         let length = if format.flexible { (self.uvarint()? as i32).wrapping_sub(1) } else { self.i32()? };
         Ok(usize::try_from(length).ok())
     }
 
-    /// Reads the length of a string, which takes two bytes in non-flexible versions.
+    /// Reads the length prefix of a string: a varint in flexible versions, and two bytes otherwise. Returns `None` for
+    /// a null string.
     #[inline]
     pub fn string_length(&mut self, format: Format) -> Result<Option<usize>, DecodeError> {
         if format.flexible {
