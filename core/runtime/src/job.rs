@@ -22,7 +22,8 @@ pub enum Job {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum JobResult {
-    /// The validation result of each batch.
+    /// The result of `Job::ValidateBatches`: for each batch, in order, the validated batch or the reason for its
+    /// rejection.
     Validated(Vec<Result<ValidBatch, Rejection>>),
     /// The result of a compaction step, or the reason that a batch could not be read.
     Cleaned(Result<WorkResult, String>),

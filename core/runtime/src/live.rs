@@ -18,7 +18,8 @@ use crate::{
     view::{Action, TerminalCommand},
 };
 
-/// The response to `GET /api/session`.
+/// The response to `GET /api/session`, which tells the web page whether a real cluster is attached and how to connect
+/// to it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionInfo {
     /// Whether this server is attached to a cluster of real processes. If not, it only serves the web page's files.
@@ -32,7 +33,7 @@ pub struct SessionInfo {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum ServerMessage {
-    /// First message of a connection.
+    /// The first message that the server sends on a new WebSocket connection. It describes the attached cluster.
     Hello {
         cluster_id: String,
         /// The cluster's `bootstrap.servers` value for Kafka clients: a comma-separated list of `HOST:PORT` addresses.
@@ -41,8 +42,8 @@ pub enum ServerMessage {
         /// place of the feature's control.
         cannot: Vec<UnsupportedFeature>,
     },
-    /// The changes to the cluster view since the previous update. Its times are on the clock of the supervisor process,
-    /// which runs the nodes.
+    /// The changes to the cluster view since the previous update. All times in the update come from the clock of the
+    /// supervisor, the process that starts and monitors the nodes.
     Update(Box<Update>),
     /// New trace events from the cluster, in the order in which the server received them. `dropped` counts earlier
     /// events that were discarded because they arrived too fast.
@@ -53,15 +54,16 @@ pub enum ServerMessage {
     /// The state and output so far of the Kafka CLI command that the user ran in the web page's terminal. The server
     /// sends it on every change, and only to the page that ran the command.
     Typed(TerminalCommand),
-    /// The response to [`LiveRequest::Frame`]: the frame in hexadecimal, without its length prefix. A long frame is truncated;
-    /// `len` is its full length.
+    /// The response to [`LiveRequest::Frame`]. `hex` holds the bytes of the requested Kafka request or response in
+    /// hexadecimal, without the length prefix. `hex` is truncated for a long frame, and `len` is the frame's full
+    /// length in bytes.
     Frame { id: u64, frame: EventId, hex: String, len: u32 },
 }
 
 /// A simulator feature that a real cluster does not support.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnsupportedFeature {
-    /// The feature's name, such as `rewind` or `power_loss`.
+    /// The name of the simulator feature that a real cluster lacks, such as `rewind` or `power_loss`.
     pub what: String,
     pub why: String,
 }

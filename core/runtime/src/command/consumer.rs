@@ -95,7 +95,8 @@ pub enum OffsetReset {
 }
 
 impl OffsetReset {
-    /// The value of `auto.offset.reset`, in the form that [`Self::parse`] reads.
+    /// Returns this rule as a value of `auto.offset.reset`, in the form that [`Self::parse`] reads. `Offset` and
+    /// `Timestamp` have no such value, and give `latest`.
     pub fn name(self) -> String {
         match self {
             Self::Earliest => "earliest".into(),

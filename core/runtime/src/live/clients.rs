@@ -82,11 +82,13 @@ fn consumers_of(
     }
 }
 
-/// Matches the fetch connections of `client` to group members, and returns (index into `members`, connection) pairs.
-/// Ambiguous connections are left out.
+/// Determines which of the group `members` owns each fetching connection of `client`. This is needed when several
+/// members share one client id. Returns (index into `members`, connection) pairs, and omits connections whose owner is
+/// ambiguous.
 ///
-/// A connection can belong only to a member that is assigned all the partitions it fetches. Each member gets at most
-/// one connection per broker. Recently used connections are matched first, because older ones may predate a rebalance.
+/// A member can own a connection only if the member is assigned all partitions that the connection fetches. Each member
+/// owns at most one connection per broker. Recently used connections are matched first, because older ones may predate
+/// a rebalance.
 fn match_connections<'a>(
     view: &'a ClusterView,
     client: &ConnectedClient,

@@ -41,7 +41,8 @@ pub enum Section {
         node: NodeId,
         view: Option<Box<ControllerView>>,
     },
-    /// Broker state, excluding replicas and clients.
+    /// The state of the broker on `node`, or `None` if the node has no broker state. The broker's replicas and client
+    /// connections are omitted, because they are sent in the `Replica` and `Clients` variants.
     Broker {
         node: NodeId,
         view: Option<Box<BrokerView>>,

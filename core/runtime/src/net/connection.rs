@@ -11,7 +11,8 @@ use crate::seam::Time;
 #[derive(Clone, Debug)]
 pub(super) struct Node<T> {
     pub(super) connection: Option<Connection<T>>,
-    /// Consecutive failed attempts. Reset when a connection becomes ready.
+    /// The number of disconnects and failed connection attempts since a connection to this node was last ready. It
+    /// determines the reconnect backoff.
     pub(super) failed_attempts: u32,
     /// The earliest time for the next connection attempt.
     pub(super) retry_at: Time,

@@ -28,8 +28,8 @@ pub struct Connections<C> {
     conns: BTreeMap<ConnId, Connection<C>>,
     /// The connections that have a queued request and none in progress, in the order in which they are served.
     ready: VecDeque<ConnId>,
-    /// The connections on which a request has started since the last call to `mute_busy`. That call mutes them if the
-    /// request is still incomplete.
+    /// The connections from which `next_frame` has returned a request since the last call to `mute_busy`. The next
+    /// `mute_busy` stops reading from each of them whose request is still incomplete.
     begun: Vec<ConnId>,
     quotas: Quotas,
     /// New connections that the connection limits have not admitted yet, oldest first. Nothing is read from them while
@@ -48,7 +48,8 @@ pub struct Connection<C> {
     /// has not been admitted yet.
     busy: bool,
     muted: bool,
-    /// Whether the connection was admitted, and so counts against the connection limits.
+    /// Whether the connection has passed the check against the connection limits, and so counts towards them. `false`
+    /// while the connection waits in the backlog.
     admitted: bool,
     waiting: VecDeque<(Bytes, Option<EventId>)>,
     waiting_bytes: usize,
@@ -279,8 +280,8 @@ impl<C: Default> Connections<C> {
         self.conns.iter().filter(|(_, c)| now.ms_since(c.last_active) >= idle_ms).map(|(&id, _)| id).collect()
     }
 
-    /// Returns the earliest time at which a connection can have been idle for `idle_ms`. With no connections, that is
-    /// `idle_ms` after `now`.
+    /// Returns the time at which the least recently active connection will have been idle for `idle_ms`, which is when
+    /// to check for idle connections again. With no connections, returns `idle_ms` after `now`.
     pub fn idle_deadline(&self, now: Time, idle_ms: u64) -> Time {
         self.conns.values().map(|c| c.last_active).min().unwrap_or(now).plus_ms(idle_ms.max(1))
     }

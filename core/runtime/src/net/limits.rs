@@ -15,7 +15,8 @@ const RATE_WINDOW_US: u64 = 10_000_000;
 pub struct Limits {
     /// The server-wide `max.connections`. When it is lowered, the excess connections are closed.
     server: Option<u64>,
-    /// The listener's own limit, `listener.name.NAME.max.connections`.
+    /// The maximum number of connections on this listener, from `listener.name.NAME.max.connections`. `None` means no
+    /// limit.
     listener: Option<u64>,
     per_host: Option<u64>,
     overrides: BTreeMap<String, u64>,
@@ -40,9 +41,9 @@ impl Limits {
     }
 }
 
-/// Returns the lower-case name of the node's broker or controller listener, as selected by `kind`. Returns `None`
-/// unless there is exactly one, because connections are not counted by listener name. The closure `value` looks up a
-/// config key.
+/// Returns the lower-case name of the node's only broker listener or only controller listener, as selected by `kind`.
+/// Returns `None` if the node has none or several of that kind. Per-listener limits then do not apply, because
+/// connections are not counted by listener name. The closure `value` looks up a broker config key.
 fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let names = |key: &str| -> Vec<String> {
         let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();
@@ -76,7 +77,7 @@ fn host_of(peer: &str) -> String {
     canonical(peer.rsplit_once(':').map_or(peer, |(host, _)| host))
 }
 
-/// The decision about a new connection.
+/// The result of checking a new connection against the server's connection limits: admit it, make it wait, or close it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Admission {
     Admitted,
@@ -95,8 +96,9 @@ pub(super) struct Quotas {
     pub(super) limits: Limits,
     total: u64,
     by_host: BTreeMap<String, u64>,
-    /// The time up to which the `max.connection.creation.rate` allowance is used up. Each new connection adds `1 /
-    /// rate` seconds. Connections must wait while this time is more than `RATE_WINDOW_US` ahead.
+    /// The state of the rate limiter for `max.connection.creation.rate`. Each new connection moves this time `1 / rate`
+    /// seconds further into the future. New connections must wait while this time is more than `RATE_WINDOW_US` ahead
+    /// of the current time.
     rate_spent_until: Time,
 }
 

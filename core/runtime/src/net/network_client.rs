@@ -35,7 +35,8 @@ pub struct NetworkSettings {
     pub reconnect_backoff_max_ms: u64,
     pub socket_connection_setup_timeout_ms: u64,
     pub request_timeout_ms: u64,
-    /// Whether the first request over a connection is ApiVersions.
+    /// Whether the client starts each connection with an ApiVersions request, to learn which API versions the node
+    /// supports. If not, the client assumes that the node supports the latest versions.
     pub discover_broker_versions: bool,
 }
 
@@ -180,7 +181,8 @@ impl<T> NetworkClient<T> {
 
 /// Methods that handle connection events, responses and timeouts.
 impl<T> NetworkClient<T> {
-    /// Handles the inputs for this client's connections and ignores all others.
+    /// Handles `input` if it reports that one of this client's connections has opened, received a frame or closed.
+    /// Ignores every other input.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         match input {
             Input::Opened { conn, .. } => self.handle_opened(ctx, *conn),
@@ -209,7 +211,8 @@ impl<T> NetworkClient<T> {
         self.connections().map(|(_, connection)| connection.deadline()).min().filter(|&at| at < Time::MAX)
     }
 
-    /// Takes the events since the last call, in order.
+    /// Removes and returns the responses, lost requests and disconnects that have occurred since the last call, in
+    /// order.
     pub fn take_events(&mut self) -> Vec<NetworkEvent<T>> {
         std::mem::take(&mut self.events)
     }

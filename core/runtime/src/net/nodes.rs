@@ -72,7 +72,7 @@ impl<T> NetworkClient<T> {
         ready.min_by_key(|(_, connection)| (connection.in_flight.len(), connection.conn)).map(|(node, _)| node)
     }
 
-    /// Whether any current connection was started less than `ms` ago.
+    /// Whether the client began to open any of its current connections less than `ms` milliseconds before `now`.
     pub fn has_connected_within(&self, now: Time, ms: u64) -> bool {
         self.connections().any(|(_, connection)| now.ms_since(connection.opened_at) < ms)
     }

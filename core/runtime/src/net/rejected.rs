@@ -11,7 +11,8 @@ use crate::{
     trace::EventKind,
 };
 
-/// Longer client ids are truncated in the log.
+/// The maximum number of characters of a client id that the log message for a rejected request includes. A longer id is
+/// truncated.
 const CLIENT_ID_MAX_CHARS: usize = 100;
 
 impl<C: Default> Connections<C> {

@@ -27,14 +27,16 @@ fn text_files() {
     });
 }
 
-/// A client and the simulated nodes that it connects to.
+/// The test fixture: the `NetworkClient` under test, a simulated clock, and the state needed to play the nodes that the
+/// client connects to.
 struct World {
     client: NetworkClient<String>,
     disk: MemDisk,
     out: Outbox,
     now: Time,
     conns: BTreeMap<NodeId, ConnId>,
-    /// The correlation id and version of each node's outstanding requests.
+    /// For each node, the (correlation id, API version) of every request that the client has sent and the test has not
+    /// responded to yet. The test needs both to build the response.
     asked: BTreeMap<NodeId, VecDeque<(i32, i16)>>,
 }
 
@@ -139,7 +141,8 @@ impl World {
         act(&mut self.client, &mut Ctx { now, disk: &mut self.disk, out: &mut self.out })
     }
 
-    /// Returns the client's outputs and events as lines of text.
+    /// Removes the client's pending outputs and network events, and returns them as timestamped lines for the test's
+    /// transcript.
     fn take_output_lines(&mut self) -> Vec<String> {
         let at = self.now.as_ms();
         let outputs: Vec<Output> = self.out.drain().collect();
