@@ -42,7 +42,7 @@ pub enum Input {
     JobDone { token: Token, result: JobResult },
     /// A request to shut down cleanly (SIGTERM). The state machine emits [`Output::Exit`] when it is done.
     Shutdown,
-    /// Clients only: a command from the user or a script.
+    /// A command from the user or a script. Only clients receive this input, never brokers or controllers.
     Command(Command),
     /// Brokers only: the named `listener` accepted an inbound connection (KIP-103). A connection reported as `Opened`
     /// has no listener name and counts as `PLAINTEXT`.
@@ -179,8 +179,8 @@ impl Outbox {
         Numbering { event: self.next_event, conn: self.next_conn, token: self.next_token }
     }
 
-    /// Sets `cause` as the trace event behind the next input, so that the resulting events and frames link back to it.
-    /// The driver calls this before each input.
+    /// Sets `cause` as the trace event that led to the input about to be handled. The events and frames that result
+    /// from that input are linked to `cause`. The driver calls this before each input.
     pub fn begin(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }
@@ -215,7 +215,8 @@ impl Outbox {
         Token(self.next_token)
     }
 
-    /// Opens a connection and returns its id.
+    /// Queues an `Output::Open` that asks the driver to connect to the address `to`, and returns the new connection's
+    /// id.
     pub fn open(&mut self, to: Endpoint) -> ConnId {
         let conn = self.new_conn();
         self.push(Output::Open { conn, to });

@@ -22,7 +22,7 @@ pub use pipeline::{DropReason, MessageChange, PipelineEvent, Recovery};
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-/// A recorded event.
+/// A trace event: something that happened on one node or client at one time, with a link to the event that caused it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Event {
     pub id: EventId,
@@ -34,7 +34,7 @@ pub struct Event {
     pub kind: EventKind,
 }
 
-/// The kinds of events. Offsets, epochs and error codes have Kafka's own values.
+/// The type of a trace event, with its details. Offsets, epochs and error codes have the same values as in Kafka.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum EventKind {
@@ -272,7 +272,8 @@ pub enum EventKind {
     },
 
     // Group coordinator events.
-    /// This broker now coordinates the groups of this `__consumer_offsets` partition.
+    /// This broker finished loading the given `partition` of `__consumer_offsets`, and is now the coordinator for that
+    /// partition's groups. `groups` and `records` count what the broker loaded.
     CoordinatorLoaded {
         partition: i32,
         groups: u32,
@@ -307,7 +308,8 @@ pub enum EventKind {
         members: u32,
         why: String,
     },
-    /// The join phase completed, and the group leader must now assign the partitions.
+    /// The join phase of a rebalance completed, which starts a new group generation. The group leader must now assign
+    /// the partitions, using the assignor named in `protocol`.
     GenerationBegan {
         group: String,
         generation: i32,
@@ -398,20 +400,22 @@ pub enum EventKind {
         leader: i32,
         leader_epoch: i32,
     },
-    /// `poll()` returned these records to the application.
+    /// A consumer's `poll()` returned the records of `partition` with offsets from `from` to `to`, inclusive.
     RecordsRead {
         partition: TopicPartition,
         from: i64,
         to: i64,
     },
-    /// A simulated application with a processing delay finished processing a record.
+    /// A simulated application finished processing the record at `offset`. A consumer's built-in poll loop records this
+    /// event only if its processing time is above zero.
     RecordProcessed {
         partition: TopicPartition,
         offset: i64,
     },
 
     // Checkers.
-    /// An unclean election chose a leader that lacks these committed records.
+    /// An unclean leader election lost committed records, because the new `leader` does not have them. The lost offsets
+    /// start at `from` and end before `to`.
     RecordsLost {
         partition: TopicPartition,
         from: i64,
@@ -469,7 +473,7 @@ pub enum QuorumRole {
 }
 
 impl QuorumRole {
-    /// Returns the name used in Kafka's metrics and logs.
+    /// Returns the quorum role's name as it appears in Kafka's metrics and logs, such as `candidate` or `leader`.
     pub fn name(self) -> &'static str {
         self.into()
     }
@@ -494,8 +498,8 @@ pub enum ElectionBasis {
     Elr,
     /// Both the ISR and the ELR are empty, and the replica was the last known leader. Records may be lost.
     LastKnown,
-    /// The replica is alive but not in sync. `unclean.leader.election.enable` allows electing it, and records may be
-    /// lost.
+    /// The replica is alive but not in the ISR, so committed records may be lost. It can be elected only in an unclean
+    /// leader election (`unclean.leader.election.enable`).
     Unclean,
 }
 
@@ -505,25 +509,27 @@ pub enum ElectionBasis {
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum ElectionTrigger {
-    /// A broker's session expired, or the broker requested fencing.
+    /// The controller fenced a broker, because the broker's session expired or the broker asked to be fenced.
     Fenced,
     /// A broker hands over leadership in a controlled shutdown (KIP-631).
     ControlledShutdown,
-    /// A broker registered again, which implies that it restarted.
+    /// A broker registered with the controller again, which implies that the broker restarted.
     Restarted,
     /// A broker was removed from the cluster (KIP-746).
     Unregistered,
     /// A broker was unfenced while the partition had no leader.
     Unfenced,
-    /// Leadership returns to the preferred replica (`auto.leader.rebalance.enable`).
+    /// The controller's automatic leader balancing moved leadership back to the preferred replica
+    /// (`auto.leader.rebalance.enable`).
     Balanced,
-    /// A client sent ElectLeaders (KIP-460).
+    /// An admin client requested the election with an ElectLeaders request (KIP-460).
     Asked,
     /// `unclean.leader.election.enable` was turned on while the partition had no leader.
     UncleanAllowed,
     /// The partition is being reassigned (KIP-455).
     Reassigned,
-    /// The leader requested an ISR change (KIP-497).
+    /// The partition's leader requested an ISR change with AlterPartition, and applying that change caused the election
+    /// (KIP-497).
     IsrAltered,
     /// The partition's leader reported to the controller that its disk is full (KIP-858).
     DiskFull,

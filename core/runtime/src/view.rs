@@ -57,7 +57,7 @@ pub struct ClusterView {
     pub in_flight: Vec<FrameView>,
     /// The settings that differ from Kafka's defaults in this cluster, listed for display.
     pub presets: Vec<Preset>,
-    /// Invariant violations found by the checkers. Any entry indicates a bug.
+    /// A message for each invariant violation that the simulator has detected in this run. Any entry indicates a bug.
     pub violations: Vec<String>,
 }
 
@@ -104,7 +104,8 @@ pub struct ControllerView {
     /// For a candidate, the voters that have granted their vote so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
-    /// When a non-leader voter will start an election, unless a leader contacts it first.
+    /// The time at which this voter will start an election, unless it hears from a quorum leader first. `None` on the
+    /// quorum leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub election_at: Option<Time>,
     pub log_end_offset: i64,
@@ -177,7 +178,7 @@ pub struct BrokerView {
     /// The offset up to which the broker has replayed the metadata log.
     pub metadata_offset: i64,
     pub controller: Option<NodeId>,
-    /// The reason why some or all replicas cannot be written, if there is one.
+    /// The storage error that currently prevents this broker from writing to some or all of its replicas, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage_error: Option<String>,
     pub replicas: Vec<ReplicaView>,
@@ -243,7 +244,7 @@ pub struct GroupView {
     pub id: String,
     pub state: GroupState,
     pub generation: i32,
-    /// The assignment strategy, or empty if the group has no members.
+    /// The name of the group's partition assignor, such as `range`. Empty if the group has no members.
     pub protocol: String,
     /// The group leader's member ID.
     pub leader: Option<String>,
@@ -264,7 +265,8 @@ pub struct TransactionView {
     pub state: String,
     pub producer_id: i64,
     pub producer_epoch: i16,
-    /// The partitions of the current transaction. While it commits or aborts, only those that still await its marker.
+    /// The partitions that belong to the current transaction. While the transaction is committing or aborting, this
+    /// lists only the partitions whose marker has not been written yet.
     pub partitions: Vec<TopicPartition>,
 }
 
@@ -276,9 +278,9 @@ pub struct MemberView {
     /// The member's IP address with a leading slash, as Kafka reports it, such as `/127.0.0.1`.
     #[serde(default)]
     pub host: String,
-    /// Whether the member has joined the rebalance and is waiting for the others.
+    /// Whether the member has sent JoinGroup for the current rebalance, and is waiting for the other members to join.
     pub awaiting_join: bool,
-    /// Whether the member is waiting for its assignment.
+    /// Whether the member has sent SyncGroup, and is waiting for the coordinator to respond with its assignment.
     pub awaiting_sync: bool,
     /// When the member's session expires unless a heartbeat arrives.
     pub session_ends: Option<Time>,
@@ -315,16 +317,17 @@ pub struct ReplicaView {
     /// The total size of the segments, or 0 if it is unknown.
     #[serde(default)]
     pub size_bytes: u64,
-    /// The offset up to which the log has been compacted, or `None` if it has never been. Missing offsets below it
-    /// belong to records that compaction removed.
+    /// The offset up to which the log has been compacted, or `None` if the log has never been compacted. A gap in the
+    /// offsets below this one means that compaction removed those records.
     pub cleaned_to: Option<i64>,
     /// Whether `cleanup.policy` includes `compact`.
     #[serde(default)]
     pub compacts: bool,
-    /// `retention.ms`, if the log deletes segments by age.
+    /// The topic's `retention.ms`, or `None` if this log does not delete segments by age.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retention_ms: Option<u64>,
-    /// The newest records (at most 64). In a small compacted log, their offsets may be arbitrarily far apart.
+    /// The last records of this replica's log, at most 64, for display. In a compacted log their offsets may have large
+    /// gaps.
     pub tail: Vec<RecordView>,
     /// The records that this replica most recently removed by truncating its log, newest last (at most 16).
     pub cut: Vec<RecordView>,
@@ -358,7 +361,7 @@ pub struct RecordView {
 pub enum InTransaction {
     #[default]
     None,
-    /// This log has no marker for the record's transaction yet.
+    /// The record's transaction is still open: this replica's log has no commit or abort marker for it yet.
     Open,
     Committed,
     Aborted,
@@ -376,7 +379,8 @@ impl InTransaction {
 impl RecordView {
     /// The maximum number of records, from the end of a replica's log, that `ReplicaView::tail` shows.
     pub const KEPT: usize = 64;
-    /// The maximum number of truncated records in a view.
+    /// The maximum number of records in `ReplicaView::cut`, which shows the records that a replica removed by
+    /// truncating its log.
     pub const CUT: usize = 16;
     /// The maximum number of headers that are shown for one record.
     const HEADERS: usize = 8;
@@ -442,9 +446,9 @@ pub struct PositionView {
     #[serde(flatten)]
     pub name: TopicPartition,
     pub position: i64,
-    /// The high watermark in the last Fetch response.
+    /// The partition's high watermark, as reported in the last Fetch response that the consumer received.
     pub high_watermark: i64,
-    /// The committed offset as known to this member, or -1 if it has committed nothing or has no group.
+    /// The consumer's last known committed offset for this partition. -1 if it knows of none or has no group.
     pub committed: i64,
 }
 
@@ -453,7 +457,8 @@ pub struct LinkView {
     pub a: NodeId,
     pub b: NodeId,
     pub cut: bool,
-    /// Whether a cut blocks only the frames from `a` to `b`, rather than both directions.
+    /// Whether the link, if it is cut, blocks only the frames from node `a` to node `b`. Otherwise a cut blocks both
+    /// directions.
     pub one_way: bool,
     pub extra_ms: u64,
 }
@@ -467,7 +472,7 @@ pub struct FrameView {
     pub facts: crate::trace::FrameFacts,
 }
 
-/// A setting that differs from Kafka's default.
+/// A config key whose value in this cluster differs from Kafka's default. Holds both values, for display.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Preset {
     pub key: String,

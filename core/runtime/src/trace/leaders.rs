@@ -11,11 +11,11 @@ use super::{Event, EventKind};
 /// epoch. `None` means that the partition became unavailable.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
-/// Reconstructs a partition's leadership history from `events`, oldest first. The partition counts as unavailable as
-/// soon as its leader fails, even before the controller detects that.
+/// Returns the changes of leader of `partition`, oldest first, as reconstructed from the trace `events`. The partition
+/// counts as unavailable as soon as its leader fails, even before the controller detects the failure.
 ///
-/// The parameter `now` holds the current leader id (or -1) and leader epoch. The history starts with them if the events
-/// show no earlier state.
+/// `now` is the partition's current (leader id, leader epoch), with id -1 if there is no leader. The history starts
+/// with that leader if the events do not show an earlier state.
 pub fn leaders<'a>(
     events: impl Iterator<Item = &'a Event> + Clone,
     partition: &TopicPartition,

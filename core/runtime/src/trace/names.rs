@@ -4,10 +4,12 @@ use lab_common::id::{NodeId, NodeKind};
 
 /// Resolves the IDs of a cluster's nodes and clients to their kinds and display names.
 pub trait Names {
-    /// Returns the node's kind and its name, which may be empty. Returns `None` for an external client.
+    /// Returns the kind and the configured name of the node or client with this `id`. The name may be empty. Returns
+    /// `None` for an unknown id, such as that of a client outside Kafka Lab.
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)>;
 
-    /// Returns the display name: "broker 1001", "controller 101", "P1", "consumer A".
+    /// Returns the display name of the node or client with this `id`, such as "broker 1001" or "consumer A". A producer
+    /// is shown by its name alone, and an unknown id as "a client".
     fn name(&self, id: NodeId) -> String {
         match self.known(id) {
             Some((NodeKind::Broker | NodeKind::Combined, _)) => format!("broker {id}"),
@@ -26,7 +28,8 @@ pub trait Names {
     }
 }
 
-/// Lets an (id, kind) pair supply the display name of that one node. All other ids are named as external clients.
+/// Lets a single (id, kind) pair act as a `Names` lookup that knows only that node. Every other id is displayed as "a
+/// client".
 impl Names for (NodeId, NodeKind) {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {
         (self.0 == id).then_some((self.1, ""))

@@ -24,7 +24,8 @@ impl RecordPreview {
         Self { key: key.map(text), value: value.map(text) }
     }
 
-    /// Previews the first records of a batch. A compressed batch has no preview, because it would have to be decompressed whole.
+    /// Returns previews of the first `PER_BATCH` records of `batch`. Returns an empty list for a control batch, and for
+    /// a compressed batch, which would have to be decompressed whole.
     pub fn of(batch: &Batch) -> Vec<Self> {
         if batch.header.is_compressed() || batch.header.is_control() {
             return Vec::new();

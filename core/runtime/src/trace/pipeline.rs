@@ -12,37 +12,42 @@ pub enum PipelineEvent {
     Failed { partition: TopicPartition, offset: i64, key: String, attempt: u32, exception: String, then: Recovery },
     /// A processor discarded a record without an error.
     Dropped { partition: TopicPartition, offset: i64, key: String, why: DropReason },
-    /// A task finished reading `records` records from its changelog partition.
+    /// An application finished restoring a state store from the changelog `partition`. `records` is the number of
+    /// changelog records that it read.
     Restored { partition: TopicPartition, records: u64 },
     /// A setting of an application or of the schema registry was changed.
     Configured { key: String, value: String },
-    /// The database committed a row.
+    /// The simulated database committed a row to `table`.
     Inserted { table: String, id: String, key: String, value: String },
     /// The database rolled back a transaction, because a row violated a unique constraint.
     InsertRejected { table: String, id: String, key: String },
-    /// A message of a queue changed its state. `consumer` is the application concerned, or empty.
+    /// A message in a queue of the simulated queue broker was published, delivered, acknowledged or requeued, as given
+    /// by `change`. `consumer` names the application to which the message was delivered, and is empty for a newly
+    /// published message.
     Queued { queue: String, number: i64, key: String, value: String, change: MessageChange, consumer: String },
-    /// The schema registry accepted a new version.
+    /// The schema registry accepted a schema as a new `version` of `subject`. `id` is the schema's id.
     SchemaRegistered { subject: String, version: u32, id: u32 },
-    /// The schema registry rejected a new version as incompatible.
+    /// The schema registry rejected a new schema for `subject`, because it is incompatible with the subject's latest
+    /// version.
     SchemaRejected { subject: String, why: String },
 }
 
-/// An application's reaction to a failed attempt.
+/// The action that an application takes after an attempt to process a record has failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Recovery {
     /// Waits, and processes the same record again. Later records wait too.
     Retry,
-    /// Returns the message to its queue.
+    /// The application returns the failed message to its source queue, so that the queue broker delivers the message
+    /// again.
     Requeue,
     /// Forwards the record to this retry topic.
     RetryTopic(String),
     /// Forwards the record to this dead-letter topic.
     DeadLetter(String),
     Skip,
-    /// Ends the application without committing the record's offset.
+    /// The application stops without committing the failed record's offset.
     Stop,
 }
 
@@ -52,11 +57,12 @@ pub enum Recovery {
 #[strum(serialize_all = "snake_case")]
 pub enum DropReason {
     Filtered,
-    /// The record's window and its grace period had ended.
+    /// The record arrived too late for a windowed aggregation: its time window and that window's grace period had
+    /// already ended.
     Late,
-    /// The joined table had no entry for the record's key.
+    /// A `join` processor found no entry for the record's key in the table that it joins with.
     Unmatched,
-    /// The database already had a row for the record.
+    /// The database rejected the record's row as a duplicate, because the row violated a unique constraint.
     Duplicate,
     /// An aggregation or a join needs a key, and the record had none.
     NoKey,
@@ -118,7 +124,8 @@ impl PipelineEvent {
         }
     }
 
-    /// Returns the Kafka class or the product on which this behavior is modelled.
+    /// Returns the name of the Kafka class or other product whose behavior this event models, such as
+    /// `KStreamWindowAggregate` or a RabbitMQ queue.
     pub(super) fn rule(&self) -> &'static str {
         match self {
             Self::Failed { .. } => "the application's error handler, as in Spring Kafka",
@@ -131,7 +138,8 @@ impl PipelineEvent {
         }
     }
 
-    /// Whether playback should be able to pause at this event.
+    /// Whether this event is notable enough for the web page's playback to pause at it. Routine events, such as a
+    /// filtered record or an inserted row, are not.
     pub(super) fn is_interesting(&self) -> bool {
         match self {
             Self::Dropped { why, .. } => *why != DropReason::Filtered,

@@ -3,8 +3,8 @@
 use crate::trace::EventKind;
 
 impl EventKind {
-    /// Returns the Apache Kafka 4.3 class that implements this behavior and, if there is one, the KIP that introduced
-    /// it. Empty for user actions and network events.
+    /// Returns the name of the Apache Kafka 4.3 class that implements the behavior this event reports, followed by the
+    /// relevant KIP if there is one. Returns an empty string for most user actions and for sent frames.
     #[expect(clippy::too_many_lines, reason = "one flat match")]
     pub fn rule(&self) -> &'static str {
         match self {

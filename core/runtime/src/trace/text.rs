@@ -343,7 +343,8 @@ impl EventKind {
     }
 }
 
-/// Returns "controller N", even for a node that is also a broker.
+/// Returns the display name "controller N" for the node with id N. Used for events of the controller role, even if the
+/// node is also a broker.
 fn controller(node: NodeId) -> String {
     format!("controller {node}")
 }
@@ -411,8 +412,8 @@ mod tests {
     use super::*;
     use crate::trace::{Elected, ElectionBasis, ElectionTrigger};
 
-    /// A test cluster with unusual node ids, such as brokers 150 and 1001. It checks that a display name depends on the
-    /// node's kind, not on its id.
+    /// A `Names` lookup for the tests, with unusual node ids such as controller 1 and broker 1001. The ids show that a
+    /// display name depends on the node's kind, not on its id.
     struct Cluster;
 
     impl Names for Cluster {

@@ -68,8 +68,9 @@ pub enum Action {
         node: NodeId,
         ms: u64,
     },
-    /// Resends an earlier request to `node`, as a client might after reconnecting. The request is chosen among those
-    /// with this `api_key` by counting `back` from the newest, which is 0.
+    /// Resends an earlier request to `node`, as a client might after reconnecting. `api_key` selects the type of
+    /// request. `back` selects among the earlier requests of that type: 0 is the newest, 1 the one before it, and so
+    /// on.
     Repeat {
         node: NodeId,
         api_key: i16,
@@ -103,12 +104,14 @@ pub enum Action {
     RemoveConsumer {
         consumer: NodeId,
     },
-    /// Sends a command to a consumer's application, such as a processing delay, a seek or a partition pause.
+    /// Sends `command` to the simulated application of `consumer`. The command changes the processing time per record,
+    /// seeks, or pauses or resumes a partition.
     TellConsumer {
         consumer: NodeId,
         command: ConsumerCommand,
     },
-    /// Changes a setting of a client, which uses it from its next start, or of the schema registry.
+    /// Changes the setting `key` of `node`, which must be a client or the schema registry. A client uses the new value
+    /// from its next start.
     Configure {
         node: NodeId,
         key: String,
