@@ -14,7 +14,8 @@ use crate::{
     replica::{PartitionKey, produce::PlannedBatch},
 };
 
-/// The maximum number of log bytes replayed in one step, so that the broker keeps serving requests during a load.
+/// The maximum number of bytes that a loading coordinator replays from one partition's log in one step. The limit lets
+/// the broker keep serving requests between steps.
 const REPLAY_BYTES: usize = 1 << 20;
 
 /// The broker's common interface to the group and transaction coordinators. It lets both share the code that loads and
@@ -50,8 +51,9 @@ impl Broker {
         }
     }
 
-    /// Runs coordinator `S` until it has no more work. Continues loading its partitions, reports high watermarks to it,
-    /// and performs the log appends and other actions that it requests.
+    /// Runs coordinator `S` until the coordinator has no more work. First continues loading any partitions that are
+    /// still loading. Then repeatedly passes the current high watermarks to the coordinator, and performs the log
+    /// appends and other actions that the coordinator requests.
     pub(super) fn drive_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         self.replay_coordinator::<S>(ctx);
         loop {

@@ -3,15 +3,16 @@
 
 use std::collections::BTreeMap;
 
-/// Detects repeated topics and partitions in a request. It numbers each one in order of first appearance, and gives a
-/// repeated one the same number again.
+/// Detects repeated topics and partitions in a request. It assigns each topic, and each partition within a topic, an
+/// index in order of first appearance. A repeated topic or partition gets the index of its first appearance.
 #[derive(Debug)]
 pub struct Deduplicator<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// The position of a partition in a deduplicated request: the index of its topic, and its index within that topic. An
-/// index one past the end of the caller's list marks a new entry, which the caller must append.
+/// The position of a partition in the deduplicated list of topics that the caller is building. `topic` indexes that
+/// list, and `partition` indexes that topic's list of partitions. An index equal to the list's length means that the
+/// entry is new, and the caller must append it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub topic: usize,

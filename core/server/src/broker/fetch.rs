@@ -21,7 +21,8 @@ use crate::replica::{
 };
 
 const BY_ID_SINCE: i16 = 13;
-/// The first version that carries the replica's identity in `ReplicaState` (KIP-903).
+/// The first Fetch version in which a follower sends its broker ID and broker epoch in the request's `ReplicaState`
+/// field (KIP-903).
 const REPLICA_STATE_SINCE: i16 = 15;
 
 impl Api for FetchRequest {
@@ -89,8 +90,9 @@ impl Api for FetchRequest {
 }
 
 impl Broker {
-    /// Marks unauthorized partitions as failed. Followers need ClusterAction on the cluster, and consumers need Read on
-    /// each topic (`KafkaApis.handleFetchRequest`).
+    /// Sets TOPIC_AUTHORIZATION_FAILED on each of a Fetch request's `partitions` that the sender may not read. A
+    /// follower (`by_follower`) needs ClusterAction on the cluster, and a consumer needs Read on each topic
+    /// (`KafkaApis.handleFetchRequest`).
     fn deny_topics(&self, reply: &Reply, by_follower: bool, partitions: &mut [PlannedPartition]) {
         let may_follow = by_follower && self.may(reply, Resource::Cluster);
         for planned in partitions.iter_mut().filter(|_| !may_follow) {

@@ -17,7 +17,8 @@ use super::{Broker, api::Api};
 use crate::{coordinator::placement, group::OFFSETS_TOPIC, transaction::TRANSACTION_STATE_TOPIC};
 
 const BATCHED_SINCE: i16 = 4;
-/// The first version that can request a share coordinator (KIP-932).
+/// The first FindCoordinator version in which a client may look up a share coordinator, which stores the state of share
+/// groups (KIP-932).
 const SHARE_SINCE: i16 = 6;
 
 impl Api for FindCoordinatorRequest {
@@ -102,8 +103,8 @@ impl Broker {
         }
     }
 
-    /// The definition of `__consumer_offsets`. It is compacted, because only the latest record for each key matters
-    /// (`GroupCoordinator.groupMetadataTopicConfigs`).
+    /// Returns the CreateTopics entry for `__consumer_offsets`. The topic is compacted, because only the latest record
+    /// for each key matters (`GroupCoordinator.groupMetadataTopicConfigs`).
     fn offsets_topic(&self) -> CreatableTopic {
         let config = &self.config;
         CreatableTopic {
@@ -143,7 +144,8 @@ fn set(name: &str, value: impl ToString) -> CreatableTopicConfig {
     CreatableTopicConfig { name: name.into(), value: Some(value.to_string()) }
 }
 
-/// Whether `key` has the form `group:topic-id:partition` (`SharePartitionKey.validate`).
+/// Whether `key` is a valid FindCoordinator key for a share coordinator, which has the form `group:topic-id:partition`
+/// (`SharePartitionKey.validate`).
 fn is_share_key(key: &str) -> bool {
     let mut parts = key.rsplitn(3, ':');
     let (partition, topic_id, group) = (parts.next(), parts.next(), parts.next());

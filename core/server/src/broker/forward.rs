@@ -48,11 +48,11 @@ impl Broker {
         self.forward_some(ctx, asked, LocalResults::new());
     }
 
-    /// Forwards all or part of a client's request to the controller.
+    /// Forwards all or part of the client's request `asked` to the controller. `asked.frame` must encode only the part
+    /// to forward. `asked.body` must hold the whole original request.
     ///
-    /// If the broker handled part of a config change itself, `answered` holds those results for the final response.
-    /// Otherwise it is empty. `asked.frame` must encode only the part to forward, and `asked.body` the whole original
-    /// request.
+    /// If the request is a config change and the broker handled some resources itself, `answered` holds the results for
+    /// those resources, which are merged into the final response. Otherwise `answered` is empty.
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
         let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
@@ -79,10 +79,11 @@ impl Broker {
         self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
-    /// Passes the controller's response to a forwarded request on to the client.
+    /// Handles the controller's response to an Envelope request, and passes the enclosed response on to the client
+    /// whose request was forwarded.
     ///
-    /// If `envelope` is `None` (a malformed response) or reports NOT_CONTROLLER, resends the Envelope request in
-    /// `question` instead.
+    /// `question` is the original Envelope request. It is resent if the controller reports NOT_CONTROLLER, or if
+    /// `envelope` is `None` because the response was malformed.
     pub(super) fn handle_envelope_response(
         &mut self,
         ctx: &mut Ctx,
@@ -138,8 +139,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Passes the controller's DescribeQuorum response on to the client. If the responding node is not the quorum
-    /// leader, resends the request in `question` instead. A malformed response (`None`) becomes UNKNOWN_SERVER_ERROR.
+    /// Passes the controller's DescribeQuorum response on to the client. `question` is the original request, which is
+    /// resent instead if the responding node is not the quorum leader. If `response` is `None` because it was
+    /// malformed, the client gets UNKNOWN_SERVER_ERROR.
     pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,
@@ -212,7 +214,8 @@ fn principal_bytes(principal: &str) -> Bytes {
     writer.into_bytes()
 }
 
-/// Encodes the client's address as 4 or 16 bytes. A peer without an IP address (in the simulator) gets 0.0.0.0.
+/// Encodes the IP address in `peer` (`host:port`) for an Envelope request: 4 bytes for IPv4, or 16 for IPv6. A host
+/// that is not an IP address, as in the simulator, is encoded as 0.0.0.0.
 fn host_bytes(peer: &str) -> Bytes {
     use std::net::{IpAddr, Ipv4Addr};
     let host = peer.rsplit_once(':').map_or(peer, |(host, _)| host).trim_matches(['[', ']']);

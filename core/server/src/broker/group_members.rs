@@ -54,8 +54,9 @@ impl Api for SyncGroupRequest {
 }
 
 impl Guarded for SyncGroupRequest {
-    /// Returns the group as the resource to authorize. Returns `None` if the request lacks a required protocol type or
-    /// name, because Kafka reports that error before it authorizes the request.
+    /// Returns the group on which the client needs permission for this SyncGroup request. Returns `None`, which skips
+    /// authorization, if the request lacks a required protocol type or name. Kafka reports that error before it
+    /// authorizes the request.
     fn needs(&self, version: i16) -> Option<Resource<'_>> {
         names_its_protocol(self, version).then_some(Resource::Group(&self.group_id))
     }

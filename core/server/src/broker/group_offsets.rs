@@ -156,7 +156,8 @@ impl Broker {
         self.conns.respond::<OffsetCommitRequest>(ctx, reply, &response);
     }
 
-    /// Sends an OffsetFetch response in the layout of the request's version.
+    /// Sends an OffsetFetch response with the results in `groups`. Request versions before 8 cover only one group, so
+    /// for those versions the result is converted to the single-group format.
     pub(super) fn respond_offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -223,12 +224,12 @@ impl Broker {
     }
 }
 
-/// Reorders the results of an OffsetCommit or OffsetDelete response to match Kafka
+/// Returns the results of an OffsetCommit or OffsetDelete response in the order that Kafka uses
 /// (`OffsetCommitResponse.Builder.merge`, `OffsetDeleteResponse.Builder.merge`). `topics` pairs each topic with its
-/// partition results, and `error_code` reads a result's error code.
+/// partition results, and `error_code` reads the error code of one result.
 ///
-/// Unauthorized and unknown partitions come first, as do topics without partitions. If there are any of these, repeated
-/// topics are also merged.
+/// Unauthorized partitions, unknown partitions and topics without partitions move to the front, and repeated topics are
+/// merged. If nothing needs to move to the front, `topics` is returned unchanged.
 fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

@@ -16,7 +16,8 @@ use crate::metadata::features;
 
 /// The initial and maximum backoff before a rejected registration is retried.
 const RETRY_MS: std::ops::RangeInclusive<u64> = 100..=1000;
-/// The heartbeat interval during controlled shutdown.
+/// The interval between the broker's heartbeats to the controller while the broker waits for permission to complete a
+/// controlled shutdown.
 const SHUTDOWN_POLL_MS: u64 = 50;
 
 #[derive(Clone, Debug)]
@@ -27,7 +28,8 @@ pub struct Lifecycle {
     pub broker_epoch: i64,
     /// Whether the broker is fenced, according to the last heartbeat response.
     pub fenced: bool,
-    /// Whether the broker has replayed the metadata log past its own registration.
+    /// Whether the broker is ready to be unfenced. It becomes ready once it has replayed the metadata log past its own
+    /// registration and has applied that metadata to its replicas.
     ready: bool,
     /// Whether the broker accepts connections. Set when it is first unfenced and never cleared, so a broker that is
     /// fenced again keeps serving requests (Kafka: `BrokerServer.startup` opens its sockets after
@@ -41,7 +43,8 @@ pub struct Lifecycle {
     /// Whether the broker is requesting a controlled shutdown.
     pub wants_shutdown: bool,
     pub may_shut_down: bool,
-    /// The time of the controller's last response.
+    /// The time at which the controller last responded to this broker's registration or accepted a heartbeat. It is
+    /// reset when a controlled shutdown begins, which uses it to detect an unresponsive controller.
     pub last_answer: Time,
 }
 
@@ -66,7 +69,7 @@ impl Lifecycle {
         self.broker_epoch >= 0
     }
 
-    /// Schedules the next registration or heartbeat immediately.
+    /// Makes the broker's next registration or heartbeat request due at `now`, instead of after the usual interval.
     pub fn schedule_immediately(&mut self, now: Time) {
         self.next_at = now;
     }

@@ -25,7 +25,8 @@ const DEBUGGING_REPLICA: i32 = -2;
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
 const MAX_TIMESTAMP: i64 = -3;
-/// The earliest offset on local disk. The same as `EARLIEST`, because there is no tiered storage.
+/// The special ListOffsets timestamp that requests the earliest offset on local disk. It gives the same result as
+/// `EARLIEST`, because Kafka Lab has no tiered storage.
 const EARLIEST_LOCAL: i64 = -4;
 const LATEST_TIERED: i64 = -5;
 const EARLIEST_PENDING_UPLOAD: i64 = -6;

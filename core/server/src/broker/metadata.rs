@@ -27,7 +27,8 @@ use crate::metadata::{
 /// The first Metadata version in which a client may request topics by ID. In earlier versions, each requested topic
 /// must have a name and a zero ID.
 const BY_ID_SINCE: i16 = 12;
-/// The first version that returns LISTENER_NOT_FOUND if the leader lacks the client's listener
+/// The first Metadata version that reports LISTENER_NOT_FOUND for a partition whose leader has no endpoint for the
+/// listener that the client connected to. Earlier versions report LEADER_NOT_AVAILABLE
 /// (`KafkaApis.handleTopicMetadataRequest`).
 const LISTENER_NOT_FOUND_SINCE: i16 = 6;
 /// The maximum number of topics with an auto-creation request in flight.
@@ -130,8 +131,9 @@ impl Broker {
         may(Resource::Cluster) || may(Resource::Topic(name))
     }
 
-    /// Requests the auto-creation of missing topics. The client gets UNKNOWN_TOPIC_OR_PARTITION and retries, as in
-    /// Kafka since KRaft.
+    /// Asks the controller to create the `missing` topics, with this broker's default partition count and replication
+    /// factor. The Metadata response does not wait for the result: as in Kafka since KRaft, the client gets
+    /// UNKNOWN_TOPIC_OR_PARTITION and retries.
     fn auto_create(&mut self, ctx: &mut Ctx, missing: Vec<String>) {
         let config = Arc::clone(&self.config);
         let topic = |name: String| CreatableTopic {
@@ -143,7 +145,8 @@ impl Broker {
         self.create_topics(ctx, missing.into_iter().map(topic).collect());
     }
 
-    /// Sends CreateTopics to the controller, for internal or auto-created topics.
+    /// Sends the controller a CreateTopics request for the `wanted` topics, which are internal or auto-created topics.
+    /// Skips topics whose creation is already in flight, and any that would exceed `AUTO_CREATED_MAX`.
     pub(super) fn create_topics(&mut self, ctx: &mut Ctx, mut wanted: Vec<CreatableTopic>) {
         wanted.retain(|topic| !self.creating.contains(&topic.name));
         wanted.truncate(AUTO_CREATED_MAX.saturating_sub(self.creating.len()));
