@@ -23,10 +23,11 @@ use crate::{
     replica::PartitionKey,
 };
 
-/// The progress of replaying the metadata log.
+/// The broker's progress in replaying the cluster metadata log into its metadata image.
 #[derive(Clone, Debug)]
 pub(super) struct MetadataLoader {
-    /// Quorum epoch of the last batch replayed.
+    /// The KRaft leader epoch of the last metadata batch that the broker replayed. It is recorded in the broker's
+    /// metadata snapshots.
     epoch: i32,
     /// Whether replayed metadata is passed on to the replica manager and the coordinators. False at startup, until the
     /// broker has replayed its own registration.
@@ -60,8 +61,8 @@ impl Component for ObserverComponent {
     }
 }
 
-/// The partitions, brokers and configs that a run of metadata records changed. The broker uses it to update only the
-/// affected replicas and coordinators.
+/// The partitions, brokers and configs that were changed by a sequence of metadata records. The broker uses a delta to
+/// update only the affected replicas and coordinators.
 #[derive(Debug, Default)]
 pub(super) struct Delta {
     partitions: BTreeSet<PartitionKey>,
@@ -180,9 +181,12 @@ impl Broker {
         }
     }
 
-    /// Starts passing metadata changes on to the replicas. Call it once the broker has replayed its own registration
-    /// (Kafka: `BrokerServer` installs its publishers after the initial catch-up). Earlier records describe the broker
-    /// before its restart, and could make it lead partitions whose data it has since lost.
+    /// Starts passing metadata changes on to the replicas and coordinators, beginning with the whole current image.
+    /// Later calls do nothing.
+    ///
+    /// Call this only once the broker has replayed its own registration (Kafka: `BrokerServer` installs its publishers
+    /// after the initial catch-up). Earlier records describe the broker before its restart. Acting on them could make
+    /// the broker lead partitions whose data it has since lost.
     pub(super) fn begin_publishing(&mut self, ctx: &mut Ctx) {
         if !self.loader.publishing {
             self.loader.publishing = true;
@@ -215,8 +219,9 @@ impl Broker {
         ctx.out.because(cause);
     }
 
-    /// Applies the next portion of the replica manager's queued partition changes. Then notifies the broker's
-    /// components that leadership may have changed. Call it again while changes remain.
+    /// Has the replica manager apply some of its queued partition changes from the metadata log, such as becoming a
+    /// leader or follower. Then notifies the broker's components that leadership may have changed. One call does a
+    /// limited amount of work, so call it again while changes remain queued.
     pub(super) fn catch_up(&mut self, ctx: &mut Ctx) {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);

@@ -33,11 +33,12 @@ use crate::{
     },
 };
 
-/// The first version that identifies topics by ID.
+/// The first Produce version that identifies topics by ID instead of by name.
 const BY_ID_SINCE: i16 = 13;
 
-/// A Produce request that is waiting for a background job to validate its records. `opened` gives the position in
-/// `plan` of each batch in the job, as (topic position, partition position).
+/// A Produce request (`plan`) that is waiting for a background job to validate its record batches. For each batch in
+/// the job, `opened` holds the batch's position in `plan`: an index into the topics, and an index into that topic's
+/// partitions.
 #[derive(Clone, Debug)]
 pub struct PendingValidation {
     plan: ProducePlan,
@@ -45,7 +46,8 @@ pub struct PendingValidation {
 }
 
 /// The batches of a Produce request that need validation in a background job. `jobs` pairs each batch with its topic's
-/// validation rules. `opened` gives each batch's position in the request, as (topic position, partition position).
+/// validation rules. For each of those batches, `opened` holds an index into the request's topics and an index into
+/// that topic's partitions.
 #[derive(Default)]
 struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -135,7 +137,8 @@ impl Broker {
         ValidationJobs { jobs, opened }
     }
 
-    /// Checks that the partition exists and that the records form a single batch, and returns that batch. Null records
+    /// Checks one partition entry (`data`) of a Produce request, and returns its record batch. The partition must
+    /// exist, and the records must form exactly one batch. `key` is `None` if the topic name is unknown. Null records
     /// are returned as an empty batch.
     fn check_request(
         &self,
@@ -158,7 +161,8 @@ impl Broker {
         Ok(PlannedBatch { bytes, checked: None, guard: None })
     }
 
-    /// Returns the error that fails the whole request, if there is one (`KafkaApis.handleProduceRequest`).
+    /// Returns the error that fails every partition of a Produce request, such as a transactional batch without an
+    /// authorized transactional ID. Returns `None` if there is no such error (`KafkaApis.handleProduceRequest`).
     fn request_level_error(&self, request: &ProduceRequest, reply: &Reply) -> Option<Rejection> {
         let version = reply.version;
         let named = request.transactional_id.as_ref().map(|id| Resource::TransactionalId(id));
@@ -192,8 +196,9 @@ impl Broker {
         self.image.topic_by_id(id?)
     }
 
-    /// Resumes a Produce request after its validation job. Leadership and other state may have changed, so they are
-    /// checked again.
+    /// Resumes a Produce request after a background job has validated its batches. Stores each batch's validation
+    /// result, and continues with transaction verification and the append. The append checks leadership again, because
+    /// it may have changed while the job ran.
     pub(super) fn handle_validation_result(&mut self, ctx: &mut Ctx, validating: PendingValidation, result: JobResult) {
         let PendingValidation { mut plan, opened } = validating;
         ctx.out.because(plan.reply.cause);
@@ -207,7 +212,8 @@ impl Broker {
         self.verify_produce(ctx, plan, 0);
     }
 
-    /// Appends the batches, once validation and transaction verification are complete.
+    /// Appends the batches of a Produce request to their partitions' logs, once validation and transaction verification
+    /// are complete. Responds immediately unless the request must wait for replication or has `acks=0`.
     pub(super) fn append_records(&mut self, ctx: &mut Ctx, plan: ProducePlan) {
         match self.replicas.produce(ctx, &self.image, plan) {
             ProduceOutcome::Answered(reply, response) => self.respond_produce(ctx, &reply, &response),
@@ -227,8 +233,10 @@ impl Broker {
     }
 }
 
-/// Rejects every partition of a Produce request with INVALID_RECORD if any partition that is not already rejected has
-/// null records. Apache Kafka also appends nothing in this case, but it throws an exception and sends no response
+/// Rejects every partition of a Produce request with INVALID_RECORD if one partition's `records` field is null.
+/// Partitions that were already rejected do not trigger this.
+///
+/// Apache Kafka also appends nothing in this case, but it throws an exception and sends no response
 /// (`ReplicaManager.handleProduceAppend`).
 fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
@@ -240,9 +248,11 @@ fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     }
 }
 
-/// The partitions of a Produce request, with duplicates merged (`KafkaApis.handleProduceRequest`). A later batch for a
-/// partition replaces the earlier one, unless it is invalid. In that case the earlier batch is appended, but the
-/// response reports the later one's error.
+/// The partitions of a Produce request, with one entry for each partition even if the request repeats it
+/// (`KafkaApis.handleProduceRequest`).
+///
+/// A later batch for a partition normally replaces the earlier batch. If the later batch fails the initial request
+/// checks, the earlier batch is still appended, but the response reports the later batch's error.
 #[derive(Default)]
 struct Merged {
     topics: Vec<PlannedTopic>,
@@ -252,9 +262,10 @@ struct Merged {
 impl Merged {
     /// Adds one partition entry of a Produce request, merging it with any earlier entry for that partition.
     ///
-    /// `planned` holds the partition's index and, if the topic ID is known, its key. `checked` holds the batch, or an
-    /// error that Kafka finds before merging, such as a failed authorization. `refused` holds an error that Kafka finds
-    /// after merging, such as invalid `acks`.
+    /// `planned` is the partition's index, paired with its `PartitionKey` if the topic ID is known. `checked` is the
+    /// entry's batch, or an error from the initial checks, such as a failed authorization. Such an error leaves an
+    /// earlier entry's batch in place. `refused` is an error from the later checks, such as invalid `acks`. That error
+    /// replaces any earlier batch.
     fn add(
         &mut self,
         name: &str,

@@ -8,7 +8,8 @@ use lab_storage::log::checkpoint;
 
 use super::{Broker, component::Component};
 
-/// The longest wait for a controller response during the leadership handover.
+/// The longest time that a broker in controlled shutdown waits without a response from the controller. After this time,
+/// the broker stops waiting for its leaderships to move and shuts down.
 const SILENCE_MAX_MS: u64 = 2000;
 /// The time limit for moving leadership to other brokers during a controlled shutdown. After it, the broker shuts down
 /// anyway.

@@ -57,7 +57,7 @@ impl Api for PushTelemetryRequest {
     }
 }
 
-/// Generates a version 4 UUID, as Java does.
+/// Generates a random (version 4) UUID from `rng`, in the same format as Java's `UUID.randomUUID`.
 fn random_uuid(rng: &mut fastrand::Rng) -> Uuid {
     let mut bytes = rng.u128(..).to_be_bytes();
     bytes[6] = bytes[6] & 0x0f | 0x40;

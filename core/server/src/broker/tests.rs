@@ -75,7 +75,8 @@ impl Bench {
         self.frame(concat_parts(&frame::request_parts(version, correlation_id, "bench", request)))
     }
 
-    /// Advances time, waking the broker at each of its deadlines.
+    /// Advances the clock by `ms` milliseconds, waking the broker whenever one of its timers is due. Returns the
+    /// broker's outputs from that period.
     fn run_for(&mut self, ms: u64) -> Vec<Output> {
         let (end, mut outputs, mut wakes) = (self.now.plus_ms(ms), Vec::new(), 0);
         while let Some(at) = self.broker.deadline().filter(|&at| at <= end) {
@@ -100,7 +101,7 @@ fn concat_parts(parts: &[Part]) -> Bytes {
     bytes.into()
 }
 
-/// Frames sent to the client, in order.
+/// Returns the response frames in `outputs` that the broker sent on the test's client connection, in order.
 fn sent(outputs: &[Output]) -> Vec<Bytes> {
     let to_client = |o: &Output| match o {
         Output::Send { conn: CONN, parts, .. } => Some(concat_parts(parts)),

@@ -61,9 +61,10 @@ const EPOCH_BUMP_SINCE: i16 = 5;
 #[derive(Clone, Debug)]
 pub(super) struct Transactions {
     pub coordinator: TransactionCoordinator,
-    /// Sends transaction markers to partition leaders.
+    /// The channel on which this broker's transaction coordinator sends commit and abort markers to partition leaders.
     pub markers: MarkerChannel,
-    /// Verifies with the transaction coordinator that a partition belongs to a transaction.
+    /// The channel on which this broker, as a partition leader, asks transaction coordinators whether a partition
+    /// belongs to a producer's transaction.
     pub verifier: Verifier,
     /// The WriteTxnMarkers requests in progress on this broker, by the connection on which each arrived.
     pub marking: BTreeMap<ConnId, PendingMarkers>,
@@ -209,8 +210,8 @@ impl Guarded for EndTxnRequest {
     }
 }
 
-/// Adds the group's `__consumer_offsets` partition to the transaction, because committed offsets are records in that
-/// partition.
+/// Handles AddOffsetsToTxn by adding the group's `__consumer_offsets` partition to the transaction, because the
+/// transaction will write its offset commits as records in that partition.
 impl Api for AddOffsetsToTxnRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
         let group = Resource::Group(&self.group_id);

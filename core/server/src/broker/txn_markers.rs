@@ -24,9 +24,10 @@ use super::{
 };
 use crate::transaction::Markers;
 
-/// The backoff before a marker is resent.
+/// The delay before the coordinator retries a transaction marker that it could not deliver to a partition leader.
 const RETRY_MS: u64 = 50;
-/// The first WriteTxnMarkers version that carries the transaction version (KIP-1228).
+/// The version of the WriteTxnMarkers requests that this broker sends. It is the first version that carries the
+/// transaction version (KIP-1228).
 const REQUEST_VERSION: i16 = 2;
 
 #[derive(Clone, Debug)]
@@ -79,8 +80,9 @@ impl MarkerChannel {
 }
 
 impl Broker {
-    /// Sends the pending commit and abort markers to the partition leaders and handles their responses. Returns `true`
-    /// if it reported any marker as written to the transaction coordinator, which may then have more work.
+    /// Sends the pending commit and abort markers to the partition leaders, and handles the leaders' responses. Returns
+    /// `true` if it told the transaction coordinator that any marker is complete. The caller should then run the
+    /// coordinator again.
     pub(super) fn drive_markers(&mut self, ctx: &mut Ctx) -> bool {
         let now = ctx.now.mono;
         if !self.transactions.markers.later.is_empty() && self.transactions.markers.retry_at <= now {

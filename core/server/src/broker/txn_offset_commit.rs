@@ -62,9 +62,11 @@ impl Guarded for TxnOffsetCommitRequest {
     }
 }
 
-/// Reorders a TxnOffsetCommit request so that its response is ordered as in Kafka
-/// (`KafkaApis.handleTxnOffsetCommitRequest`). An existing topic that lists no partitions is dropped. If any topic or
-/// partition is unknown, repeated topics are merged and each topic's unknown partitions move to the front.
+/// Reorders the topics and partitions of a TxnOffsetCommit request, so that the response lists them in the same order
+/// as Kafka (`KafkaApis.handleTxnOffsetCommitRequest`).
+///
+/// A topic that exists but lists no partitions is dropped. If the request names any unknown topic or partition,
+/// repeated topics are merged, and each topic's unknown partitions move to the front.
 fn normalize_topics(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
     request.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
     let is_there = |topic: &TxnOffsetCommitRequestTopic| {
@@ -101,11 +103,13 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
 }
 
 impl Broker {
-    /// Checks whether a transactional offset commit needs verification by the transaction coordinator. Only a
-    /// transaction's first write to a partition does. Fails if the producer epoch is stale.
+    /// Checks whether a transactional offset commit for `group_id` must first be verified with the transaction
+    /// coordinator. Verification is needed only for a transaction's first write to the group's `__consumer_offsets`
+    /// partition.
     ///
-    /// Returns the verification guard (a token that permits the later append) and the `__consumer_offsets` partition to
-    /// verify. Returns `Ok(None)` if no verification is needed or this broker is not the group's coordinator.
+    /// If verification is needed, returns a verification guard (a token that permits the later append) and the
+    /// partition to verify. Returns `Ok(None)` if verification is not needed, or if this broker is not the group's
+    /// coordinator. Fails if the producer epoch is stale.
     fn verify_offsets(
         &mut self,
         group_id: &str,
@@ -141,8 +145,9 @@ impl Broker {
         })
     }
 
-    /// Resumes a TxnOffsetCommit request after transaction verification. On success, passes the offsets to the group
-    /// coordinator, with the token in `verified` that permits their append. On failure, sends the error to the client.
+    /// Resumes a TxnOffsetCommit request after transaction verification. `verified` is either the verification guard (a
+    /// token that permits the append) or the verification error. On success, passes the offsets and the guard to the
+    /// group coordinator. On failure, sends the error to the client.
     pub(super) fn offset_commit_verified(
         &mut self,
         ctx: &mut Ctx,

@@ -34,12 +34,14 @@ use crate::{
 };
 
 const REQUEST_VERSION: i16 = 5;
-/// The backoff before verifying a Produce request again while the previous transaction is still completing. The client
+/// The delay before the broker retries the transaction verification of a Produce request that failed with
+/// CONCURRENT_TRANSACTIONS. That error means that the producer's previous transaction is still completing. The client
 /// does not see these retries (`AddPartitionsToTxnConfig`).
 const RETRY_MS: u64 = 20;
 const RETRIES: u32 = 5;
 
-/// The transaction features that the client's request version supports (`TransactionSupportedOperation`).
+/// The level of transaction protocol support that a client's request version implies (`TransactionSupportedOperation`).
+/// `Neither` is an old client, which has none of the features of the other variants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SupportedOperation {
     Neither,
@@ -155,7 +157,8 @@ impl Broker {
         }
     }
 
-    /// Sends pending verifications, and resumes the requests whose verification has completed.
+    /// Sends the queued transaction verification requests to the coordinators, including retries that are due. Then
+    /// resumes each Produce or TxnOffsetCommit request whose verification has succeeded or failed.
     pub(super) fn drive_verifier(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
         if self.transactions.verifier.later.iter().any(|&(at, ..)| at <= now) {

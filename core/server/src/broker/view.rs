@@ -6,7 +6,8 @@ use lab_storage::disk::Disk;
 use super::Broker;
 
 impl Broker {
-    /// Returns the broker's full local state. It may be stale: a deposed leader still reports itself as leader.
+    /// Returns a snapshot of the broker's full state, for display. The snapshot shows only what this broker knows: a
+    /// broker that has lost a partition's leadership without learning of it still appears as the leader.
     pub fn view(&self, disk: &dyn Disk, now: Now) -> BrokerView {
         BrokerView {
             groups: self.groups.views(self.config.node_id),
@@ -29,8 +30,8 @@ impl Broker {
         }
     }
 
-    /// Returns a minimal view of the broker in constant time: its epoch, fencing, metadata offset, known controller and
-    /// storage error.
+    /// Returns a minimal view of the broker, in constant time. The view holds only the broker epoch, whether the broker
+    /// is fenced, the last replayed metadata offset, the controller that the broker knows of, and any storage error.
     pub fn bare_view(&self) -> BrokerView {
         BrokerView {
             broker_epoch: self.lifecycle.broker_epoch,

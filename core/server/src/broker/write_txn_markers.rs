@@ -31,8 +31,8 @@ use crate::{
     },
 };
 
-/// The value for an unknown transaction version (`TransactionVersion.TV_UNKNOWN`). The log rejects a marker that has
-/// it.
+/// The `transaction_version` of a WriteTxnMarkers entry whose transaction protocol version is unknown
+/// (`TransactionVersion.TV_UNKNOWN`). A marker with this value is not written, and fails with UNKNOWN_SERVER_ERROR.
 const TV_UNKNOWN: i8 = -1;
 
 /// A WriteTxnMarkers request that is waiting for its markers to reach all in-sync replicas.
@@ -40,7 +40,8 @@ const TV_UNKNOWN: i8 = -1;
 pub struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
-    /// The indices in `parts` of the markers that the replica manager is appending. Its results arrive in this order.
+    /// The indices in `parts` of the markers that were passed to the replica manager for appending. The replica manager
+    /// returns its results in the same order, so this list maps each result to its marker.
     produced: Vec<usize>,
 }
 
@@ -154,11 +155,12 @@ impl Broker {
         self.maybe_complete_markers(ctx, conn);
     }
 
-    /// Records the result of a marker that the group coordinator wrote to `__consumer_offsets`. Responds to the
-    /// WriteTxnMarkers request identified by `part` once all its markers have a result.
+    /// Records the `result` of the group coordinator's write of a transaction marker to `__consumer_offsets`. `part`
+    /// identifies the pending WriteTxnMarkers request and the marker within it. Responds to that request once all its
+    /// markers have a result.
     ///
-    /// Errors such as NOT_COORDINATOR become NOT_LEADER_OR_FOLLOWER, because the sender expects a partition leader's
-    /// errors.
+    /// Errors such as NOT_COORDINATOR become NOT_LEADER_OR_FOLLOWER, because the request's sender expects a partition
+    /// leader's errors.
     pub(super) fn group_marker_written(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
         let error = match result {
             Ok(()) => ErrorCode::None,
