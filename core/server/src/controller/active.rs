@@ -27,7 +27,8 @@ use crate::{metadata::image::MetadataImage, raft::NotLeader};
 #[derive(Clone, Debug)]
 pub(super) struct Active {
     pub(super) epoch: i32,
-    /// The committed metadata plus this leader's uncommitted records.
+    /// The cluster metadata with every record that this controller has appended, including records that are not yet
+    /// committed. Request handlers decide from this image.
     pub(super) image: MetadataImage,
     /// Lookup tables derived from `image`, such as the partitions of each broker.
     pub(super) index: Index,
@@ -37,7 +38,8 @@ pub(super) struct Active {
     timers: Timers,
 }
 
-/// A response that is held until the metadata record at `offset`, and so every earlier one, is committed.
+/// A response that is held back until the metadata log is committed up to and including `offset`. `answer` is the
+/// encoded response, and `to` is the handle on which to send it.
 #[derive(Clone, Debug)]
 struct DeferredResponse {
     offset: i64,
@@ -48,7 +50,9 @@ struct DeferredResponse {
     not_controller: Vec<Part>,
 }
 
-/// When each periodic task runs next (Kafka: `PeriodicTaskControlManager`).
+/// The next run time of each of the active controller's periodic tasks: appending a no-op record, fencing brokers whose
+/// sessions expired, moving leadership to preferred replicas, and unclean leader election (Kafka:
+/// `PeriodicTaskControlManager`).
 #[derive(Clone, Debug)]
 struct Timers {
     no_op: Time,
@@ -94,7 +98,7 @@ impl Active {
         no_op.min(fence).min(balance).min(unclean)
     }
 
-    /// The time of the first periodic check for expired broker sessions that comes after `at`.
+    /// Returns the first time after `at` at which the controller's periodic check for expired broker sessions will run.
     pub(super) fn first_session_check_after(&self, at: Time, config: &NodeConfig) -> Time {
         let (next, interval_us) = (self.timers.fence.0, fence_interval_ms(config).saturating_mul(1000));
         let skipped = at.0.checked_sub(next).map_or(0, |late| late / interval_us + 1);
@@ -103,7 +107,8 @@ impl Active {
 }
 
 impl Controller {
-    /// Activates this controller, once all records of earlier epochs have been replayed.
+    /// Makes this controller the active one for the quorum epoch `epoch`, and appends the bootstrap records if the
+    /// cluster is new. The caller must have replayed all records of earlier epochs.
     pub(super) fn become_active(&mut self, ctx: &mut Ctx<'_>, epoch: i32) {
         let now = ctx.now.mono;
         self.active = Some(Active {
@@ -126,8 +131,9 @@ impl Controller {
         }
     }
 
-    /// Handles a request and appends the resulting records. Responds once those records and all earlier ones are
-    /// committed.
+    /// Handles a request that only the active controller can serve, and appends the resulting metadata records.
+    /// Responds through `to` once those records and all earlier ones are committed. A controller that is not active
+    /// responds with NOT_CONTROLLER.
     pub(super) fn command<R: Command>(&mut self, ctx: &mut Ctx<'_>, to: Reply, request: &R) {
         let acls = self.config.acls.as_deref();
         let may = |resource: &Resource<'_>| authorize::may(acls, &to.principal, R::KEY, *resource);
@@ -168,10 +174,11 @@ impl Controller {
         active.waiting.push_back(DeferredResponse { offset, to, answer, not_controller });
     }
 
-    /// Calls the closure `decide` with the active controller's state and returns its result. Returns `None` if this
-    /// controller is inactive or shutting down.
+    /// Calls the closure `decide` with the active controller's state, and returns the closure's result. Returns `None`
+    /// without calling the closure if this controller is not active or is shutting down.
     ///
-    /// `asker` is the principal and API to authorize, or `None` for the controller's own tasks.
+    /// `asker` is the principal and API of the request being handled, which the closure uses for authorization. It is
+    /// `None` for the controller's own periodic tasks.
     fn decide<T>(
         &mut self,
         ctx: &Ctx<'_>,
@@ -196,8 +203,9 @@ impl Controller {
     /// Appends the records in `decided` to the metadata log, and applies them to the controller's uncommitted state.
     /// Fails if this node is no longer the quorum leader.
     ///
-    /// More than `MAX_RECORDS` records take several batches, so the write is then not atomic. If a crash loses the
-    /// later batches, the next leader recomputes them (Kafka: `QuorumController.appendRecords`).
+    /// If there are more than `MAX_RECORDS` records, they are split into several batches, and the write is not atomic.
+    /// If a crash loses the later batches, the next active controller recomputes the lost changes (Kafka:
+    /// `QuorumController.appendRecords`).
     fn write(&mut self, ctx: &mut Ctx<'_>, decided: Batch) -> Result<(), NotLeader> {
         for batch in decided.split(MAX_RECORDS) {
             let Some(active) = self.active.as_mut() else { break };
@@ -258,7 +266,8 @@ impl Controller {
         }
     }
 
-    /// Fences brokers with expired sessions one at a time, so that each decision sees the previous one's effect (Kafka:
+    /// Fences every broker whose session has expired. Brokers are fenced one at a time, so that the leader elections
+    /// for each broker take the earlier fencings into account (Kafka:
     /// `ReplicationControlManager.maybeFenceOneStaleBroker`).
     fn fence_stale(&mut self, ctx: &mut Ctx<'_>) {
         let session_ms = self.config.broker_session_timeout_ms;

@@ -59,8 +59,8 @@ pub(super) trait Command: Request {
     /// brokers have no such limit, because the cluster depends on them.
     const OF_USERS: bool = true;
 
-    /// The resource to authorize for the whole request. `None` if each item is authorized separately with
-    /// [`State::may`].
+    /// Returns the resource on which the client needs permission before this request is handled. The default is the
+    /// cluster. Returns `None` if the handler instead authorizes each item, such as each topic, with [`State::may`].
     fn needs(&self) -> Option<Resource<'_>> {
         Some(Resource::Cluster)
     }

@@ -47,8 +47,8 @@ pub fn describe(
     }
 }
 
-/// Builds the version 0 response to an unsupported request version. It lists only the versions of ApiVersions itself
-/// (KIP-511).
+/// Builds the UNSUPPORTED_VERSION response to an ApiVersions request whose version this node does not support. The
+/// response must be sent as version 0, and lists only the supported versions of ApiVersions itself (KIP-511).
 pub fn unsupported() -> ApiVersionsResponse {
     let versions = ApiKey::ApiVersions.versions().expect("ApiVersions is supported");
     ApiVersionsResponse {
@@ -62,8 +62,8 @@ pub fn unsupported() -> ApiVersionsResponse {
     }
 }
 
-/// Whether `name` has only letters, digits, dashes and dots, with a letter or digit at both ends (Kafka:
-/// `ApiVersionsRequest.isValid`).
+/// Whether `name` is valid as the client software name or version in an ApiVersions request. It must have only letters,
+/// digits, dashes and dots, and must start and end with a letter or digit (Kafka: `ApiVersionsRequest.isValid`).
 fn is_valid(name: &str) -> bool {
     let edge = |c: Option<char>| c.is_some_and(|c| c.is_ascii_alphanumeric());
     edge(name.chars().next())

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::metadata::quotas::{EntityType, QuotaEntity};
 
-/// The value type of a quota key (`QuotaConfig`).
+/// The numeric type that a quota's value must fit, such as `Long` for `producer_byte_rate` (Kafka: `QuotaConfig`).
 #[derive(Clone, Copy)]
 enum Kind {
     Double,
@@ -32,8 +32,9 @@ const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
 ];
 const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// The unvalidated target of a client quota, as (entity type, name) pairs such as `("user", Some("alice"))`. A `None`
-/// name selects that type's default quota. Each type appears once, in the order of Kafka's responses.
+/// A quota entity as a request names it, before validation. The entity identifies the clients that a quota applies to,
+/// as (entity type, name) pairs such as `("user", Some("alice"))`. A `None` name selects the default quota for that
+/// type. Each type appears once, and the types are in the order that Kafka's responses use.
 type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {
@@ -89,7 +90,7 @@ fn repeats(ops: &[OpData]) -> bool {
     keys.windows(2).any(|pair| pair[0] == pair[1])
 }
 
-/// Formats an entity like Java's `ClientQuotaEntity.toString`.
+/// Formats a quota entity for an error message, in the same way as Java's `ClientQuotaEntity.toString`.
 fn java_text(asked: &RequestedEntity) -> String {
     let part = |(kind, name): &(String, Option<String>)| format!("{kind}={}", name.as_deref().unwrap_or("null"));
     format!("ClientQuotaEntity(entries={{{}}})", asked.iter().map(part).collect::<Vec<_>>().join(", "))
@@ -123,7 +124,8 @@ fn alter(asked: &RequestedEntity, ops: &[OpData], state: &State<'_>) -> Result<B
     Ok(batch)
 }
 
-/// Validates a requested entity and converts it to a `QuotaEntity` (Kafka: `ClientQuotaControlManager.validateEntity`).
+/// Converts the quota entity named in a request to a `QuotaEntity`. Fails if the entity has no parts, an unknown entity
+/// type or an empty name (Kafka: `ClientQuotaControlManager.validateEntity`).
 fn entity(asked: &RequestedEntity) -> Result<QuotaEntity, ApiError> {
     if asked.is_empty() {
         return error(ErrorCode::InvalidRequest, "Invalid empty client quota entity");
@@ -141,7 +143,8 @@ fn entity(asked: &RequestedEntity) -> Result<QuotaEntity, ApiError> {
     Ok(QuotaEntity(parts))
 }
 
-/// Returns the quota keys that apply to the entity, or an error for an invalid IP entity (Kafka:
+/// Returns the name and value type of each quota that can be set on `entity`, such as `producer_byte_rate` for a user.
+/// Fails if the entity has an invalid IP address, or combines an IP address with a user or client ID (Kafka:
 /// `ClientQuotaControlManager.configKeysForEntityType`).
 fn keys_of(entity: &QuotaEntity) -> Result<&'static [(&'static str, Kind)], ApiError> {
     let Some(address) = entity.0.get(&EntityType::Ip) else { return Ok(USER_AND_CLIENT_KEYS) };

@@ -35,7 +35,8 @@ use crate::metadata::{
 };
 
 const LOGGER: i8 = 8;
-/// The maximum length of a string in a record (Kafka: `ConfigurationControlManager`).
+/// The maximum length of a config value, which is the limit for a string in a metadata record (Kafka:
+/// `ConfigurationControlManager`).
 const MAX_VALUE_SIZE: usize = i16::MAX as usize;
 
 impl Command for IncrementalAlterConfigsRequest {
@@ -104,11 +105,12 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether a resource's config change has an unknown operation, which fails the whole request. The known operations are
-/// SET, DELETE, APPEND and SUBTRACT.
+/// Whether validating `change` reaches an operation other than SET, DELETE, APPEND and SUBTRACT. Such an unknown
+/// operation fails the whole request.
 ///
-/// Returns `false` if an APPEND or SUBTRACT on a non-list key comes first in Java `HashMap` order. Kafka stops at that
-/// error, which fails only this resource.
+/// Kafka checks the keys in Java `HashMap` order, and stops at the first error. This function therefore returns `false`
+/// if an APPEND or SUBTRACT on a non-list key comes before the unknown operation. That earlier error fails only this
+/// resource.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -146,11 +148,11 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
 /// The changes to one resource's configuration, as a map from config key to new value. `None` deletes the key.
 type Changes = BTreeMap<String, Option<String>>;
 
-/// Returns the config keys that `change` modifies, with their new values. If `whole` is set (AlterConfigs), keys that
-/// the request omits are deleted.
+/// Returns the config keys that `change` modifies on `resource`, with their new values. If `whole` is set, as for
+/// AlterConfigs, existing keys that the request omits are returned as deletions.
 ///
-/// Keys whose value stays the same are left out, except for brokers. In Kafka, setting a broker key again reloads the
-/// file that it names (KAFKA-14136).
+/// A key whose value stays the same is left out, unless the resource is a broker. Setting a broker key to the same
+/// value makes Kafka reload the file that the key names, such as a keystore (KAFKA-14136).
 fn changed(
     resource: &ConfigResource,
     change: &ResourceChange,
@@ -280,8 +282,9 @@ fn check_broker_name(name: &str, state: &State<'_>) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Returns the effective value of each config key of a resource, such as a topic. Values set on the resource come from
-/// `all`, and the callback `inherited` supplies the rest. Fails if a value in `all` is invalid.
+/// Returns the effective value of every config key in `scope`, such as all topic configs. `all` holds the values that
+/// are set on the resource itself. For each other key, the callback `inherited` supplies the default. Fails if a value
+/// in `all` is invalid.
 fn values_of(
     scope: Scope,
     all: &BTreeMap<String, String>,

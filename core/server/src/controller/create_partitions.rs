@@ -68,11 +68,12 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
     CreatePartitionsTopicResult { name: name.into(), error_code: error.code(), error_message }
 }
 
-/// Validates a request to add partitions to one topic, and adds the new partitions' records to `batch`.
+/// Validates a request (`asked`) to add partitions to one topic, and adds the new partitions' metadata records to
+/// `batch`.
 ///
-/// `room` is the number of partitions that the request may still create, and is reduced by this call. As in Kafka, a
-/// topic that needs more fails with UNKNOWN_SERVER_ERROR, as do all later topics. Unlike in Kafka, such a topic gets no
-/// new partitions at all.
+/// `room` is the number of partitions that the CreatePartitions request may still create, and this call reduces it. A
+/// topic that needs more than `room` fails with UNKNOWN_SERVER_ERROR, and so do all later topics, as in Kafka. Unlike
+/// in Kafka, the failed topic gets no new partitions at all.
 fn create_partitions(
     asked: &CreatePartitionsTopic,
     state: &mut State<'_>,

@@ -146,11 +146,12 @@ pub struct Controller {
     raft: Raft,
     /// The initial metadata records, which the first active controller of a new cluster appends to the metadata log.
     bootstrap: Arc<Vec<MetadataRecord>>,
-    /// The committed metadata.
+    /// The cluster metadata built from the committed records of the metadata log.
     committed: MetadataImage,
     /// The quorum epoch of the last committed batch.
     committed_epoch: i32,
-    /// Set while this controller is the active one.
+    /// The state that only the active controller has, such as broker sessions and uncommitted metadata. `None` while
+    /// this controller is a standby.
     active: Option<Active>,
     conns: Connections<()>,
     snapshots: Snapshots,
@@ -380,8 +381,9 @@ impl Controller {
         Some(())
     }
 
-    /// Decodes and handles a broker's request, and tells the I/O driver which broker uses this connection. The function
-    /// `broker_id` reads the sender's ID from the request. Returns `None` if the request is malformed.
+    /// Decodes and handles a request from a broker. Also tells the I/O driver, which owns the sockets, which broker is
+    /// at the other end of the connection. The function `broker_id` reads that broker's ID from the request. Returns
+    /// `None` if the request is malformed.
     fn read_from_broker<R: Command>(
         &mut self,
         ctx: &mut Ctx<'_>,
