@@ -93,7 +93,8 @@ impl Command for DeleteTopicsRequest {
     }
 }
 
-/// Returns each requested topic as a (name, ID) pair. Topic IDs are supported since version 6.
+/// Returns each topic in a DeleteTopics request as a (name, ID) pair. A missing name is `None`, and a missing ID is
+/// zero. Requests can give topic IDs since version 6.
 fn requested_topics(request: &DeleteTopicsRequest) -> impl Iterator<Item = (Option<&str>, Uuid)> {
     let by_name = request.topic_names.iter().map(|name| (Some(name.as_str()), Uuid::ZERO));
     by_name.chain(request.topics.iter().map(|t| (t.name.as_deref(), t.topic_id)))

@@ -41,8 +41,8 @@ pub(super) struct PartitionChange<'a> {
     pub topic_id: Uuid,
     pub partition_id: i32,
     pub image: &'a MetadataImage,
-    /// A predicate that tells whether a broker may become leader, which normally means that it is unfenced and not
-    /// shutting down.
+    /// A predicate that tells whether a broker is available to become the partition's leader. Normally a broker is
+    /// available if it is unfenced and not shutting down.
     pub acceptable: &'a dyn Fn(NodeId) -> bool,
     /// The topic's effective `min.insync.replicas`, capped at its replication factor.
     pub min_isr: usize,
@@ -53,12 +53,15 @@ pub(super) struct PartitionChange<'a> {
     /// removing.
     pub target: Reassignment,
     pub target_recovery: i8,
-    /// A broker that restarted after an unclean shutdown, and so may have lost its last writes.
+    /// The broker to exclude from the partition's eligible leader replicas (ELR), because it restarted after an unclean
+    /// shutdown and may have lost its last writes. `None` if the change has another cause.
     pub unclean_shutdown: Option<NodeId>,
 }
 
-/// The outcome of a partition leader election. `Stays` means that the leader is unchanged, and `NoCandidate` that no replica
-/// can lead. Each other variant names the rule by which the new leader qualified.
+/// The outcome of a partition leader election. `Stays` means that the leader is unchanged, and `NoCandidate` means that
+/// no replica can lead. The other variants tell why the new leader qualified. It is the preferred replica, an ISR
+/// member, an eligible leader replica (ELR), the last known leader, or an out-of-sync replica chosen by an unclean
+/// election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionResult {
     Stays,
@@ -123,7 +126,8 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    /// Returns the change record and the reason for the choice of leader, or `None` if nothing changes.
+    /// Runs the leader election and builds the partition's change record. Returns the record with an explanation of the
+    /// choice of leader, or `None` if nothing about the partition would change.
     pub(super) fn build(mut self) -> Option<(PartitionChangeRecord, ElectionReason)> {
         let before = self.partition;
         let mut record = PartitionChangeRecord {
@@ -180,7 +184,8 @@ impl<'a> PartitionChange<'a> {
         (!is_no_op(&record)).then_some((record, ElectionReason { text, claim }))
     }
 
-    /// Completes the reassignment if all target replicas are in sync, and returns whether it did
+    /// Completes the partition's reassignment if all target replicas are in sync, by dropping the outgoing replicas
+    /// from the target assignment and target ISR. Returns whether the reassignment was completed
     /// (`completeReassignmentIfNeeded`).
     fn complete_reassignment(&mut self) -> bool {
         let Some((replicas, isr)) = self.target.complete(&self.target_isr) else { return false };
@@ -284,8 +289,9 @@ impl<'a> PartitionChange<'a> {
         (NO_LEADER, ElectionResult::NoCandidate)
     }
 
-    /// Updates the partition's last known leader in `record`, if eligible leader replicas (ELR) are enabled. The
-    /// current leader is stored when the ISR becomes empty. The value is cleared once the partition has a leader again.
+    /// Sets or clears the partition's last known leader in the change `record`. When the ISR becomes empty, the current
+    /// leader is stored, so that it can be elected as a last resort. The stored leader is cleared once the partition
+    /// has a leader again. Does nothing unless eligible leader replicas (ELR) are enabled.
     fn remember_last_leader(&self, record: &mut PartitionChangeRecord) {
         let before = self.partition;
         if !self.elr_enabled {
@@ -351,11 +357,11 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// Adds records to `batch` that move leadership and ISR membership away from a broker with a full disk (KIP-858). `why`
-/// is the reason to show in the event log.
+/// Adds records to `batch` that remove `broker`, whose disk is full, from its ISRs and move its leaderships to other
+/// brokers (KIP-858). `why` is the (trigger, description) to show in the event log.
 ///
-/// A partition with no other active ISR member is left unchanged, so that the broker keeps serving its reads. This
-/// differs from Kafka's `ReplicationControlManager.handleDirectoriesOffline`.
+/// If no other ISR member of a partition is unfenced and running, that partition is left unchanged, so that `broker`
+/// can keep serving reads. This differs from Kafka's `ReplicationControlManager.handleDirectoriesOffline`.
 pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -393,9 +399,9 @@ pub(super) fn handle_unclean_shutdown(
     );
 }
 
-/// Adds records to `batch` that remove an unregistered broker from every ISR (Kafka:
-/// `ReplicationControlManager.handleBrokerUnregistered`). Also reruns the election wherever the broker is an eligible
-/// leader replica (ELR). `why` is the reason to show in the event log.
+/// Adds records to `batch` that remove `broker`, which is being unregistered, from every ISR (Kafka:
+/// `ReplicationControlManager.handleBrokerUnregistered`). Also reruns the leader election for each partition that lists
+/// the broker as an eligible leader replica (ELR). `why` is the (trigger, description) to show in the event log.
 pub(super) fn handle_broker_unregistered(
     broker: NodeId,
     state: &State<'_>,
@@ -414,8 +420,9 @@ pub(super) fn handle_broker_unregistered(
     );
 }
 
-/// Retries the election for every leaderless partition when `broker` is unfenced, and adds the changes to `batch`. That
-/// broker may be elected, although the metadata still shows it as fenced. `why` is the reason to show in the event log.
+/// Handles the unfencing of `broker` by retrying the leader election of every leaderless partition, and adds the
+/// resulting records to `batch`. `broker` is a candidate, although the metadata image still shows it as fenced. `why`
+/// is the (trigger, description) to show in the event log.
 pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r == broker || state.image.is_active(r);
     for_partitions(
@@ -463,12 +470,12 @@ pub(super) fn elect_unclean(state: &State<'_>, batch: &mut Batch) {
     );
 }
 
-/// The maximum number of elections in one run of a periodic task (Kafka:
-/// `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`).
+/// The maximum number of partition leader elections in one run of automatic leader balancing or of periodic unclean
+/// election (Kafka: `QuorumController.MAX_ELECTIONS_PER_IMBALANCE`).
 const MAX_ELECTIONS: usize = 1000;
 
-/// Calls `act` for each partition in `candidates` that passes the filter `concerned`, in order of topic name and
-/// partition index. The arguments are the topic, the partition index and the partition's state.
+/// Calls `act` for each partition in `candidates` for which the predicate `concerned` returns true, in order of topic
+/// name and partition index. `act` receives the topic, the partition index and the partition's state.
 fn for_partitions(
     state: &State<'_>,
     candidates: impl Iterator<Item = index::Key>,

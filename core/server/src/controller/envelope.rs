@@ -63,7 +63,8 @@ fn open(envelope: &EnvelopeRequest) -> Result<Opened, ErrorCode> {
     Ok(Opened { head, body, principal })
 }
 
-/// Whether brokers forward this API, among those that Kafka Lab serves (Kafka: `ApiKeys.forwardable`).
+/// Whether a broker may forward requests of the API `key` to the controller in an Envelope request (Kafka:
+/// `ApiKeys.forwardable`). Only APIs that Kafka Lab implements are included.
 pub(super) const fn is_forwardable(key: ApiKey) -> bool {
     use ApiKey::{
         AddRaftVoter, AlterClientQuotas, AlterConfigs, AlterPartitionReassignments, AlterUserScramCredentials,
@@ -89,7 +90,9 @@ pub(super) const fn is_forwardable(key: ApiKey) -> bool {
     )
 }
 
-/// Decodes Kafka's `DefaultPrincipalData`, version 0: type, name and a token-authenticated flag.
+/// Decodes the client principal of an Envelope request, and returns it as `type:name`, such as `User:alice`. Returns
+/// `None` unless `bytes` is a valid version 0 of Kafka's `DefaultPrincipalData`. The flag for token authentication is
+/// ignored.
 fn principal(bytes: &Bytes) -> Option<String> {
     let mut reader = Reader::new(bytes);
     if reader.i16().ok()? != 0 {

@@ -18,9 +18,9 @@ use crate::metadata::{
     record::MetadataRecord,
 };
 
-/// Checks that a node supports every finalized feature level, and fails with UNSUPPORTED_VERSION otherwise (Kafka:
-/// `ClusterControlManager.processRegistrationFeature`). The callback `supported` returns the node's levels for a
-/// feature, or `None` if it supports only level 0 (disabled).
+/// Checks that a node supports the cluster's finalized level of every feature, and fails with UNSUPPORTED_VERSION
+/// otherwise (Kafka: `ClusterControlManager.processRegistrationFeature`). The callback `supported` takes a feature name
+/// and returns the range of levels that the node supports. `None` means that the node supports only level 0 (disabled).
 pub(super) fn check_supported(
     image: &MetadataImage,
     supported: impl Fn(&str) -> Option<RangeInclusive<i16>>,
@@ -29,9 +29,9 @@ pub(super) fn check_supported(
     if image.features().all(fits) { Ok(()) } else { Err(ErrorCode::UnsupportedVersion) }
 }
 
-/// Returns the config records that must accompany enabling eligible leader replicas (ELR). They set a cluster-wide
-/// `min.insync.replicas` if there is none, and delete per-broker values, which would break the ELR guarantee (Kafka:
-/// `ConfigurationControlManager.maybeGenerateElrSafetyRecords`).
+/// Returns the config records to write when eligible leader replicas (ELR) are enabled. ELR is safe only if all brokers
+/// use the same `min.insync.replicas`. The records therefore delete each broker's own value, and set a cluster-wide
+/// value if there is none (Kafka: `ConfigurationControlManager.maybeGenerateElrSafetyRecords`).
 pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     let record = |resource_name: String, value: Option<String>| ConfigRecord {

@@ -32,13 +32,15 @@ pub(super) struct Session {
     pub epoch: i64,
     /// The time of the last heartbeat. `None` if the broker is registered but has not contacted this controller.
     pub last_contact: Option<Time>,
-    /// The metadata offset reported in the last heartbeat.
+    /// The offset up to which the broker has replayed the metadata log, as reported in its last heartbeat. It is -1
+    /// before the first heartbeat.
     pub metadata_offset: i64,
     /// During a controlled shutdown, the offset of the last metadata record that moved leadership away from this
     /// broker. The broker may exit only when all active brokers have replayed that offset, so that none still directs
     /// clients to it.
     pub controlled_shutdown_offset: Option<i64>,
-    /// Whether the last heartbeat reported the log directory as offline.
+    /// Whether the broker's last heartbeat reported its log directory as offline, which is how a Kafka Lab broker
+    /// reports a full disk.
     pub disk_is_full: bool,
     /// The trace event of the last heartbeat, which is cited as the cause if the session expires.
     pub cause: Option<EventId>,
@@ -66,7 +68,8 @@ impl Sessions {
         sessions
     }
 
-    /// Tracks a new registration. Its session starts with the first heartbeat.
+    /// Creates the session state for broker `id`, which has registered with the broker epoch `epoch`. The session
+    /// timeout starts only with the first heartbeat. Does nothing if the session for that epoch already exists.
     pub(super) fn register(&mut self, id: NodeId, epoch: i64) {
         let same = self.brokers.get(&id).is_some_and(|s| s.epoch == epoch);
         if !same {
@@ -103,7 +106,8 @@ impl Sessions {
             .is_some_and(|contact| now <= contact.plus_ms(session_ms))
     }
 
-    /// Returns the next unfenced broker whose session has expired, and the milliseconds since its last heartbeat.
+    /// Finds an unfenced broker that has sent no heartbeat for more than `session_ms`. Returns its ID and the
+    /// milliseconds since its last heartbeat, or `None` if there is no such broker.
     pub(super) fn find_stale(&self, image: &MetadataImage, now: Time, session_ms: u64) -> Option<(NodeId, u64)> {
         image.brokers().filter(|b| !b.fenced && !self.is_valid(b, now, session_ms)).find_map(|b| {
             let contact = self.brokers.get(&b.id).filter(|s| s.epoch == b.epoch)?.last_contact?;
@@ -229,9 +233,9 @@ impl NextState for BrokerHeartbeatRequest {
     }
 }
 
-/// Fences a broker by adding records to `batch`, which also remove it from every ISR and move its leaderships (Kafka:
-/// `ReplicationControlManager.handleBrokerFenced`). `how` tells the event log what the broker did, such as "shut down
-/// cleanly".
+/// Adds records to `batch` that fence `broker`, remove it from every ISR, and move its leaderships to other brokers
+/// (Kafka: `ReplicationControlManager.handleBrokerFenced`). `how` describes what the broker did, such as "shut down
+/// cleanly", and is shown in the event log.
 pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch, how: &str) {
     let why = format!("broker {} {how}", broker.id);
     if !bug!(FencedInIsr) {
@@ -240,7 +244,8 @@ pub(super) fn fence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut 
     batch.push(BrokerRegistrationChangeRecord { fenced: 1, ..change_of(broker) });
 }
 
-/// Unfences the broker and retries the election for leaderless partitions (Kafka: `handleBrokerUnfenced`).
+/// Adds records to `batch` that unfence `broker` and elect leaders for the leaderless partitions that now have a
+/// candidate (Kafka: `handleBrokerUnfenced`).
 fn unfence(broker: &BrokerRegistration, state: &State<'_>, batch: &mut Batch) {
     batch.push(BrokerRegistrationChangeRecord { fenced: -1, ..change_of(broker) });
     let why = format!("broker {} was unfenced", broker.id);

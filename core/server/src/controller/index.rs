@@ -17,9 +17,10 @@ pub(super) type Key = (Uuid, i32);
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Index {
-    /// The partitions that have each broker in their ISR or ELR.
+    /// For each broker, the partitions whose ISR or eligible leader replicas (ELR) include that broker.
     members: BTreeMap<NodeId, BTreeSet<Key>>,
-    /// The partitions by leader. Leaderless ones are under [`NO_LEADER`].
+    /// For each broker ID, the partitions that the broker leads. Leaderless partitions are stored under the key
+    /// [`NO_LEADER`].
     led: BTreeMap<i32, BTreeSet<Key>>,
     /// The partitions that are not led by their preferred replica, including leaderless ones.
     imbalanced: BTreeSet<Key>,
@@ -29,7 +30,8 @@ pub(super) struct Index {
 }
 
 impl Index {
-    /// Builds the index from an image, when the controller becomes active.
+    /// Builds the controller's partition lookup tables from the metadata `image`. Called when the controller becomes
+    /// active.
     pub(super) fn of(image: &MetadataImage) -> Self {
         let mut index = Self::default();
         for topic in image.topics() {

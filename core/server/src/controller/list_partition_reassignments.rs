@@ -38,7 +38,8 @@ impl Command for ListPartitionReassignmentsRequest {
     }
 }
 
-/// Describes the ongoing reassignments among the `chosen` partitions, or returns `None` if there are none.
+/// Returns the ListPartitionReassignments entry for `topic`, which lists those of the `chosen` partition indexes that
+/// are being reassigned. Returns `None` if none of them is.
 fn ongoing(topic: &TopicImage, chosen: &[i32]) -> Option<OngoingTopicReassignment> {
     let reassigning = |&partition_index: &i32| {
         let partition = topic.partitions.get(&partition_index).filter(|p| p.is_reassigning())?;

@@ -30,8 +30,8 @@ pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
     }
 }
 
-/// Checks that an assignment lists only registered brokers, each once (Kafka:
-/// `ReplicationControlManager.validateManualPartitionAssignment`).
+/// Checks a replica list that a client supplied for one partition. `brokers` must not be empty, and must list only
+/// registered brokers, each once (Kafka: `ReplicationControlManager.validateManualPartitionAssignment`).
 pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(), ApiError> {
     let refuse = |message: String| error(ErrorCode::InvalidReplicaAssignment, message);
     if brokers.is_empty() {
@@ -52,9 +52,9 @@ pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(),
     Ok(())
 }
 
-/// Returns the initial state of a partition that a client manually assigned to `brokers`. Fails if the list is invalid
-/// or has no live broker. Also fails if its length differs from `factor`, the replication factor of the topic's other
-/// partitions.
+/// Returns the initial state of partition `id`, whose replicas a client manually assigned to `brokers`. Fails if
+/// `brokers` is invalid, or if all those brokers are fenced or shutting down. `factor` is the replication factor of the
+/// topic's other partitions, if there are any, and the length of `brokers` must equal it.
 pub(super) fn assigned_partition(
     id: i32,
     brokers: &[i32],
@@ -81,8 +81,9 @@ pub(super) fn assigned_partition(
     )
 }
 
-/// Builds a new partition with all live replicas in the ISR, since its log is empty. Returns `None` if no replica is
-/// alive.
+/// Returns the initial state of a new partition with these `replicas`. The log is empty, so every replica that is
+/// unfenced and not shutting down starts in the ISR, and the first of them leads. Returns `None` if there is no such
+/// replica.
 pub(super) fn new_partition(replicas: Vec<NodeId>, state: &State<'_>) -> Option<PartitionRegistration> {
     let isr: Vec<NodeId> = replicas.iter().copied().filter(|&r| state.image.is_active(r)).collect();
     let leader = isr.first()?.0;

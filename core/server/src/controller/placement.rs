@@ -15,8 +15,9 @@ use super::api::{ApiError, State, error};
 /// request for more fails as a whole with UNKNOWN_SERVER_ERROR.
 pub(super) const MAX_PLACEABLE_PARTITIONS: usize = 100_000_000;
 
-/// Chooses the brokers for `partitions` new partitions, spread over racks, and returns one replica list for each,
-/// preferred leader first. Fails if all brokers are fenced or there are fewer than `replication_factor`.
+/// Chooses the replicas of new partitions, spread over racks. `partitions` is the number of new partitions. Returns one
+/// replica list per partition, with the preferred leader first. Fails if all brokers are fenced, or if there are fewer
+/// brokers than `replication_factor`.
 pub(super) fn place(
     partitions: usize,
     replication_factor: usize,
@@ -55,9 +56,9 @@ struct Rack {
     fenced: Ring,
 }
 
-/// A round-robin iterator over a rack's fenced or unfenced brokers, for replica placement. It yields each broker at
-/// most once per partition, and starts one broker further on for each new partition. `epoch` identifies the partition
-/// being placed.
+/// A round-robin cursor over either the fenced or the unfenced brokers of one rack, used for replica placement. It
+/// yields each broker at most once per partition, and starts one broker further on for each new partition. `epoch` is a
+/// counter that changes with each partition, which tells the ring when to restart.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,

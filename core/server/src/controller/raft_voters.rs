@@ -28,7 +28,8 @@ const LISTENER: &str = "CONTROLLER";
 
 type Refusal = (ErrorCode, String);
 
-/// Builds the AddRaftVoter error response for a request that could not be forwarded.
+/// Builds the encoded AddRaftVoter response with `error` that a broker sends when it fails to forward the request to
+/// the controller. Always returns `Some`.
 pub(super) fn add_voter_error_response(
     version: i16,
     correlation_id: i32,
@@ -43,7 +44,8 @@ pub(super) fn add_voter_error_response(
     Some(response_parts::<AddRaftVoterRequest>(version, correlation_id, &response))
 }
 
-/// Builds the RemoveRaftVoter error response for a request that could not be forwarded.
+/// Builds the encoded RemoveRaftVoter response with `error` that a broker sends when it fails to forward the request to
+/// the controller. Always returns `Some`.
 pub(super) fn remove_voter_error_response(
     version: i16,
     correlation_id: i32,

@@ -21,8 +21,9 @@ use super::{
 };
 use crate::metadata::{configs, registration::BrokerRegistration};
 
-/// The previous broker epoch assumed for a broker that registers for the first time. No broker reports this value, so a
-/// first registration never counts as following a clean shutdown.
+/// A placeholder for the earlier broker epoch of a broker that has never registered. A restart counts as clean only if
+/// the broker reports its earlier epoch. No broker reports this value, so a first registration never counts as a clean
+/// restart.
 const UNKNOWN_EPOCH: i64 = -2;
 
 impl Command for BrokerRegistrationRequest {

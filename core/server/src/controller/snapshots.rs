@@ -7,7 +7,8 @@ use lab_runtime::seam::{Ctx, Time};
 
 use super::Controller;
 
-/// The approximate size of a record in the log, excluding its value.
+/// The approximate number of bytes that a metadata record takes in the log in addition to its value. It is used to
+/// estimate how much the log has grown since the last snapshot.
 const RECORD_OVERHEAD: u64 = 20;
 
 #[derive(Clone, Debug)]
@@ -25,7 +26,8 @@ impl Snapshots {
         self.bytes_since += records.iter().map(|r| r.len() as u64 + RECORD_OVERHEAD).sum::<u64>();
     }
 
-    /// Resets the counters after the state was loaded from a snapshot.
+    /// Restarts the byte count and the timer that trigger the next metadata snapshot. Called after the controller has
+    /// loaded its metadata from a snapshot.
     pub(super) fn loaded(&mut self, now: Time) {
         *self = Self::new(now);
     }
@@ -34,7 +36,8 @@ impl Snapshots {
         self.last.plus_ms(config.metadata_log_max_snapshot_interval_ms)
     }
 
-    /// The time of the next periodic snapshot. `None` if the interval is 0 or there are no new records.
+    /// Returns the time at which the next periodic metadata snapshot is due. Returns `None` if
+    /// `metadata.log.max.snapshot.interval.ms` is 0, or if no records were committed since the last snapshot.
     pub(super) fn deadline(&self, config: &NodeConfig) -> Option<Time> {
         (config.metadata_log_max_snapshot_interval_ms > 0 && self.bytes_since > 0).then(|| self.due_at(config))
     }

@@ -37,7 +37,7 @@ pub(super) struct Bench {
     pub now: Time,
     /// The frames that the controller sent, oldest first.
     pub sent: VecDeque<(ConnId, Bytes)>,
-    /// The connections that the controller has muted.
+    /// The connections on which the controller has paused reading requests.
     pub muted: Vec<ConnId>,
     pub closed: Vec<ConnId>,
     pub events: Vec<EventKind>,
@@ -61,7 +61,7 @@ pub(super) fn config() -> NodeConfig {
 }
 
 impl Bench {
-    /// Creates a cluster whose controller has just become active.
+    /// Starts a test cluster with one controller and no brokers, and runs it until the controller is active.
     pub fn new(config: NodeConfig) -> Self {
         let mut bench = Self::started(config);
         bench.until(|bench| bench.controller.active.is_some());
@@ -94,7 +94,7 @@ impl Bench {
         bench
     }
 
-    /// Crashes the process and starts a new one on the same disk.
+    /// Crashes the controller's process, starts a new controller on the same disk, and runs it until it is active.
     pub fn restart(&mut self) {
         self.disk.process_crash();
         let config = (*self.controller.config).clone();
@@ -210,7 +210,8 @@ impl Bench {
         self.call(request)
     }
 
-    /// Registers brokers and lets each catch up, so that they are unfenced.
+    /// Registers each of `brokers` with the controller, and sends a heartbeat that reports the broker as caught up, so
+    /// that the controller unfences it.
     pub fn join(&mut self, brokers: &[i32]) {
         for &broker in brokers {
             let epoch = self.register(&registration(broker, 1)).broker_epoch;
@@ -224,7 +225,8 @@ pub(super) fn heartbeat(broker_id: i32, broker_epoch: i64, current_metadata_offs
     BrokerHeartbeatRequest { broker_id, broker_epoch, current_metadata_offset, ..Default::default() }
 }
 
-/// Builds the registration request of one incarnation of a broker.
+/// Builds a BrokerRegistration request for broker `broker_id`. `incarnation` determines the request's incarnation ID,
+/// so a different value simulates a restarted broker.
 pub(super) fn registration(broker_id: i32, incarnation: u8) -> BrokerRegistrationRequest {
     let feature =
         |name: &str, min, max| Feature { name: name.into(), min_supported_version: min, max_supported_version: max };
