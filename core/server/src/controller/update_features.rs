@@ -27,9 +27,9 @@ const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The lowest `metadata.version` level that Kafka supports (3.3-IV3). It only selects the error message for a
-/// downgrade, which Kafka Lab always rejects. A target below this level is reported as an unsupported version rather
-/// than an unsupported downgrade.
+/// The lowest `metadata.version` level that Apache Kafka supports (3.3-IV3). Kafka Lab rejects every `metadata.version`
+/// downgrade, and uses this constant only to choose the error message. A downgrade to a lower level is reported as an
+/// unsupported version, and any other as an unsupported downgrade.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
 /// The range of levels assumed for a feature that a node does not list: only level 0, which means disabled.
@@ -127,8 +127,8 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
     Ok(())
 }
 
-/// Returns a message that names a controller or broker that does not support the level, or `None` if all do (Kafka:
-/// `FeatureControlManager.reasonNotSupported`).
+/// Checks whether every controller and broker supports `level` of the feature `name`. Returns `None` if all do, or else
+/// an error message that names one node that does not (Kafka: `FeatureControlManager.reasonNotSupported`).
 fn not_supported(name: &str, level: i16, state: &State<'_>) -> Option<String> {
     let refused = |who: String, range: RangeInclusive<i16>| {
         if range.contains(&level) {

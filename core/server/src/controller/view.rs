@@ -21,13 +21,15 @@ use crate::metadata::{
     registration::NO_LEADER_CHANGE,
 };
 
-/// The number of records shown from the end of the log.
+/// The number of most recent metadata log records that the controller's view shows.
 const TAIL: i64 = 32;
-/// The maximum number of bytes read to find the last `TAIL` records. It is enough for all but unusual logs.
+/// The maximum number of bytes read from the metadata log to display its last `TAIL` records. If those records are
+/// larger in total, the view shows fewer of them.
 const TAIL_BYTES: usize = 64 << 10;
 
 impl Controller {
-    /// Returns the controller's full local state at `now`. `disk` must be its own disk.
+    /// Returns a snapshot of the controller's full state at `now`, for display. `disk` must be this controller's disk,
+    /// from which the newest metadata records are read.
     pub fn view(&self, disk: &dyn Disk, now: Now) -> ControllerView {
         let newest = self.active.as_ref().map_or(&self.committed, |active| &active.image);
         ControllerView { tail: self.tail(disk, newest), ..self.brief_view(now) }
@@ -136,7 +138,8 @@ fn control_text(kind: Option<ControlType>) -> (&'static str, String) {
     }
 }
 
-/// Summarizes a record: its type, its subject and the values it sets.
+/// Returns a one-line description of a metadata record for display. It starts with the record type, followed by the
+/// affected broker, topic or partition and the values that the record sets. `image` is used to look up topic names.
 fn describe_record(record: &MetadataRecord, image: &MetadataImage) -> String {
     let topic = |id: Uuid| image.topic_by_id(id).map_or_else(|| id.to_string(), |t| t.name.clone());
     let what = match record {

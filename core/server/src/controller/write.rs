@@ -16,8 +16,8 @@ use crate::metadata::{
     registration::{BrokerRegistration, PartitionRegistration},
 };
 
-/// The maximum number of records in one batch, and in one user operation (Kafka:
-/// `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`, `MAX_RECORDS_PER_USER_OP`).
+/// The maximum number of metadata records in one batch. It is also the most records that one user request may generate
+/// (Kafka: `QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`, `MAX_RECORDS_PER_USER_OP`).
 pub(super) const MAX_RECORDS: usize = 10_000;
 
 /// The metadata records that one controller operation produces, each with an explanation for the event log. They are
@@ -25,9 +25,11 @@ pub(super) const MAX_RECORDS: usize = 10_000;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Batch {
     records: Vec<MetadataRecord>,
-    /// The reason for each record, empty if the record needs no explanation.
+    /// For each entry of `records`, at the same index, the reason that the controller wrote it. The reason is empty if
+    /// the record needs no explanation.
     why: Vec<ChangeReason>,
-    /// The details of the expired broker session, if this batch fences a broker for that reason.
+    /// If this batch fences a broker because its session expired, how long the broker was silent and the trace event of
+    /// its last heartbeat. Otherwise `None`.
     pub silence: Option<SessionExpiry>,
 }
 
@@ -37,7 +39,8 @@ pub(super) struct SessionExpiry {
     pub cause: Option<EventId>,
 }
 
-/// The reason for a record, as shown in trace events.
+/// The reason that the controller wrote a metadata record, as shown in trace events. If the record elects a partition
+/// leader, `elected` tells what triggered the election and how the leader qualified.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ChangeReason {
     pub text: String,
@@ -69,7 +72,7 @@ impl Batch {
         self.silence = self.silence.or(other.silence);
     }
 
-    /// Splits the records into batches of at most `max`.
+    /// Splits this batch into consecutive batches of at most `max` records each.
     pub(super) fn split(self, max: usize) -> impl Iterator<Item = Self> {
         let Self { mut records, mut why, silence } = self;
         std::iter::from_fn(move || {
@@ -83,11 +86,11 @@ impl Batch {
         })
     }
 
-    /// Applies the records to `image` and `index`, starting at log offset `base_offset`, and emits trace events for the
-    /// changes. `session_ms` is the broker session timeout to report in fencing events.
+    /// Applies the batch's records to `image` and `index`, and emits trace events for the changes. `base_offset` is the
+    /// log offset of the first record. `session_ms` is the broker session timeout to report in fencing events.
     ///
-    /// A broker's event is emitted before the partition events that it causes, although the fencing record comes last
-    /// in the log, as in Kafka.
+    /// Events about brokers are emitted before the partition events that they cause. The log has the opposite order: as
+    /// in Kafka, a fencing record follows the resulting partition changes.
     pub(super) fn apply(
         &self,
         image: &mut MetadataImage,
@@ -114,8 +117,8 @@ impl Batch {
         self.trace_others(&changes, image, out);
     }
 
-    /// Emits trace events for changed topics, partitions, configs, features and quotas, and for unregistered brokers.
-    /// `trace_broker` covers all other broker changes.
+    /// Emits trace events for the `changes` to topics, partitions, configs, features and quotas, and for brokers that
+    /// were unregistered. Other changes to brokers are traced by `trace_broker`.
     fn trace_others(&self, changes: &[Change], image: &MetadataImage, out: &mut Outbox) {
         let mut new_partitions: BTreeMap<Uuid, i32> = BTreeMap::new();
         for change in changes {
@@ -231,7 +234,8 @@ fn partition_changed(
     }
 }
 
-/// Builds the event for a config change, hiding sensitive values.
+/// Builds the trace event that reports the new `value` of the config `key` on `resource`. A sensitive value, such as a
+/// password, is hidden.
 fn config_changed(resource: &ConfigResource, key: &str, value: Option<&str>) -> EventKind {
     let scope = resource.kind.scope();
     EventKind::ConfigChanged {

@@ -20,7 +20,8 @@ pub struct CoordinatorContext<S: CoordinatorShard> {
     /// replayed.
     loading: Option<Loading>,
     writes: VecDeque<Write<S::Then>>,
-    /// The log end offset after the last write.
+    /// The partition's log end offset after the coordinator's last append. A new write or read completes only once the
+    /// high watermark reaches this offset.
     last_written: i64,
     high_watermark: i64,
 }
@@ -64,7 +65,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.loading
     }
 
-    /// Whether any write is still waiting for the high watermark.
+    /// Whether the coordinator is waiting for this partition's high watermark to advance, because a write is pending or
+    /// appended records are not yet committed.
     pub fn is_waiting(&self) -> bool {
         !self.writes.is_empty() || self.high_watermark < self.last_written
     }
@@ -93,8 +95,9 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
     /// Handles the result of a coordinator's log append. `end` is the new log end offset, `Ok(None)` if there were no
     /// records, or the error.
     ///
-    /// On success, applies the records to the coordinator's state, and holds the follow-up action (such as the
-    /// response) until they are committed. On failure, runs that action immediately with the error.
+    /// On success, applies the appended records to the coordinator's state. The append's follow-up action, such as
+    /// sending the response, is then held until the records are committed. On failure, runs the follow-up action
+    /// immediately with the error.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {
@@ -123,7 +126,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.complete_committed_writes(env);
     }
 
-    /// Updates the high watermark and completes the writes that it covers.
+    /// Records the partition's new high watermark, and runs the follow-up action of each pending write that is now
+    /// committed.
     pub(super) fn update_high_watermark(&mut self, env: &mut Env<S>, high_watermark: i64) {
         self.high_watermark = self.high_watermark.max(high_watermark);
         self.complete_committed_writes(env);
@@ -137,7 +141,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Times out writes that were not replicated in time.
+    /// Fails each pending write whose deadline passed before its records were replicated. The write's follow-up action
+    /// runs with an error.
     pub(super) fn expire_writes(&mut self, env: &mut Env<S>) {
         let now = env.now();
         while let Some(write) = self.writes.pop_front_if(|w| w.deadline <= now) {

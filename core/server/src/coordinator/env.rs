@@ -29,11 +29,13 @@ pub struct Env<'a, 'c, S: CoordinatorShard> {
 #[derive(Clone, Debug)]
 pub enum Effect<S: CoordinatorShard> {
     Append(Append<S>),
-    /// An action specific to this kind of coordinator, such as sending a response or transaction markers.
+    /// An action specific to the coordinator type `S`, such as sending a response to a client or sending transaction
+    /// markers to partition leaders.
     Own(S::Effect),
 }
 
-/// The role of a coordinator's write in a producer transaction. `Nothing` is an ordinary write outside any transaction.
+/// Whether and how a coordinator's write belongs to a producer's transaction. `Nothing` is an ordinary write outside
+/// any transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteKind {
     Nothing,

@@ -74,26 +74,30 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.effects.push(Effect::Own(effect));
     }
 
-    /// The time at which a timer is due, if it is set.
+    /// Returns the time at which the coordinator's `timer` for `partition` is due, or `None` if that timer is not set.
     pub fn timer(&self, partition: i32, timer: &S::Timer) -> Option<Time> {
         self.timers.when(partition, timer)
     }
 
-    /// The partitions that this broker leads, including those still loading.
+    /// Returns the index and coordinator state of each partition of the coordinator's internal topic that this broker
+    /// leads, including partitions that are still loading.
     pub fn contexts(&self) -> impl Iterator<Item = (i32, &CoordinatorContext<S>)> {
         self.contexts.iter().map(|(&partition, context)| (partition, context))
     }
 
     // --- Events from the broker ---
 
-    /// Handles this broker's election as the partition's leader, and starts loading from `start_offset`.
+    /// Handles this broker becoming the leader of `partition` of the coordinator's internal topic. Starts loading the
+    /// coordinator's state from the log at `start_offset`. If this broker already leads the partition, only updates the
+    /// leader epoch.
     pub fn elected(&mut self, now: Time, partition: i32, leader_epoch: i32, start_offset: i64) {
         let context = self.contexts.entry(partition);
         // If this broker was already the leader in an older epoch, its state is still valid.
         context.or_insert_with(|| CoordinatorContext::new(leader_epoch, start_offset, now)).leader_epoch = leader_epoch;
     }
 
-    /// Unloads a partition that this broker no longer leads.
+    /// Drops the coordinator's state and timers for `partition`, which this broker no longer leads. The partition's
+    /// pending requests fail with NOT_COORDINATOR.
     pub fn resigned(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32) {
         let Some(context) = self.contexts.remove(&partition) else { return };
         let mut unwritten = Vec::new();
@@ -131,7 +135,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.with_context(ctx, image, append.partition, |context, env| context.appended(env, append, end));
     }
 
-    /// Returns the partitions that have uncommitted writes, and so need to be told when their high watermark advances.
+    /// Returns the partitions of the coordinator's internal topic that have uncommitted writes. The broker must report
+    /// each one's high watermark with `update_high_watermark`, so that the writes can complete.
     pub fn waiting(&self) -> Vec<i32> {
         self.partitions(CoordinatorContext::is_waiting)
     }
@@ -153,7 +158,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         writes.chain(loading).chain(self.timers.deadline()).min()
     }
 
-    /// Fires the timers that are due, and times out overdue writes.
+    /// Fires the coordinator's timers that are due, and fails the pending writes that were not replicated before their
+    /// deadline.
     pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         let cause = ctx.out.cause();

@@ -10,7 +10,8 @@ use lab_protocol::{
 
 use super::Env;
 
-/// A record in a coordinator's topic, with the encoding of its key and its value or tombstone.
+/// A record in a coordinator's internal topic, such as `__consumer_offsets`. Implementations encode and decode the
+/// record's key and value.
 pub trait CoordinatorRecord: Clone + fmt::Debug {
     fn encode_key(&self) -> Bytes;
 
@@ -47,24 +48,24 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// is committed or has failed.
     type Then: Clone + fmt::Debug;
 
-    /// The key that identifies a timer. Setting the same key again reschedules the timer. Any other state that the
-    /// timer needs is in the shard.
+    /// The type of the key that identifies one of the shard's timers. Setting a timer with an existing key reschedules
+    /// that timer. A timer carries no data besides its key, so any other state belongs in the shard.
     type Timer: Clone + fmt::Debug + Ord;
 
     /// An action other than a log append that this coordinator asks the broker to perform, usually sending a response.
     type Effect: Clone + fmt::Debug;
 
-    /// The timeout for replicating a write to all in-sync replicas.
+    /// Returns how long, in milliseconds, a coordinator write may wait to reach all in-sync replicas before it fails.
     fn write_timeout_ms(config: &NodeConfig) -> u64;
 
     /// Applies the record at `offset` to the coordinator's state while it is being loaded from the log. `now_ms` is the
     /// wall-clock time.
     fn replay(&mut self, offset: i64, record: Self::Record, now_ms: i64);
 
-    /// Updates the in-memory state with a record that was just appended at `offset` and is not yet committed.
+    /// Updates the shard's in-memory state with a record that was just appended at `offset` and is not yet committed.
     ///
-    /// The default calls `replay`. Override it if the shard changes its state before appending the record, or the
-    /// change is applied twice (`CoordinatorResult.replayRecords`).
+    /// The default implementation calls `replay`. A shard that changes its state before it appends the record must
+    /// override this method, so that the change is not applied twice (`CoordinatorResult.replayRecords`).
     fn written(&mut self, env: &mut Env<Self>, offset: i64, record: Self::Record) {
         self.replay(offset, record, env.ctx.now.wall_ms);
     }
@@ -82,8 +83,8 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// from committed state without waiting for pending writes. The default does nothing.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
-    /// Called once the whole log (`records` records) has been replayed, before the first request. The shard sets its
-    /// timers and resumes any work that the previous coordinator left unfinished.
+    /// Called once the partition's whole log has been replayed, before the first request. `records` is the number of
+    /// records replayed. The shard sets its timers, and resumes any work that the previous coordinator left unfinished.
     fn loaded(&mut self, env: &mut Env<Self>, records: u64);
 
     /// Called when a write has been committed or has failed. The shard runs `then`, the follow-up action that it

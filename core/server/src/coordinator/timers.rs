@@ -18,7 +18,8 @@ impl<Name> Default for Timers<Name> {
 }
 
 impl<Name: Clone + Ord> Timers<Name> {
-    /// Sets or reschedules a timer. `cause` is the event that set it, and is traced as the cause when it fires.
+    /// Sets the timer `name` of `partition` to fire at `at`, replacing any earlier time. `cause` is the trace event
+    /// that set the timer, and is reported as the cause when the timer fires.
     pub fn set(&mut self, partition: i32, name: Name, at: Time, cause: Option<EventId>) {
         let id = (partition, name);
         if let Some((before, _)) = self.by_name.insert(id.clone(), (at, cause)) {
@@ -46,7 +47,7 @@ impl<Name: Clone + Ord> Timers<Name> {
         self.due.first().map(|&(at, _)| at)
     }
 
-    /// Returns the time at which the named timer is due.
+    /// Returns the time at which the timer `name` of `partition` is due, or `None` if it is not set.
     pub fn when(&self, partition: i32, name: &Name) -> Option<Time> {
         self.by_name.get(&(partition, name.clone())).map(|&(at, _)| at)
     }

@@ -57,7 +57,8 @@ fn text_files() {
     });
 }
 
-/// Longer lists of events are summarized by a count.
+/// The maximum number of trace events printed in full after one script command. If there are more, only the first two
+/// are printed, followed by a count of the rest.
 const EVENTS_SHOWN: usize = 100;
 
 struct Script {
@@ -196,7 +197,8 @@ impl Script {
         vec![text]
     }
 
-    /// Advances time. Live brokers send a heartbeat every two seconds.
+    /// Advances the clock by `ms` milliseconds. Meanwhile, each broker in `beating` sends the controller a heartbeat
+    /// every two seconds.
     fn wait(&mut self, ms: u64) {
         let end = self.bench.now.plus_ms(ms);
         while self.bench.now < end {
@@ -497,7 +499,8 @@ impl Script {
         view.active.unwrap().brokers.iter().map(text).collect()
     }
 
-    /// Lists the records since the last call, except no-op records.
+    /// Runs the script command `log`. Returns one line for each metadata record appended since the last `log` or
+    /// `batches` command, except no-op records.
     fn log(&mut self) -> Vec<String> {
         let view = self.bench.controller.view(&self.bench.disk, Now { mono: self.bench.now, wall_ms: 0 });
         let from = std::mem::replace(&mut self.told_offset, view.log_end_offset - 1);
@@ -514,7 +517,8 @@ impl Script {
         counts.map(|count| format!("a batch of {count} records")).collect()
     }
 
-    /// Lists the controller's events since the last call, summarizing long lists.
+    /// Returns one line for each trace event about brokers, topics, partitions or features that the controller emitted
+    /// since the last call. More than `EVENTS_SHOWN` events are shortened to the first two and a count.
     fn events(&mut self) -> Vec<String> {
         let new = &self.bench.events[self.told_events..];
         let shown = |kind: &&EventKind| {

@@ -26,7 +26,8 @@ pub(super) struct CounterRecord {
     pub value: Option<i64>,
 }
 
-/// A response to a client, with the event that caused it.
+/// A response from the test coordinator. `who` names the client, `text` is the line to print, and `cause` identifies
+/// the script line that triggered the response.
 #[derive(Clone, Debug)]
 pub(super) struct Response {
     pub who: String,

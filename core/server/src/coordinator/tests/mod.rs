@@ -117,7 +117,8 @@ impl World {
         self.now_ms = until;
     }
 
-    /// Acts as the broker: executes the runtime's effects until none remain.
+    /// Acts as the broker until the coordinator is idle: reports the high watermark, appends the coordinator's records
+    /// to the test's log, and adds its responses to the test's output.
     fn drain(&mut self) {
         loop {
             for partition in self.runtime.waiting() {
