@@ -5,9 +5,9 @@ use lab_protocol::wire::{delete_groups::DeletableGroupResult, error::ErrorCode, 
 use super::{Continuation, Env, Part, classic::State, offset_delete::tombstone, record::GroupRecord, shard::Shard};
 
 impl Shard {
-    /// Deletes those of `groups` that are empty, together with their offsets. All must belong to this
-    /// `__consumer_offsets` partition. When the write completes, the results go to the pending DeleteGroups response
-    /// with the id `gather`.
+    /// Deletes each of `groups` that has no members, together with its committed offsets. Every group must belong to
+    /// this shard's `__consumer_offsets` partition. `gather` is the id of the pending DeleteGroups response, which
+    /// receives the results once the write completes.
     pub(super) fn delete_groups(&mut self, env: &mut Env, groups: Vec<String>, gather: u64) {
         let mut records = Vec::new();
         let results = groups.into_iter().map(|group_id| {

@@ -7,7 +7,8 @@ use super::{
     shard::Shard,
 };
 
-/// First version in which an unknown group is an error (KIP-1043). Earlier versions report it as `Dead`.
+/// The first DescribeGroups version that reports an unknown group with GROUP_ID_NOT_FOUND (KIP-1043). Earlier versions
+/// report the group as `Dead`, without an error.
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 6;
 
 impl Shard {
@@ -31,7 +32,8 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// Describes the group. The protocol and member metadata are included only while it is stable.
+    /// Returns the group's entry for a DescribeGroups response. The selected protocol and the members' metadata are
+    /// included only while the group is `Stable`.
     pub(super) fn describe(&self) -> DescribedGroup {
         let protocol = self.protocol.as_deref().filter(|_| self.is_in(State::Stable));
         DescribedGroup {

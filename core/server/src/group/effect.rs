@@ -43,7 +43,8 @@ pub enum GroupResponse {
     DeleteGroups(DeleteGroupsResponse),
 }
 
-/// The action to take once a write is replicated to all in-sync replicas, or has failed.
+/// The action that the group coordinator takes once a write to `__consumer_offsets` has reached all in-sync replicas,
+/// or has failed.
 #[derive(Clone, Debug)]
 pub enum Continuation {
     /// Do nothing, because no request is waiting for the write.
@@ -109,7 +110,8 @@ answers! {
 }
 
 impl GroupResponse {
-    /// Converts the response into an error response to the same request.
+    /// Returns this response changed to report `error`. In an offset commit response, a partition that already has an
+    /// error keeps it.
     pub fn with_error(self, error: ErrorCode) -> Self {
         let error_code = error.code();
         match self {

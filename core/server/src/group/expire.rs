@@ -14,7 +14,7 @@ use super::{
     shard::Shard,
 };
 
-/// Maximum number of tombstones per write.
+/// The maximum number of tombstones in one write to `__consumer_offsets` when expiring offsets and groups.
 const RECORDS_MAX: usize = 1000;
 
 impl Shard {

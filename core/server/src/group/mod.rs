@@ -61,11 +61,13 @@ pub struct Caller {
     pub host: String,
 }
 
-/// The context that is passed to every group operation.
+/// The context that is passed to every operation on a group. It gives access to the clock, metadata and config, and
+/// lets the operation append records, set timers and send responses.
 pub(crate) type Env<'a, 'c> = crate::coordinator::Env<'a, 'c, Shard>;
 
 impl Env<'_, '_> {
-    /// Responds immediately, without waiting for a write.
+    /// Queues `response` for the client immediately, without waiting for any write to `__consumer_offsets` to be
+    /// committed.
     pub fn respond(&mut self, mut reply: Reply, response: impl Into<GroupResponse>) {
         reply.cause = self.ctx.out.cause();
         self.emit(Effect::Answer(reply, response.into()));

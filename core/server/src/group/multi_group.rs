@@ -22,12 +22,14 @@ use crate::metadata::image::MetadataImage;
 #[derive(Clone, Debug)]
 pub(super) struct PendingResponse {
     reply: Reply,
-    /// The group ids, in request order.
+    /// The ids of the groups that the request names, in request order. They determine when all results have arrived,
+    /// and the order of the results in the response.
     groups: Vec<String>,
     parts: Vec<Part>,
 }
 
-/// The combined results of a multi-group request.
+/// The complete results of a DeleteGroups (`Deleted`) or OffsetFetch (`Fetched`) request for all its groups, with the
+/// handle on which to send the response.
 #[derive(Clone, Debug)]
 pub enum Gathered {
     Deleted(Reply, DeleteGroupsResponse),
@@ -38,8 +40,9 @@ impl GroupCoordinator {
     /// Handles OffsetFetch for one or more groups. The callback `may` checks whether the client may describe a group or
     /// topic.
     ///
-    /// If `stable` (the request's `require_stable`) is set, the response holds the latest offsets and waits until they
-    /// are replicated. Partitions with an offset in an open transaction then get `UNSTABLE_OFFSET_COMMIT`.
+    /// `stable` is the request's `require_stable` flag. If it is set, the response includes the latest offset commits,
+    /// and is delayed until they are replicated. With that flag, a partition that has an offset commit in an open
+    /// transaction gets `UNSTABLE_OFFSET_COMMIT`.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,

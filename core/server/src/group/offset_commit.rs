@@ -18,7 +18,8 @@ use super::{
     shard::Shard,
 };
 
-/// First version that returns `GROUP_ID_NOT_FOUND` for an unknown group (KIP-848).
+/// The first OffsetCommit version that returns `GROUP_ID_NOT_FOUND` for an unknown group (KIP-848). Earlier versions
+/// return `ILLEGAL_GENERATION`.
 const GROUP_ID_NOT_FOUND_SINCE: i16 = 9;
 
 impl Shard {
@@ -128,7 +129,8 @@ impl ClassicGroup {
     }
 }
 
-/// Whether `metadata` exceeds `offset.metadata.max.bytes`. Like Kafka, counts UTF-16 code units.
+/// Whether the `metadata` string of an offset commit is longer than `offset.metadata.max.bytes`. As in Kafka, the
+/// length is counted in UTF-16 code units.
 pub(super) fn is_too_large(config: &NodeConfig, metadata: Option<&str>) -> bool {
     metadata.map_or(0, |metadata| metadata.encode_utf16().count()) as u64 > config.offset_metadata_max_bytes
 }

@@ -105,7 +105,8 @@ fn topic_error(topic: &OffsetFetchRequestTopics, error: ErrorCode) -> OffsetFetc
     }
 }
 
-/// Builds the response entry for a partition that has no offset.
+/// Builds an OffsetFetch response entry with the offset -1, for a partition that has no committed offset or whose
+/// lookup failed with `error_code`.
 pub(super) fn no_offset(partition_index: i32, error_code: i16) -> OffsetFetchResponsePartitions {
     OffsetFetchResponsePartitions {
         partition_index,

@@ -12,12 +12,14 @@ use crate::group::{
     Caller, Continuation, Env, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::GroupTimerKind,
 };
 
-/// First version in which a new member must get its id and then rejoin with it (KIP-394).
+/// The first JoinGroup version in which a new dynamic member is first given a member id, with MEMBER_ID_REQUIRED, and
+/// must then send JoinGroup again with that id (KIP-394).
 const KNOWN_MEMBER_ID_SINCE: i16 = 4;
-/// First version in which the response can instruct the leader to skip the assignment (KIP-814).
+/// The first JoinGroup version whose response can tell the group leader not to compute a new assignment (KIP-814).
 const SKIP_ASSIGNMENT_SINCE: i16 = 9;
-/// The time that a new member may wait for its first JoinGroup response before it is removed. It replaces the session
-/// timeout, which could expire before the rebalance completes.
+/// The longest time that a new member may wait for its first JoinGroup response before the coordinator removes it. For
+/// a new member, this timeout applies instead of the session timeout, which could expire before the rebalance
+/// completes.
 const NEW_MEMBER_JOIN_TIMEOUT_MS: u64 = 5 * 60 * 1000;
 
 impl ClassicGroup {
@@ -146,8 +148,9 @@ impl ClassicGroup {
         self.fail_join_on_error(env, &request.member_id, begun);
     }
 
-    /// Fails the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if the next generation could not start. `begun`
-    /// is the result of that attempt. The member still counts as having joined the rebalance.
+    /// Fails the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if `begun` is an error, and does nothing
+    /// otherwise. `begun` is the result of trying to start the group's next generation. After a failure, the member
+    /// still counts as having joined the rebalance.
     fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
@@ -285,7 +288,8 @@ impl ClassicGroup {
     }
 }
 
-/// Returns the request's rebalance timeout. Version 0 has none and uses the session timeout.
+/// Returns the rebalance timeout of a JoinGroup request. Version 0 of the request has no such field, so its session
+/// timeout is returned instead.
 fn rebalance_timeout_ms(reply: &lab_runtime::reply::Reply, request: &JoinGroupRequest) -> i32 {
     if reply.version == 0 { request.session_timeout_ms } else { request.rebalance_timeout_ms }
 }

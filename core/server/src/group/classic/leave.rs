@@ -9,7 +9,8 @@ use lab_protocol::wire::{
 use super::{ClassicGroup, State};
 use crate::group::{Env, UNKNOWN_MEMBER_ID};
 
-/// First version with a list of members. Earlier versions have one member, whose error is the top-level error.
+/// The first LeaveGroup version that can remove several members. In earlier versions a request names one member, and
+/// that member's error is returned as the response's top-level error.
 const BATCHED_SINCE: i16 = 3;
 
 impl ClassicGroup {

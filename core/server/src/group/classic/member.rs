@@ -23,7 +23,8 @@ pub struct Member {
     /// Whether the member's JoinGroup failed because a malformed subscription kept the next generation from starting.
     /// The member still counts as having joined the rebalance.
     pub joined_in_vain: bool,
-    /// The member's SyncGroup request, held until the assignment is stored.
+    /// The response handle of the member's SyncGroup request, held until the leader's assignment has been written to
+    /// `__consumer_offsets`. `None` if no SyncGroup is waiting.
     pub awaiting_sync: Option<Reply>,
     /// Whether the member is still waiting for its first join phase to complete. Unlike an established member, a new
     /// one is not kept alive by its pending JoinGroup, and is removed if that request times out.
@@ -45,18 +46,21 @@ impl Member {
         !self.is_new && (self.is_awaiting_join() || self.awaiting_sync.is_some())
     }
 
-    /// Whether `protocols` equal the member's in names, order and metadata, so that no rebalance is needed.
+    /// Whether the `protocols` in a JoinGroup request equal the member's current protocols in names, order and
+    /// metadata. If they do, the request changes nothing that would require a rebalance.
     pub fn matches(&self, protocols: &[JoinGroupRequestProtocol]) -> bool {
         self.protocols.len() == protocols.len()
             && self.protocols.iter().zip(protocols).all(|((name, data), p)| *name == p.name && *data == p.metadata)
     }
 
-    /// Returns the member's metadata for `protocol`.
+    /// Returns the metadata, such as an encoded subscription, that the member sent for the protocol (assignor) named
+    /// `protocol`. Returns empty bytes if the member does not support that protocol.
     pub fn metadata(&self, protocol: &str) -> Bytes {
         self.protocols.iter().find(|(name, _)| name == protocol).map(|(_, data)| data.clone()).unwrap_or_default()
     }
 
-    /// Returns the member's most preferred protocol among `candidates`.
+    /// Returns the protocol (assignor) that the member prefers most among `candidates`, or `None` if the member
+    /// supports none of them.
     pub fn vote<'a>(&self, candidates: &[&'a str]) -> Option<&'a str> {
         self.protocols.iter().find_map(|(name, _)| candidates.iter().find(|c| **c == name).copied())
     }
@@ -72,7 +76,8 @@ impl Member {
         }
     }
 
-    /// Builds the member's entry in the group metadata record.
+    /// Builds the member's entry in the group's record in `__consumer_offsets`. The entry stores `assignment`, and the
+    /// member's metadata for the group's selected `protocol`.
     pub fn to_record(&self, protocol: &str, assignment: Bytes) -> MemberMetadata {
         MemberMetadata {
             member_id: self.id.clone(),

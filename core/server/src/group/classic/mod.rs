@@ -25,7 +25,8 @@ use lab_runtime::reply::Reply;
 
 use self::member::Member;
 
-/// The protocol type of consumers, the only one whose metadata brokers parse.
+/// The protocol type of consumer groups. It is the only protocol type for which the coordinator parses the members'
+/// metadata, to learn their subscriptions.
 pub const CONSUMER: &str = "consumer";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +43,7 @@ pub enum State {
 }
 
 impl State {
-    /// Returns the name that Kafka's tools print.
+    /// Returns the group state's name as Kafka's tools print it, such as `PreparingRebalance`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Empty => "Empty",
@@ -87,7 +88,8 @@ pub struct ClassicGroup {
     pub(super) initial_delay: Option<InitialDelay>,
     /// Whether a member joined during the initial rebalance delay. If so, the delay is extended when it expires.
     pub(super) new_member_added: bool,
-    /// The topics that the members subscribe to, or `None` if unknown.
+    /// The topics that the group's members subscribe to. `None` if they are unknown, for example because the group does
+    /// not use the consumer protocol.
     pub(super) subscribed_topics: Option<BTreeSet<String>>,
 }
 
@@ -238,8 +240,9 @@ impl ClassicGroup {
 
     /// Returns the protocols (assignors) that every member supports.
     ///
-    /// As in Kafka, a protocol is skipped if a member lists it twice and so distorts its count. If that leaves no
-    /// protocol, duplicates are ignored instead. Kafka never responds in that case.
+    /// Kafka counts how often each protocol is listed, and requires the count to equal the number of members. A
+    /// protocol that one member lists twice is therefore left out, here as well. If that leaves no protocol, Kafka
+    /// never responds to the members. This method then ignores the duplicate listings instead.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
@@ -251,7 +254,9 @@ impl ClassicGroup {
         self.members.values().all(|m| m.protocols.iter().any(|(name, _)| name == protocol))
     }
 
-    /// Whether a member with this protocol type and these protocols may join (`supportsProtocols`).
+    /// Whether a new member's protocols are compatible with the group (`supportsProtocols`). `protocol_type` must be
+    /// the group's, and at least one of `protocols` (assignors) must be supported by every current member. An empty
+    /// group accepts any member that gives a protocol type and at least one protocol.
     pub(super) fn supports(&self, protocol_type: &str, protocols: &[JoinGroupRequestProtocol]) -> bool {
         if self.is_in(State::Empty) {
             return !protocol_type.is_empty() && !protocols.is_empty();
@@ -261,8 +266,9 @@ impl ClassicGroup {
         self.protocol_type.as_deref() == Some(protocol_type) && protocols.iter().any(by_all)
     }
 
-    /// Selects the protocol by vote: each member votes for its first protocol that all members support
-    /// (`selectProtocol`).
+    /// Returns the protocol (assignor) that the group will use, or `None` if the members have none in common
+    /// (`selectProtocol`). Each member votes for its most preferred protocol among those that all members support, and
+    /// the protocol with the most votes wins.
     pub(super) fn select_protocol(&self) -> Option<String> {
         let candidates = self.candidates();
         let mut votes: BTreeMap<&str, i32> = BTreeMap::new();
@@ -284,8 +290,9 @@ impl ClassicGroup {
         }
     }
 
-    /// Returns the topics that the members subscribe to, or `None` if they are unknown (`computeSubscribedTopics`).
-    /// Subscriptions are the only member metadata that brokers interpret.
+    /// Parses the members' subscriptions and returns the union of their topics (`computeSubscribedTopics`). Returns
+    /// `Ok(None)` if the topics are unknown: the group is not a consumer group, it has not selected a protocol, or a
+    /// subscription is truncated.
     pub(super) fn compute_subscribed_topics(&self) -> Result<Option<BTreeSet<String>>, MalformedSubscription> {
         if !self.uses_consumer_protocol() {
             return Ok(None);
@@ -386,9 +393,9 @@ impl ClassicGroup {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MalformedSubscription;
 
-/// Parses the topics of an embedded `ConsumerProtocolSubscription`
-/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). As in Kafka, truncated data is tolerated and yields
-/// `None`, but an invalid length field is an error.
+/// Returns the topic names in a member's `metadata`, which is an encoded `ConsumerProtocolSubscription`
+/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). As in Kafka, truncated data yields `Ok(None)`, but an
+/// invalid length field is an error.
 fn subscription_topics(metadata: &Bytes) -> Result<Option<Vec<String>>, MalformedSubscription> {
     let mut reader = Reader::new(metadata);
     // Ignore the version: every version starts with the fields of version 0.

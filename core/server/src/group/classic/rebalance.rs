@@ -35,8 +35,9 @@ impl ClassicGroup {
         env.cancel_timer(&self.timer(GroupTimerKind::Session { member: member_id.to_owned() }));
     }
 
-    /// Starts a rebalance, or tries to complete the join phase of the one in progress. `why` is the reason for the
-    /// rebalance, recorded in the trace.
+    /// Starts a rebalance if none is in its join phase. Otherwise ends the join phase if all members have rejoined,
+    /// unless the group is in its initial rebalance delay. `why` is the reason for a new rebalance, and is recorded in
+    /// the trace.
     pub(super) fn rebalance_or_complete(&mut self, env: &mut Env, why: &str) -> Result<(), MalformedSubscription> {
         match self.state {
             State::Stable | State::CompletingRebalance | State::Empty => self.prepare_rebalance(env, why),
@@ -107,8 +108,11 @@ impl ClassicGroup {
         Ok(())
     }
 
-    /// Ends the join phase and starts the next generation with the members that joined (`completeClassicGroupJoin`). If
-    /// the generation cannot start, the members keep waiting.
+    /// Ends the join phase: removes the dynamic members that did not rejoin, starts the next generation, and responds
+    /// to the pending JoinGroup requests (`completeClassicGroupJoin`).
+    ///
+    /// If only static members remain and none has rejoined, the join phase is extended instead. If a subscription is
+    /// malformed, returns an error and leaves the JoinGroup requests pending.
     pub(super) fn complete_join(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         env.cancel_timer(&self.timer(GroupTimerKind::Join));
         self.initial_delay = None;
@@ -218,7 +222,7 @@ impl ClassicGroup {
         self.propagate(env, ErrorCode::None);
     }
 
-    /// Clears this generation's assignment and fails the pending SyncGroup requests.
+    /// Clears every member's partition assignment, and fails the pending SyncGroup requests with `error`.
     pub(super) fn fail_assignment(&mut self, env: &mut Env, error: ErrorCode) {
         self.members.values_mut().for_each(|m| m.assignment = Bytes::new());
         self.propagate(env, error);
@@ -267,9 +271,9 @@ impl ClassicGroup {
         self.trace_left(env, member_id, why);
     }
 
-    /// Removes a member whose session has expired, then starts a rebalance or advances the one in progress
-    /// (`expireClassicGroupMemberHeartbeat`). An established member that is waiting for a JoinGroup or SyncGroup
-    /// response is not removed.
+    /// Handles the expiry of a member's session timer: removes the member, then starts a rebalance or advances the one
+    /// in progress (`expireClassicGroupMemberHeartbeat`). A member that is waiting for a JoinGroup or SyncGroup
+    /// response is not removed, unless it is joining for the first time.
     pub(in crate::group) fn session_timed_out(
         &mut self,
         env: &mut Env,
@@ -304,7 +308,8 @@ impl ClassicGroup {
         });
     }
 
-    /// Marks the group as dead and fails its pending requests with `error` (`GroupMetadataManager.onUnloaded`).
+    /// Marks the group as dead, and fails its members' pending JoinGroup and SyncGroup requests with `error`
+    /// (`GroupMetadataManager.onUnloaded`).
     pub(in crate::group) fn unload(&mut self, env: &mut Env, error: ErrorCode) {
         self.state = State::Dead;
         let ids: Vec<String> = self.members.keys().cloned().collect();
