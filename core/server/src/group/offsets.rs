@@ -18,10 +18,12 @@ pub struct OffsetAndMetadata {
     pub leader_epoch: i32,
     pub metadata: String,
     pub commit_timestamp_ms: i64,
-    /// An explicit expiration time, which only old clients can set.
+    /// The time at which this committed offset expires, in Unix milliseconds, if the client set a retention time. Only
+    /// old OffsetCommit versions allow that.
     pub expire_timestamp_ms: Option<i64>,
     pub topic_id: Uuid,
-    /// Offset of this commit's record in `__consumer_offsets`.
+    /// The position (log offset) in `__consumer_offsets` of the record that stores this offset commit. It tells which
+    /// of two offset commits is newer.
     pub at: i64,
 }
 
@@ -31,9 +33,10 @@ type GroupOffsets = BTreeMap<TopicPartition, OffsetAndMetadata>;
 pub struct Offsets {
     latest: BTreeMap<String, GroupOffsets>,
     committed: BTreeMap<String, GroupOffsets>,
-    /// Changes that are written but not yet replicated to all in-sync replicas, in log order.
+    /// The offset commits and deletions that are in the log but not yet replicated to all in-sync replicas, in log
+    /// order. Each moves to `committed` once the high watermark passes its record.
     pending: VecDeque<Pending>,
-    /// Offsets in open transactions, by producer id.
+    /// The offset commits of each open transaction, by producer id. They take effect only if the transaction commits.
     transactional: BTreeMap<i64, PendingOffsets>,
 }
 
@@ -77,8 +80,8 @@ impl Offsets {
     }
 
     /// Ends the transaction of `producer_id`, whose marker is at offset `at` of `__consumer_offsets`. If `committed` is
-    /// set, its offset commits take effect, except those that a later record has superseded. Otherwise they are
-    /// discarded.
+    /// false, the transaction's offset commits are discarded. If it is true, each offset commit takes effect, unless a
+    /// later record has already set the offset for the same group and partition.
     pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
         bug!(AbortedOffsetsCount => committed = true);
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();
@@ -104,8 +107,8 @@ impl Offsets {
         self.transactional.values().flat_map(BTreeMap::keys).any(|(of, _)| of == group)
     }
 
-    /// Returns the group id, partition and topic id of every stored offset, including those in open transactions. Used
-    /// to find the offsets of a deleted topic.
+    /// Returns (group id, partition, topic id) for every offset commit, including those in open transactions. The
+    /// caller uses the list to find the offsets of a deleted topic.
     pub(super) fn deletable(&self) -> impl Iterator<Item = (&str, &TopicPartition, Uuid)> {
         let written = self.latest.iter().flat_map(|(group, offsets)| {
             offsets.iter().map(move |(partition, offset)| (group.as_str(), partition, offset.topic_id))
@@ -125,8 +128,8 @@ impl Offsets {
         waiting.map(|((group, partition), (_, value))| (group.as_str(), partition, value.topic_id))
     }
 
-    /// Makes the offset commits and deletions whose records are below `high_watermark` in `__consumer_offsets` visible
-    /// to readers.
+    /// Applies the pending offset commits and deletions that are now replicated, so that OffsetFetch returns them. A
+    /// change is replicated if its record in `__consumer_offsets` is below `high_watermark`.
     pub fn commit(&mut self, high_watermark: i64) {
         while let Some(pending) = self.pending.pop_front_if(|p| p.at < high_watermark) {
             set(&mut self.committed, &pending.group, pending.partition, pending.value);

@@ -25,7 +25,8 @@ const GROUP_VERSION: i16 = 3;
 pub enum GroupRecord {
     Offset(OffsetCommitKey, Option<OffsetCommitValue>),
     Group(GroupMetadataKey, Option<GroupMetadataValue>),
-    /// A record type that the lab does not implement. It stays in the log and is otherwise ignored.
+    /// A record whose key type, given by the number, Kafka Lab does not implement. The record stays in the log and is
+    /// otherwise ignored.
     Unknown(i16),
 }
 

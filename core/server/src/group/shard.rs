@@ -47,11 +47,11 @@ impl Shard {
         &self.offsets
     }
 
-    /// Removes a group and returns it, or `None` if it does not exist.
+    /// Removes the group `id` and returns it, or `None` if it does not exist.
     ///
-    /// A group that still has offsets is replaced by an empty one, so that offset expiration and DeleteGroups can find
-    /// those offsets. Logs from Kafka Lab 0.2.0 need this: that release could delete a group with offsets in an open
-    /// transaction.
+    /// If the group still has offsets, an empty group takes its place, so that offset expiration and DeleteGroups can
+    /// find those offsets. This case occurs in logs written by Kafka Lab 0.2.0, which could delete a group while it had
+    /// offset commits in an open transaction.
     fn remove_group(&mut self, id: &str, now_ms: i64) -> Option<ClassicGroup> {
         if self.offsets.partitions_of(id).is_empty() {
             self.groups.remove(id)

@@ -31,10 +31,12 @@ struct World {
     log: Vec<Batch>,
     end: i64,
     high_watermark: i64,
-    /// Whether follower fetches are paused, so that the high watermark does not advance.
+    /// Whether the script has paused replication with the `hold` command. While it is paused, the high watermark does
+    /// not advance.
     held: bool,
     fail: Option<ErrorCode>,
-    /// Member id and generation by client name; `names` maps member ids to short names.
+    /// The member id and generation that each scripted client last received in a JoinGroup response, by client name.
+    /// The client's later requests use them by default.
     members: BTreeMap<String, (String, i32)>,
     names: BTreeMap<String, String>,
     printed: String,
@@ -93,7 +95,8 @@ impl World {
         self.drain();
     }
 
-    /// Appends, replicates and prints until nothing is left to do.
+    /// Runs the coordinator until it is idle: appends its pending records, replicates them unless replication is
+    /// paused, and adds its responses to the test's transcript.
     fn drain(&mut self) {
         loop {
             if !self.held && self.high_watermark < self.end {
@@ -165,7 +168,8 @@ impl World {
         Some(self.end)
     }
 
-    /// Replaces member ids, which end in a random UUID, with the client name and a sequence number.
+    /// Returns `text` with each member id replaced by a short, stable name. A member id ends in a random UUID. The
+    /// short name replaces the UUID with a sequence number, such as `A.1` for the first member id of client `A`.
     fn shorten_member_ids(&mut self, text: &str) -> String {
         let mut text = text.to_owned();
         for (id, short) in &self.names {

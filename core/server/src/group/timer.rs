@@ -9,7 +9,8 @@ pub struct GroupTimer {
 /// The timeout that a group timer tracks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum GroupTimerKind {
-    /// The rebalance timeout for members to join, or the initial rebalance delay of a new group.
+    /// The timer that ends the join phase of a rebalance. It runs for the rebalance timeout, or for the initial
+    /// rebalance delay if the group was empty.
     Join,
     /// The timeout for the members of this generation to send SyncGroup.
     Sync,

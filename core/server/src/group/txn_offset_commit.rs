@@ -114,8 +114,9 @@ impl Shard {
         env.append_within(within, records, Continuation::Answer(reply, response.into()));
     }
 
-    /// Checks that the request may commit offsets for its group
-    /// (`OffsetMetadataManager.validateTransactionalOffsetCommit`).
+    /// Checks that a TxnOffsetCommit request has a valid member and generation for its group
+    /// (`OffsetMetadataManager.validateTransactionalOffsetCommit`). If the group does not exist, the request is
+    /// accepted only if its generation is negative.
     fn check_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
         match self.groups.get(&request.group_id) {
             Some(group) => group.check_txn_offset_commit(request),
@@ -127,9 +128,9 @@ impl Shard {
 }
 
 impl ClassicGroup {
-    /// Validates the member and generation of a transactional offset commit (`ClassicGroup.validateOffsetCommit`).
-    /// Unlike a regular commit, it is allowed during a rebalance, and may omit the member's identity, which older
-    /// producers do not send.
+    /// Validates the member and generation of a TxnOffsetCommit request against this group
+    /// (`ClassicGroup.validateOffsetCommit`). Unlike OffsetCommit, the request is allowed during a rebalance. It may
+    /// also omit the member id and generation, because older producers do not send them.
     fn check_txn_offset_commit(&self, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
         let (generation, instance_id) = (request.generation_id, request.group_instance_id.as_deref());
         if self.is_in(State::Dead) {
@@ -144,6 +145,6 @@ impl ClassicGroup {
     }
 }
 
-/// The offset commits of one open transaction. The key is (group id, partition), and the value is (record's offset in
-/// `__consumer_offsets`, commit).
+/// The offset commits of one open transaction, keyed by (group id, partition). Each value is the log offset of the
+/// record in `__consumer_offsets`, paired with the offset commit that the record stores.
 pub(super) type PendingOffsets = std::collections::BTreeMap<(String, TopicPartition), (i64, OffsetCommitValue)>;

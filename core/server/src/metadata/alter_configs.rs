@@ -13,7 +13,7 @@ pub const SUBTRACT: i8 = 3;
 
 pub type Rejection = (ErrorCode, Option<String>);
 
-/// A requested change to one key.
+/// A requested change to one config key. `operation` is `SET`, `DELETE`, `APPEND` or `SUBTRACT`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyChange {
     pub name: String,
@@ -21,7 +21,8 @@ pub struct KeyChange {
     pub value: Option<String>,
 }
 
-/// The requested changes to one resource.
+/// The config changes that an AlterConfigs or IncrementalAlterConfigs request makes to one resource, such as a topic or
+/// a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceChange {
     /// The resource type code (Kafka: `ConfigResource.Type`).
@@ -30,7 +31,8 @@ pub struct ResourceChange {
     pub keys: Vec<KeyChange>,
 }
 
-/// The result of altering one resource.
+/// The result of changing the configs of one resource, such as a topic, for an AlterConfigs or IncrementalAlterConfigs
+/// response. `kind` is the resource type code.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceResult {
     pub kind: i8,

@@ -23,7 +23,8 @@ const PARAMETERS: [&str; 6] = [
     "client_source_port",
 ];
 
-/// Validates a subscription's name and its complete configuration (Kafka: `ClientMetricsConfigs.validate`).
+/// Validates a client metrics subscription. `name` is the subscription's name, and `all` holds every config that is set
+/// on it (Kafka: `ClientMetricsConfigs.validate`).
 pub fn check(name: &str, all: &BTreeMap<String, String>) -> Result<(), Rejection> {
     let request = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));
     let invalid = |why: String| (ErrorCode::InvalidConfig, Some(why));

@@ -32,14 +32,15 @@ pub fn default_value(key: &str) -> Option<String> {
     of_broker.or_else(of_topic).or_else(derived).map(str::to_owned)
 }
 
-/// The source of a config value. The discriminants are those of `DescribeConfigs` (KIP-226).
+/// The source of a config value, such as a topic override or Kafka's default. The discriminants are the `config_source`
+/// codes of DescribeConfigs responses (KIP-226).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum Source {
     Topic = 1,
     Broker = 2,
     DefaultBroker = 3,
-    /// The node's `server.properties`.
+    /// The value is set in the node's `server.properties` file.
     Static = 4,
     Default = 5,
     BrokerLogger = 6,
@@ -70,7 +71,8 @@ impl Value {
     }
 }
 
-/// Returns the effective value of a topic key on `node`, or `None` if the key is unknown.
+/// Returns the effective value of the config `key` for `topic` on the broker `node`: the topic's override, or else the
+/// value inherited from the broker. Returns `None` if `key` is not a topic config or has no value.
 pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeConfig) -> Option<String> {
     let key = table::key(Scope::Topic, key)?;
     image
@@ -109,11 +111,12 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// Converts the broker config value `text` to the unit of the topic or group config that inherits it. For example,
-/// `log.retention.hours` becomes `retention.ms`. `synonym` names the broker config and gives the multiplier.
+/// Converts `text`, the value of a broker config, to the unit of the topic or group config that inherits it. For
+/// example, a value of `log.retention.hours` is converted to milliseconds for `retention.ms`. `synonym` names the
+/// broker config and gives the multiplier.
 ///
-/// A negative value becomes -1 (unlimited) if it is a retention time or needs converting (Kafka:
-/// `logRetentionTimeMillis`).
+/// A negative retention time becomes -1 (unlimited), and so does any other negative value whose unit is converted
+/// (Kafka: `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -179,7 +182,7 @@ pub fn describe_client_metrics(image: &MetadataImage, name: &str, key: &ConfigKe
 #[derive(Clone, Copy, Debug)]
 pub struct Layers<'a> {
     pub broker: &'a BTreeMap<String, String>,
-    /// The cluster-wide defaults.
+    /// The dynamic configs that are set as defaults for all brokers in the cluster, by key.
     pub cluster: &'a BTreeMap<String, String>,
     pub node: &'a NodeConfig,
 }
@@ -196,7 +199,9 @@ impl<'a> Layers<'a> {
         Value { value: self.value(name), synonyms: self.candidates(name) }
     }
 
-    /// Returns the effective value of the broker key `name`.
+    /// Returns the effective value of the broker config `name`, from the first source that sets it: the broker's
+    /// dynamic configs, the cluster-wide defaults, the properties file, or Kafka's default. Returns `None` if no source
+    /// has a value.
     pub fn value(&self, name: &str) -> Option<String> {
         let key = table::key(Scope::Broker, name);
         let default = || key.and_then(|key| key.default).map(str::to_owned);
@@ -251,8 +256,8 @@ impl<'a> Layers<'a> {
     }
 }
 
-/// Returns the millisecond configs that override the broker config `name` when they are set dynamically. For example,
-/// `log.retention.ms` overrides `log.retention.hours`.
+/// Returns the names of the configs that express the broker config `name` in milliseconds. Setting one of them
+/// dynamically overrides `name`. For example, the result for `log.retention.hours` is `log.retention.ms`.
 fn overriding(name: &str) -> impl Iterator<Item = &'static str> {
     const FINER: [&str; 4] = ["log.flush.interval.ms", "log.retention.ms", "log.roll.jitter.ms", "log.roll.ms"];
     FINER.into_iter().filter(move |finer| *finer != name && table::broker_synonyms(finer).contains(&name))
@@ -262,7 +267,8 @@ fn of_default(name: &str, value: &str) -> Candidate {
     Candidate { name: name.into(), value: value.into(), source: Source::Default }
 }
 
-/// Whether the key's value is sensitive and must be hidden.
+/// Whether the value of the config `name` is a secret, such as a password, that must not be displayed. `scope` tells
+/// which kind of resource the config belongs to.
 pub fn is_sensitive(scope: Scope, name: &str) -> bool {
     match scope {
         Scope::Broker | Scope::Quota => table::broker_kind(name).is_sensitive(),
@@ -270,7 +276,8 @@ pub fn is_sensitive(scope: Scope, name: &str) -> bool {
     }
 }
 
-/// Returns a message that explains why setting the key has no effect, or `None` if it takes effect.
+/// Returns a message that explains why dynamically setting the config `name` has no effect in Kafka Lab, for example
+/// because the config is not implemented. Returns `None` if the setting takes effect.
 pub fn without_effect(scope: Scope, name: &str) -> Option<&'static str> {
     let key = match scope {
         Scope::Broker | Scope::Quota => table::broker_key(name).or_else(|| {

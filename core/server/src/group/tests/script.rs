@@ -38,7 +38,8 @@ use crate::metadata::image::MetadataImage;
 
 const GROUP: &str = "g";
 
-/// A parsed script line, with the member identity that its client uses.
+/// A parsed command of a group test script. `who` is the first word after the verb, which usually names the client.
+/// `words` holds all the arguments. The other fields are the group and member identity to send in the request.
 struct Line<'a> {
     who: &'a str,
     words: CommandArgs<'a>,
@@ -63,7 +64,8 @@ impl Line<'_> {
         }
     }
 
-    /// Parses partitions with offsets (`t-0=5`) or without (`t-0`).
+    /// Returns the (partition, offset) pairs among the line's arguments. The argument `t-0=5` means offset 5 of
+    /// partition 0 of topic `t`. An argument without an offset, such as `t-0`, gets the offset -1.
     fn partitions(&self) -> Vec<(TopicPartition, i64)> {
         let parse = |word: &&str| {
             let (partition, offset) = word.split_once('=').unwrap_or((word, "-1"));
@@ -126,7 +128,8 @@ impl World {
         self.drain();
     }
 
-    /// Parses a line. By default, a client uses the member id and generation that it last received.
+    /// Builds a `Line` from a script command's arguments. Unless the arguments override them, the member id and
+    /// generation are those that the named client last received.
     fn line<'a>(&self, words: CommandArgs<'a>) -> Line<'a> {
         let who = words.0.first().copied().unwrap_or_default();
         let known = self.members.get(who);
@@ -150,7 +153,8 @@ impl World {
         }
     }
 
-    /// Restarts the coordinator with a changed setting and reloads its log.
+    /// Runs the script command `set NAME VALUE`: changes one coordinator setting, such as `max-size`, then restarts the
+    /// coordinator and reloads its log.
     fn set(&mut self, line: &Line<'_>) {
         let value = line.words.0[1];
         let config = Arc::make_mut(&mut self.config);
@@ -186,7 +190,8 @@ impl World {
         self.with(|c, ctx, image| c.join(ctx, image, caller, &request));
     }
 
-    /// Sends SyncGroup. `A=x` gives client A the assignment `x`.
+    /// Runs the script command `sync`, which sends a SyncGroup request. An argument such as `A=x` adds the assignment
+    /// `x` for client `A` to the request.
     fn sync(&mut self, line: Line<'_>) {
         let given = line.words.others(&[]).into_iter().filter_map(|(client, assignment)| {
             let (member_id, _) = self.members.get(client)?.clone();
@@ -258,7 +263,8 @@ impl World {
         self.with(|c, ctx, image| c.offset_commit(ctx, image, reply, &request, response));
     }
 
-    /// `txn-commit A pid=7 t-0=5`.
+    /// Runs the script command `txn-commit`, which sends a TxnOffsetCommit request. For example, with `txn-commit A
+    /// pid=7 t-0=5`, client `A` commits offset 5 for partition `t-0` in the transaction of producer id 7.
     fn txn_offset_commit(&mut self, line: Line<'_>) {
         let topic = |(p, offset): &(TopicPartition, i64)| TxnOffsetCommitRequestTopic {
             name: p.topic.clone(),
@@ -289,7 +295,8 @@ impl World {
         self.with(|c, ctx, image| c.txn_offset_commit(ctx, image, reply, &request, response, None));
     }
 
-    /// `end commit pid=7`, `end abort pid=7`.
+    /// Runs the script command `end`, which writes a transaction marker. `end commit pid=7` commits the transaction of
+    /// producer id 7, and `end abort pid=7` aborts it.
     fn end_transaction(&mut self, line: &Line<'_>) {
         let producer_id = line.words.number("pid").unwrap();
         let marker =
