@@ -121,7 +121,7 @@ impl<E: Entry> Index<E> {
         }
     }
 
-    /// Keeps the first `len` entries.
+    /// Truncates the index to its first `len` entries, in memory and in the index file.
     pub(super) fn truncate(&mut self, disk: &mut dyn Disk, len: usize) -> DiskResult<()> {
         if len >= self.len() {
             return Ok(());

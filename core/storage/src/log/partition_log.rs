@@ -32,7 +32,8 @@ pub struct Log {
     /// The number of times that the log has been truncated since it was opened. A flush or compaction pass saves this
     /// value when it starts, and is abandoned if the value changes.
     pub(super) truncations: u32,
-    /// The topic id stored in `partition.metadata`. `None` if the log does not belong to a topic.
+    /// The ID of the topic that this log belongs to, as stored in the log's `partition.metadata` file. `None` if the
+    /// log does not belong to a topic.
     pub(super) topic_id: Option<Uuid>,
     pub(super) topic_id_synced: bool,
     /// Whether the log's files have been created.
@@ -49,8 +50,9 @@ pub struct Flush {
 }
 
 impl Log {
-    /// Creates the empty log of a new partition. Unlike Kafka, it creates files only at the first write, so unused
-    /// partitions cost no disk I/O. If the process exits before then, the next one creates an identical empty log.
+    /// Creates the empty log of a new partition. Unlike in Kafka, the files are created only at the first write, so
+    /// unused partitions cost no disk I/O. If the broker stops before that write, it creates an identical empty log
+    /// after the restart.
     pub fn of_new_partition(dir: &str, config: LogConfig, topic_id: Uuid) -> Self {
         Self {
             dir: dir.into(),
@@ -121,13 +123,14 @@ impl Log {
         &self.epochs
     }
 
-    /// Returns the largest known epoch not above `epoch`, and its end offset in this log. See
-    /// [`EpochCache::end_offset_for`].
+    /// Returns the largest leader epoch in this log that is at most `epoch`, and the offset at which that epoch ends.
+    /// See [`EpochCache::end_offset_for`] for the special cases.
     pub fn end_offset_for_epoch(&self, epoch: i32) -> Option<(i32, i64)> {
         self.epochs.end_offset_for(epoch, self.log_end_offset())
     }
 
-    /// Records a new leader's epoch before it appends any records (KIP-101).
+    /// Records in the leader epoch cache that leader epoch `epoch` begins at `start_offset`. A new leader calls this
+    /// before it appends any records (KIP-101).
     pub fn assign_epoch(&mut self, disk: &mut dyn Disk, epoch: i32, start_offset: i64) -> DiskResult<()> {
         self.epochs.announce(disk, epoch, start_offset)
     }
@@ -150,13 +153,14 @@ impl Log {
         self.producers.transactions.replicated_to(high_watermark);
     }
 
-    /// Whether the producer has an open transaction in this partition at this epoch.
+    /// Whether the producer has an open transaction in this partition, and `producer_epoch` is its current epoch.
     pub fn has_ongoing_transaction(&self, producer_id: i64, producer_epoch: i16) -> bool {
         let entry = self.producers.get(producer_id).filter(|entry| entry.producer_epoch == producer_epoch);
         entry.is_some_and(|entry| entry.current_txn_first_offset.is_some())
     }
 
-    /// Whether this log has seen a newer epoch of the producer.
+    /// Whether `producer_epoch` is older than the latest epoch that this log has seen for `producer_id`. False for an
+    /// unknown producer.
     pub fn is_stale_producer_epoch(&self, producer_id: i64, producer_epoch: i16) -> bool {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
@@ -192,7 +196,7 @@ impl Log {
         self.recovery_point
     }
 
-    /// Bytes of all segments.
+    /// Returns the total size in bytes of the log's segments, excluding their indexes.
     pub fn size(&self) -> u64 {
         self.segments.iter().map(|segment| segment.size).sum()
     }
@@ -210,7 +214,8 @@ impl Log {
         self.segments.last_mut().expect("a log has at least one segment")
     }
 
-    /// Returns the index of the segment with the largest base offset not above `offset`.
+    /// Returns the position in `segments` of the last segment whose base offset is at most `offset`, or 0 if `offset`
+    /// precedes all segments.
     pub(super) fn segment_at(&self, offset: i64) -> usize {
         self.segments.partition_point(|segment| segment.base_offset <= offset).saturating_sub(1)
     }
@@ -230,8 +235,9 @@ impl Log {
         Ok(())
     }
 
-    /// Returns the files that the caller must sync to make the whole log durable; it syncs nothing itself. Usually that
-    /// is only the active segment. Pass the result to `flushed` afterwards.
+    /// Starts a flush: returns the files that the caller must sync to make the whole log durable. Usually that is only
+    /// the active segment's file. This method syncs nothing itself. After syncing the files, pass the result to
+    /// `flushed`.
     pub fn flush(&self) -> Flush {
         let mut targets = Vec::new();
         if !self.has_files {
@@ -264,8 +270,8 @@ impl Log {
         Flush { up_to: self.log_end_offset(), targets, truncations: self.truncations }
     }
 
-    /// Advances the recovery point after all targets of `flush` are synced. Does nothing if the log was truncated in
-    /// the meantime.
+    /// Completes a flush by advancing the recovery point. Call it after syncing every file in `flush.targets`. Does
+    /// nothing if the log has been truncated since `flush` was created.
     pub fn flushed(&mut self, flush: &Flush) {
         let truncated = flush.truncations != self.truncations && !bug!(FlushOutlivesTruncation);
         if truncated || flush.targets.is_empty() {

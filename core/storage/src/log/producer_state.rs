@@ -45,7 +45,8 @@ impl BatchMetadata {
     }
 }
 
-/// The state of one producer.
+/// The state that a partition keeps for one idempotent or transactional producer, to detect duplicate, out-of-order and
+/// fenced writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerEntry {
     pub producer_epoch: i16,
@@ -109,8 +110,8 @@ pub struct ProducerStates {
     pub(super) transactions: Transactions,
 }
 
-/// Two values are equal if their per-producer entries are equal. The `transactions` field is ignored, because its
-/// contents are either derived from those entries or transient.
+/// Compares only the per-producer entries. The `transactions` field is ignored, because its contents are either derived
+/// from those entries or transient.
 impl PartialEq for ProducerStates {
     fn eq(&self, other: &Self) -> bool {
         self.entries == other.entries
@@ -183,13 +184,15 @@ impl ProducerStates {
         }
     }
 
-    /// Checks the sequence number of a client batch during a transaction verification
-    /// (`ProducerAppendInfo.checkSequence`). A verification asks the coordinator whether this partition is in the
-    /// producer's transaction. The check succeeds if none is pending.
+    /// Applies the extra sequence number checks for a client batch whose producer has a pending transaction
+    /// verification (`ProducerAppendInfo.checkSequence`). A verification asks the coordinator whether this partition is
+    /// in the producer's transaction. Without one, any batch passes.
     ///
-    /// Fails as out of order if a batch with a lower sequence number arrived during the verification. A producer that
-    /// bumps its epoch per transaction must also start at sequence 0 if `last` is `NO_SEQUENCE`. `last` is the
-    /// producer's last sequence number in this partition.
+    /// The batch fails as out of order in two cases. First, a batch with a lower sequence number arrived during the
+    /// verification. Second, the producer bumps its epoch per transaction, has no previous sequence number here, and
+    /// does not start at 0.
+    ///
+    /// `last` is the producer's last sequence number in this partition, or `NO_SEQUENCE` if there is none.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {
@@ -249,8 +252,11 @@ impl ProducerStates {
         Some(completed)
     }
 
-    /// Builds the transaction index entry for `completed`, a transaction that has just ended. Returns `None` if it was
-    /// committed. The entry's last stable offset follows `ProducerStateManager.lastStableOffset`.
+    /// Builds the entry for the index of aborted transactions from `completed`, a transaction that has just ended.
+    /// Returns `None` if the transaction was committed.
+    ///
+    /// The entry's last stable offset is the first offset of the oldest open transaction, or the offset after the abort
+    /// marker if none is open (`ProducerStateManager.lastStableOffset`).
     pub(super) fn aborted(&self, completed: &CompletedTxn) -> Option<AbortedTxn> {
         let CompletedTxn { producer_id, first_offset, last_offset, is_aborted } = *completed;
         let last_stable_offset = self.transactions.first_ongoing().unwrap_or(last_offset + 1);
@@ -283,7 +289,8 @@ impl ProducerStates {
         disk.replace(&snapshot_path(dir, offset), &self.encode(), false)
     }
 
-    /// Reads `<offset>.snapshot`. Returns `None` if it is missing, corrupt or has an unsupported version.
+    /// Reads the producer state from the snapshot file `<offset>.snapshot` in `dir`. Returns `None` if the file is
+    /// missing, is corrupt or has an unsupported version.
     pub(super) fn read_snapshot(disk: &dyn Disk, dir: &str, offset: i64) -> Option<Self> {
         Self::decode(&disk.read(&snapshot_path(dir, offset)).ok()?)
     }

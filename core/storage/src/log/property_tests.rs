@@ -21,13 +21,15 @@ struct Run {
     log: Log,
     epoch: i32,
     sequences: [i32; 3],
-    /// Every batch that was appended and not truncated, as stored.
+    /// The batches that the log is expected to contain: every batch that was appended and not truncated, as the bytes
+    /// that the log stored.
     model: Vec<Bytes>,
     flushed: i64,
     /// Whether the log was truncated since the last flush, in which case a power loss may restore truncated data.
     truncated: bool,
-    /// Whether producer state was built from every batch, rather than from a snapshot, which holds only each producer's
-    /// last batch.
+    /// Whether the log's producer state was built by replaying every batch. False if it may have come from a snapshot,
+    /// which holds only each producer's last batch. The test compares the full producer state across a crash only if
+    /// this is true.
     all_seen: bool,
 }
 
@@ -227,7 +229,8 @@ fn crashes_power_losses_and_truncations_leave_a_prefix() {
     }
 }
 
-/// Truncates the last segment at every byte position.
+/// Simulates a crash by cutting the last segment file at each byte position in turn. Recovery must keep a prefix of the
+/// appended batches, and a second recovery must change nothing.
 #[test]
 fn a_crash_at_any_byte_leaves_a_prefix_and_recovery_is_idempotent() {
     let mut run = Run::new(7);
@@ -334,7 +337,8 @@ fn hostile_batches_never_panic() {
     }
 }
 
-/// Clones share their large buffers but change independently.
+/// Tests that a clone of a log and its disk is unaffected by later appends to and truncation of the original, although
+/// the two share buffers.
 #[test]
 fn a_fork_does_not_touch_its_origin() {
     let mut run = Run::new(3);
@@ -346,7 +350,8 @@ fn a_fork_does_not_touch_its_origin() {
     assert_eq!(again, stored);
 }
 
-/// Appends records one second apart and compares the segment lengths with those of Apache Kafka 4.3.1.
+/// Tests each setting that makes a segment roll, by appending records whose timestamps are one second apart. The number
+/// of records per segment must match Apache Kafka 4.3.1.
 #[test]
 fn segments_roll_by_every_rule() {
     let lengths = |config: LogConfig| {

@@ -32,7 +32,8 @@ pub struct TimestampOffset {
     pub leader_epoch: i32,
 }
 
-/// The amount of data that is available to a delayed fetch.
+/// The amount of data that a delayed fetch could read from a log right now. The broker uses it to decide whether the
+/// fetch should keep waiting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Backlog {
     Bytes(u64),
@@ -42,12 +43,12 @@ pub enum Backlog {
 }
 
 impl Log {
-    /// Returns how many bytes a delayed fetch could read in the offset range `offset..end`
-    /// (`DelayedFetch.tryComplete`). Returns `SpansSegments` instead if `end` lies in a later segment than the fetch.
-    /// No records are read.
+    /// Returns how many bytes a delayed fetch could read in the offset range `offset..end`, without reading any records
+    /// (`DelayedFetch.tryComplete`). Returns `SpansSegments` instead if `end` lies in a later segment than the fetch's
+    /// position.
     ///
-    /// `was_at_end` says whether the fetch was at the log end when it began to wait. If the log has since rolled at
-    /// `offset`, such a fetch counts as being in the older segment.
+    /// `was_at_end` is true if `offset` was the log end offset when the fetch began to wait. If a new segment has since
+    /// started at `offset`, the fetch's position then counts as the end of the previous segment.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));
@@ -101,9 +102,11 @@ impl Log {
         Ok(Fetched { parts: vec![Part::File(slice)], bytes: len as usize, next_offset })
     }
 
-    /// Returns the aborted transactions that overlap the data fetched from `offset`
-    /// (`UnifiedLog.collectAbortedTransactions`). As in Kafka, the upper bound comes from the offset index, so the
-    /// result may include transactions that start after the fetched data.
+    /// Returns the aborted transactions that a `read_committed` consumer needs in order to filter `fetched`, the result
+    /// of a read at `offset` (`UnifiedLog.collectAbortedTransactions`).
+    ///
+    /// As in Kafka, the end of the fetched range is estimated from the offset index. The result may therefore include
+    /// transactions that start after the fetched data.
     pub fn aborted_transactions(&self, disk: &dyn Disk, offset: i64, fetched: &Fetched) -> DiskResult<Vec<AbortedTxn>> {
         if self.segments.iter().all(|segment| segment.aborted.entries().is_empty()) {
             return Ok(Vec::new());
@@ -130,7 +133,7 @@ impl Log {
         Ok(found)
     }
 
-    /// Returns the aborted transactions that overlap the range `from..to`.
+    /// Returns the aborted transactions that overlap the offset range `from..to`.
     pub(super) fn aborted_between(&self, from: i64, to: i64) -> Vec<AbortedTxn> {
         let all = self.segments[self.segment_at(from)..].iter().flat_map(|segment| segment.aborted.entries());
         all.filter(|aborted| aborted.last_offset >= from && aborted.first_offset < to).copied().collect()
@@ -248,8 +251,10 @@ enum DecodeMode {
     UpToIt,
 }
 
-/// Returns the (offset, timestamp) of the first record in `batch` for which `is_it(offset, timestamp)` is true, or
-/// `None`. `reading` selects whether a compressed batch is decoded in full or only up to the match.
+/// Searches `batch` for the first record that matches the predicate `is_it`, which receives a record's offset and
+/// timestamp. Returns that record's (offset, timestamp), or `None` if no record matches.
+///
+/// The parameter `reading` selects whether a compressed batch is decoded in full or only up to the match.
 fn find_in(
     batch: &Batch,
     reading: DecodeMode,

@@ -49,9 +49,11 @@ impl Log {
         Self::open_from(disk, dir, config, OpenFrom { clean_shutdown, ..OpenFrom::default() })
     }
 
-    /// Opens or creates the log in `dir`, using the checkpoints in `from`. After an unclean shutdown, validates only
-    /// the segments from the recovery point on. Truncates the log at the first invalid batch, and rebuilds indexes,
-    /// epochs and producer state.
+    /// Opens or creates the log in `dir`, and returns it with a summary of the recovery. The parameter `from` holds the
+    /// log's checkpoints.
+    ///
+    /// After an unclean shutdown, only the segments from the recovery point onward are validated. The log is truncated
+    /// at the first invalid batch, and its indexes, leader epochs and producer state are rebuilt.
     pub fn open_from(
         disk: &mut dyn Disk,
         dir: &str,
@@ -103,10 +105,11 @@ impl Log {
     }
 
     /// Opens the log's segments in order, and returns a summary of the recovery. `bases` lists each segment as (base
-    /// offset, whether its index files exist).
+    /// offset, whether its index files exist). The parameter `from` holds the log's checkpoints.
     ///
-    /// A segment with valid indexes is trusted if the checkpointed state `from` shows it to be durable. Every other
-    /// segment is validated in full. At the first invalid batch, the log is truncated and later segments are deleted.
+    /// Validation is skipped for a segment that has valid indexes and is known to be durable, because the shutdown was
+    /// clean or the segment ends before the recovery point. Every other segment is validated in full. At the first
+    /// invalid batch, the log is truncated and later segments are deleted.
     fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
         // Set once a segment is truncated, because later segments no longer continue it.

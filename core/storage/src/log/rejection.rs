@@ -13,7 +13,7 @@ use super::AppendError;
 /// First Produce version that may carry zstd (KIP-110).
 const ZSTD_SINCE: i16 = 7;
 
-/// The reason that a partition's produce data was rejected.
+/// The error code and message with which the broker rejects one partition's records in a Produce request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rejection {
     pub error: i16,
@@ -24,8 +24,8 @@ pub struct Rejection {
     /// that the log append raises, but not for a corrupt or oversized batch (`ReplicaManager.appendRecordsToLeader`).
     #[serde(default)]
     pub by_log: bool,
-    /// Whether the whole Produce request failed rather than just this partition. If so, the response includes an error
-    /// message (`ProduceRequest.getErrorResponse`).
+    /// Whether this error fails the whole Produce request rather than just one partition. The response to such a
+    /// request includes an error message (`ProduceRequest.getErrorResponse`).
     #[serde(default)]
     pub whole: bool,
 }
@@ -66,7 +66,8 @@ impl From<AppendError> for Rejection {
     }
 }
 
-/// Returns the length of the first batch in `bytes`, or `None` if it is incomplete (`ByteBufferLogInputStream`).
+/// Returns the total size in bytes of the first record batch in `bytes`, or `None` if `bytes` ends before the batch
+/// does. Fails if the batch's length field or magic byte is invalid (`ByteBufferLogInputStream`).
 pub fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Rejection> {
     /// The smallest valid value of a batch's length field. It is the size of an empty record in the oldest message
     /// format, version 0.
@@ -88,7 +89,11 @@ pub fn batch_len(bytes: &[u8]) -> Result<Option<usize>, Rejection> {
     Ok((len <= bytes.len()).then_some(len))
 }
 
-/// Extracts the single batch from a partition's produce data. A trailing partial batch is ignored.
+/// Returns the one record batch in `records`, a partition's data from a Produce request of version `version`. A
+/// trailing partial batch is ignored.
+///
+/// Fails unless there is exactly one complete batch, in message format 2. Also fails if the batch uses zstd and
+/// `version` is below 7.
 pub fn single_batch(records: &Bytes, version: i16) -> Result<Bytes, Rejection> {
     let invalid = |why: &str| Err(Rejection::new(ErrorCode::InvalidRecord, why));
     let Some(len) = batch_len(records)? else {

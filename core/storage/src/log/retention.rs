@@ -59,8 +59,9 @@ impl Log {
         Ok(gone)
     }
 
-    /// Advances the log start offset, for DeleteRecords or to follow the leader's, and returns whether it moved. The
-    /// next retention check deletes the segments before it.
+    /// Advances the log start offset to `offset`, and returns whether it moved. Used for DeleteRecords, and by a
+    /// follower that adopts its leader's log start offset. The next retention check deletes the segments before the new
+    /// start.
     pub fn increment_log_start_offset(&mut self, disk: &mut dyn Disk, offset: i64) -> DiskResult<bool> {
         if offset <= self.log_start_offset || offset > self.log_end_offset() {
             return Ok(false);

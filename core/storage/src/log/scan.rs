@@ -51,12 +51,13 @@ impl Scan {
         Self { file, end, position, window: Bytes::new(), window_at: position, window_len }
     }
 
-    /// Returns the position of the next batch.
+    /// Returns the byte position in the segment file at which the next batch starts.
     pub(super) fn position(&self) -> u64 {
         self.position
     }
 
-    /// Returns the position and header of the next batch and advances past it, or `None` at the end.
+    /// Returns the next batch's byte position in the segment file and its header, and moves the scan past that batch.
+    /// Returns `None` at the end of the scan.
     pub(super) fn header(&mut self, disk: &dyn Disk) -> Result<Option<(u64, BatchHeader)>, ScanError> {
         let Some(header) = self.peek(disk)? else { return Ok(None) };
         let at = self.position;
@@ -64,7 +65,8 @@ impl Scan {
         Ok(Some((at, header)))
     }
 
-    /// Returns the next batch with its position, and advances past it.
+    /// Returns the next batch's byte position in the segment file and the batch itself, and moves the scan past that
+    /// batch. Returns `None` at the end of the scan.
     pub(super) fn batch(&mut self, disk: &dyn Disk) -> Result<Option<(u64, Batch)>, ScanError> {
         let Some(header) = self.peek(disk)? else { return Ok(None) };
         let len = header.total_len();
@@ -74,7 +76,8 @@ impl Scan {
         Ok(Some((at, Batch { header, bytes })))
     }
 
-    /// Parses the header at the current position, and checks that its batch ends within the file.
+    /// Returns the header of the next batch without advancing the scan, or `None` at the end of the scan. Fails if the
+    /// header is invalid or the batch extends past the scan's end.
     fn peek(&mut self, disk: &dyn Disk) -> Result<Option<BatchHeader>, ScanError> {
         if self.position >= self.end {
             return Ok(None);
