@@ -41,7 +41,8 @@ pub struct DescribeContext<'a> {
 
 type Rejection = (ErrorCode, String);
 
-/// Builds the DescribeConfigs response.
+/// Handles a DescribeConfigs `request`, and returns a response with the configs of each requested resource, or that
+/// resource's error. `asked` supplies the node's state and the requesting principal.
 pub fn describe(asked: &DescribeContext<'_>, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
     let is_known =
         |r: &DescribeConfigsResource| r.resource_type == LOGGER || ResourceType::from_code(r.resource_type).is_some();
@@ -127,8 +128,11 @@ fn entries(
     }
 }
 
-/// Checks that the resource `name` in a DescribeConfigs request is this node's id, because a node describes only its
-/// own configs. `or` is extra text for the error message that names another valid value, such as " or empty string,".
+/// Checks that `name`, the name of a broker or logger resource in a DescribeConfigs request, is this node's id. A node
+/// describes only its own configs.
+///
+/// The parameter `or` is inserted into the error message after the expected id, to name another valid value. An example
+/// is `" or empty string,"`.
 fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),
@@ -148,7 +152,8 @@ struct ResourceQuery<'a> {
 }
 
 impl ResourceQuery<'_> {
-    /// Whether the request includes this key. A null or empty key list selects all keys.
+    /// Whether the DescribeConfigs request asks for the config `name` of this resource. A request with a null or empty
+    /// key list asks for all configs.
     fn wants(&self, name: &str) -> bool {
         let keys = self.resource.configuration_keys.as_deref().unwrap_or_default();
         keys.is_empty() || keys.iter().any(|key| key == name)

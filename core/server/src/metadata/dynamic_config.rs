@@ -18,8 +18,9 @@ use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
     ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Validates a change from the current configuration `old` to the dynamic configs in `proposed`. These are this
-/// broker's own configs if `per_broker` is set, and the cluster-wide defaults otherwise.
+/// Validates a dynamic change to a broker's configuration. `old` is the current configuration, and `proposed` is the
+/// complete new set of dynamic configs at one level. That level is this broker if `per_broker` is set, and the
+/// cluster-wide defaults otherwise.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -153,8 +154,9 @@ fn connection_overrides(text: &str) -> Result<usize, String> {
     Ok(addresses.len())
 }
 
-/// Checks that group settings are within their minimum and maximum (Kafka: `GroupCoordinatorConfig`,
-/// `ShareGroupConfig`).
+/// Checks that the broker's settings for consumer, share and streams groups are consistent (Kafka:
+/// `GroupCoordinatorConfig`, `ShareGroupConfig`). For example, `group.consumer.session.timeout.ms` must lie between its
+/// configured minimum and maximum.
 fn check_groups(layers: &Layers<'_>) -> Result<(), String> {
     let number = |name: &str| layers.number(name).unwrap_or_default();
     let at_least = |a: String, b: String| {
@@ -195,7 +197,8 @@ fn check_groups(layers: &Layers<'_>) -> Result<(), String> {
     at_least("group.share.max.share.sessions".into(), "group.share.max.size".into())
 }
 
-/// Checks the restrictions on reconfiguring a running broker (Kafka: `BrokerReconfigurable.validateReconfiguration`).
+/// Checks that a running broker can switch from the configuration `old` to `new`. For example, a thread count may at
+/// most halve or double (Kafka: `BrokerReconfigurable.validateReconfiguration`).
 fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), String> {
     let changed = |name: &str| old.value(name) != new.value(name);
     let reporters = new.value("metric.reporters").unwrap_or_default();
@@ -241,8 +244,8 @@ fn check_changes(old: &Layers<'_>, new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Fails if `number`, the new value of the connection limit config `name` (such as `max.connections`), is zero (Kafka:
-/// `ConnectionQuotas.ListenerConnectionQuota`).
+/// Rejects zero as the new value of a connection limit (Kafka: `ConnectionQuotas.ListenerConnectionQuota`). `name` is
+/// the config, such as `max.connections`, and `number` is its new value.
 fn check_connections(name: &str, number: Option<i64>) -> Result<(), String> {
     if number == Some(0) { Err(format!("Invalid {name} 0")) } else { Ok(()) }
 }
@@ -282,8 +285,8 @@ fn check_cleaner(old: Option<i64>, new: Option<i64>) -> Result<(), String> {
     }
 }
 
-/// Checks that local retention does not exceed total retention, in time or in bytes (Kafka:
-/// `DynamicLogConfig.validateReconfiguration`).
+/// Checks that the tiered storage limits `log.local.retention.ms` and `log.local.retention.bytes` do not exceed the
+/// broker's overall retention time and size (Kafka: `DynamicLogConfig.validateReconfiguration`).
 fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     let size = new.number("log.retention.bytes").unwrap_or(-1);
     let pairs = [
@@ -306,8 +309,9 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the current value of the list-typed broker config `name`, from the dynamic configs in `set` or else Kafka's
-/// default. `what` names the pending operation ("append" or "subtract") for the error message.
+/// Returns the value that the list-typed broker config `name` has before an APPEND or SUBTRACT operation. The value
+/// comes from the dynamic configs in `set`, or else from Kafka's default. `what` is "append" or "subtract", and is used
+/// only in the error message.
 ///
 /// # Errors
 /// The key is unknown or is not a list. As in Kafka, a required key that is unset fails without a message.

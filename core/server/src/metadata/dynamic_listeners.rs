@@ -15,7 +15,9 @@ const LISTENERS: &str = "listeners";
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const SECURE: [&str; 3] = ["SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 
-/// Checks that listeners, listener names and security protocols are consistent.
+/// Checks that a broker's `listeners`, `advertised.listeners`, `controller.listener.names` and
+/// `listener.security.protocol.map` agree with each other. The check is skipped unless the listeners or the protocol
+/// map are set dynamically.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -49,11 +51,12 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// Returns the per-listener connection limits and network thread counts in `new`, as (key without its listener prefix,
-/// value). For example, `listener.name.external.max.connections` yields the key `max.connections`.
+/// Returns the connection limits and network thread counts that `new` sets dynamically for individual listeners. Each
+/// is returned as (key without its listener prefix, value). For example, `listener.name.external.max.connections`
+/// yields the key `max.connections`.
 ///
-/// Only the non-controller listeners in `old` are considered. The listener name in a key must be lowercase (Kafka:
-/// `ListenerName.configPrefix`).
+/// Only the listeners that exist in `old` are considered, except controller listeners. The listener name in a key must
+/// be lowercase (Kafka: `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));
@@ -132,7 +135,8 @@ fn protocols(layers: &Layers<'_>) -> Result<BTreeMap<String, String>, String> {
     Ok(found)
 }
 
-/// Parses the name and port from `NAME://HOST:PORT`.
+/// Parses a listener of the form `NAME://HOST:PORT`. Returns its name in uppercase and its port, or `None` if the text
+/// is malformed.
 fn parse_listener(listener: &str) -> Option<(String, i64)> {
     let (name, address) = listener.rsplit_once("://")?;
     let (host, port) = address.rsplit_once(':')?;

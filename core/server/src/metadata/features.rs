@@ -4,11 +4,12 @@ pub use lab_protocol::features::level_name;
 
 use super::configs;
 
-/// Kafka 4.3's metadata version (`MetadataVersion.IBP_4_3_IV0`).
+/// The level of the `metadata.version` feature in Kafka 4.3 (`MetadataVersion.IBP_4_3_IV0`). It is the only level that
+/// Kafka Lab supports.
 pub const METADATA_VERSION_LEVEL: i16 = 30;
 
-/// Kafka 4.3's transaction version, which bumps the producer epoch for each transaction (KIP-890;
-/// `TransactionVersion.TV_2`).
+/// The level of the `transaction.version` feature in Kafka 4.3. At this level, the producer epoch is bumped after each
+/// transaction (KIP-890; `TransactionVersion.TV_2`).
 pub const TRANSACTION_VERSION_LEVEL: i16 = 2;
 
 /// The features that Kafka Lab supports, as (name, minimum level, maximum level). Kafka's group, share and streams

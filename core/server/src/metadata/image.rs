@@ -27,7 +27,7 @@ use super::{
 #[repr(i8)]
 pub enum ResourceType {
     Topic = 2,
-    /// A broker or, with an empty name, the cluster-wide default.
+    /// The configs of the broker whose id is the resource's name. An empty name selects the defaults for all brokers.
     Broker = 4,
     /// A client metrics subscription (KIP-714).
     ClientMetrics = 16,
@@ -114,7 +114,8 @@ pub struct TopicImage {
     pub partitions: BTreeMap<i32, PartitionRegistration>,
 }
 
-/// A record that is inconsistent with the image, which indicates a corrupt log or a bug.
+/// The error for a metadata record that cannot be applied to the image, such as one that names an unknown topic. It
+/// indicates a corrupt log or a bug. `offset` is the record's offset, and `what` describes the problem.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("metadata record {offset}: {what}")]
 pub struct ReplayError {
@@ -122,7 +123,8 @@ pub struct ReplayError {
     pub what: String,
 }
 
-/// The change that a record made to the image.
+/// The change that applying one metadata record made to the metadata image. The broker and the controller use it to
+/// update only the affected state.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Change {
     /// The record changed nothing that the caller must react to. Examples are no-op records, metadata transaction
@@ -201,7 +203,8 @@ impl MetadataImage {
         self.offset
     }
 
-    /// Advances the image to `offset` for a record that has nothing to apply, such as a control record.
+    /// Raises the image's last applied offset to `offset` without changing any metadata. Used to skip log entries that
+    /// are not metadata records, such as control records.
     pub fn advance(&mut self, offset: i64) {
         self.offset = self.offset.max(offset);
     }
@@ -258,7 +261,8 @@ impl MetadataImage {
         self.reassigning.iter().copied()
     }
 
-    /// Returns the configs set on the resource, by `IncrementalAlterConfigs` or at creation. Excludes defaults.
+    /// Returns the (key, value) of each config that was set on `resource`, either by a config change or when the topic
+    /// was created. Defaults are not included.
     pub fn configs(&self, resource: &ConfigResource) -> impl Iterator<Item = (&str, &str)> {
         self.configs.get(resource).into_iter().flatten().map(|(k, v)| (k.as_str(), v.as_str()))
     }
@@ -297,7 +301,8 @@ impl MetadataImage {
         self.topic_config(topic, configs::UNCLEAN_LEADER_ELECTION_ENABLE, node).as_deref() == Some("true")
     }
 
-    /// Whether `transaction.partition.verification.enable` is in effect on `node` (KIP-890).
+    /// Whether the broker `node` must verify with the transaction coordinator that a partition belongs to a transaction
+    /// before appending to it. This is the effective value of `transaction.partition.verification.enable` (KIP-890).
     pub(crate) fn verifies_transactions(&self, node: &NodeConfig) -> bool {
         configs::Layers::of(self, node).value("transaction.partition.verification.enable").as_deref() != Some("false")
     }
@@ -306,7 +311,8 @@ impl MetadataImage {
         &self.quotas
     }
 
-    /// Returns the quota set directly on `entity` for `key`, ignoring inherited defaults.
+    /// Returns the value of the quota `key`, such as `producer_byte_rate`, that is set on exactly this `entity`.
+    /// Returns `None` if it is not set, even if a default quota would apply.
     pub fn quota(&self, entity: &QuotaEntity, key: &str) -> Option<f64> {
         self.quotas.get(entity)?.get(key).map(|&bits| f64::from_bits(bits))
     }
@@ -334,7 +340,8 @@ impl MetadataImage {
         self.offset
     }
 
-    /// Returns the first id of the next producer id block.
+    /// Returns the first producer id that the controller has not yet allocated to a broker. The next block of producer
+    /// ids starts there.
     pub fn next_producer_id(&self) -> i64 {
         self.next_producer_id
     }

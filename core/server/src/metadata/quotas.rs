@@ -36,19 +36,21 @@ impl EntityType {
     }
 }
 
-/// The entity that a quota applies to: a user, a client id, both, or an IP address. A name of `None` denotes the
-/// default for entities without their own quota.
+/// The clients that a quota applies to: a user, a client id, a combination of both, or an IP address. The map gives the
+/// name for each entity type. A name of `None` selects that type's default quota, which covers the clients that have no
+/// quota of their own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct QuotaEntity(pub BTreeMap<EntityType, Option<String>>);
 
 impl QuotaEntity {
-    /// Returns the record's entity, or `None` if it has an unknown entity type.
+    /// Returns the quota entity that `record` applies to, or `None` if the record has an unknown entity type.
     pub fn from_record(record: &ClientQuotaRecord) -> Option<Self> {
         let part = |e: &EntityData| Some((EntityType::from_name(&e.entity_type)?, e.entity_name.clone()));
         record.entity.iter().map(part).collect::<Option<_>>().map(Self)
     }
 
-    /// Builds a record that sets `key` to `value`, or removes it if `value` is `None`.
+    /// Builds the metadata record that sets this entity's quota `key`, such as `producer_byte_rate`, to `value`. If
+    /// `value` is `None`, the record removes the quota.
     pub fn to_record(&self, key: &str, value: Option<f64>) -> ClientQuotaRecord {
         let entity = self
             .0
@@ -77,8 +79,8 @@ impl fmt::Display for QuotaEntity {
     }
 }
 
-/// The client quotas of each entity, keyed by quota name, such as `producer_byte_rate`. Each value is the bits of an
-/// `f64`, so that NaN equals itself.
+/// All client quotas: for each entity, a map from quota name, such as `producer_byte_rate`, to its value. A value is
+/// stored as the bits of an `f64`, so that two NaN values compare as equal.
 pub type Quotas = BTreeMap<QuotaEntity, BTreeMap<String, u64>>;
 
 /// A condition in a DescribeClientQuotas filter on the name of one entity type, such as the user.
@@ -90,7 +92,8 @@ enum NameFilter {
 
 type Rejection = (ErrorCode, String);
 
-/// Returns the quotas of the entities that match the request's filter (Kafka: `ClientQuotasImage.describe`).
+/// Returns the entries of a DescribeClientQuotas response: each entity that matches the request's filter, with its
+/// quotas. Fails if the filter is invalid (Kafka: `ClientQuotasImage.describe`).
 pub fn describe(
     quotas: &Quotas,
     request: &describe::DescribeClientQuotasRequest,

@@ -132,7 +132,8 @@ impl MetadataRecord {
         }
     }
 
-    /// Encodes the record as a log record value.
+    /// Encodes this metadata record as the value of a record in the metadata log: the frame version, the record type,
+    /// the schema version and the body.
     pub fn encode(&self) -> Bytes {
         let mut writer = Writer::new();
         writer.uvarint(FRAME_VERSION);

@@ -11,17 +11,19 @@ use lab_protocol::wire::metadata_records::{
 
 /// The leader id of a partition that has no leader (Kafka: `LeaderConstants.NO_LEADER`).
 pub const NO_LEADER: i32 = -1;
-/// The `leader` value of a change record that leaves the leader and the leader epoch unchanged (Kafka:
-/// `LeaderConstants.NO_LEADER_CHANGE`).
+/// The value of `leader` in a `PartitionChangeRecord` that leaves the partition's leader and leader epoch unchanged
+/// (Kafka: `LeaderConstants.NO_LEADER_CHANGE`).
 pub const NO_LEADER_CHANGE: i32 = -2;
-/// The leader has all committed records (Kafka: `LeaderRecoveryState.RECOVERED`).
+/// The normal leader recovery state of a partition: its leader was elected cleanly, or has finished recovering from an
+/// unclean election (Kafka: `LeaderRecoveryState.RECOVERED`).
 pub const RECOVERED: i8 = 0;
-/// The leader was elected uncleanly and has not yet recovered its log (Kafka: `LeaderRecoveryState.RECOVERING`,
-/// KIP-704).
+/// The leader recovery state of a partition whose leader was elected uncleanly and has not yet recovered its log
+/// (Kafka: `LeaderRecoveryState.RECOVERING`, KIP-704).
 pub const RECOVERING: i8 = 1;
 const NO_RECOVERY_CHANGE: i8 = -1;
 
-/// An endpoint and the name of its listener.
+/// One registered listener of a broker or controller: the listener's name, its host and port, and its security
+/// protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NamedEndpoint {
     pub name: String,
@@ -41,7 +43,8 @@ pub struct SupportedFeature {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerRegistration {
     pub id: NodeId,
-    /// The broker epoch: the offset of its registration record.
+    /// The broker epoch, which identifies this registration of the broker. It is the metadata log offset at which the
+    /// controller began writing the registration.
     pub epoch: i64,
     pub incarnation_id: Uuid,
     pub endpoints: Vec<NamedEndpoint>,
@@ -66,7 +69,8 @@ impl BrokerRegistration {
         self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
     }
 
-    /// Returns the address for clients of `listener`. Clients are never directed to a different listener (KIP-103;
+    /// Returns this broker's address on the listener named `listener`, or `None` if it has no such listener. There is
+    /// no fallback, because a client must never be directed to a different listener (KIP-103;
     /// `BrokerRegistration.node`).
     pub(crate) fn client_endpoint(&self, listener: &str) -> Option<&Endpoint> {
         self.endpoints.iter().find(|e| e.name == listener).map(|e| &e.endpoint)
@@ -238,7 +242,7 @@ pub struct PartitionRegistration {
     pub leader_recovery_state: i8,
     /// The leader epoch. It is incremented by every change record that sets the leader, even to the same broker.
     pub leader_epoch: i32,
-    /// Incremented on every change to the partition.
+    /// The partition epoch, which is incremented on every change to the partition's leader, ISR or replicas.
     pub partition_epoch: i32,
 }
 
@@ -252,7 +256,7 @@ impl PartitionRegistration {
         self.replicas.first().map(|r| r.0) == Some(self.leader)
     }
 
-    /// Whether replicas are being added or removed (KIP-455).
+    /// Whether a partition reassignment is in progress, so that replicas are being added or removed (KIP-455).
     pub fn is_reassigning(&self) -> bool {
         !self.adding_replicas.is_empty() || !self.removing_replicas.is_empty()
     }
@@ -273,7 +277,8 @@ impl PartitionRegistration {
         }
     }
 
-    /// Returns the record that recreates this partition.
+    /// Returns the `PartitionRecord` that stores this partition's full state, for a new partition or a metadata
+    /// snapshot.
     pub fn to_record(&self, topic_id: Uuid, partition_id: i32) -> PartitionRecord {
         let some = |list: &[NodeId]| (!list.is_empty()).then(|| numbers(list));
         let eligible_leader_replicas = some(&self.elr);
