@@ -59,7 +59,8 @@ pub enum StartError {
     Disk(#[from] DiskError),
 }
 
-/// The contents of `meta.properties`.
+/// The contents of the `meta.properties` file, which records the cluster and node that a data directory belongs to, and
+/// the directory's own id.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetaProperties {
     pub cluster_id: String,
@@ -68,7 +69,8 @@ pub struct MetaProperties {
 }
 
 impl MetaProperties {
-    /// Parses the Java properties file that Kafka writes: version 1 (KRaft), with keys in any order.
+    /// Parses the text of a `meta.properties` file, with its keys in any order. Returns an error message if a key is
+    /// missing or invalid, or if the file's version is not 1 (KRaft).
     pub fn parse(text: &str) -> Result<Self, String> {
         let value = |key: &str| {
             let lines = text.lines().map(str::trim).filter(|l| !l.starts_with(['#', '!']));
@@ -108,9 +110,11 @@ impl MetaProperties {
     }
 }
 
-/// Formats a node's data directory, and returns the `meta.properties` that it wrote. First writes the bootstrap
-/// checkpoint, which holds the cluster's initial feature levels. The directory id comes from `config`, or is generated
-/// from `config.seed` if unset. Fails if the directory is already formatted.
+/// Formats a node's data directory by writing two files, and returns the contents of `meta.properties`. The other file
+/// is the bootstrap checkpoint, which holds the cluster's initial feature levels and is written first.
+///
+/// The directory id is taken from `config`. If `config` has none, the id is generated from `config.seed`. Fails if the
+/// directory is already formatted.
 pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties, StartError> {
     if let Some(there) = MetaProperties::read(disk)? {
         return Err(StartError::AlreadyFormatted { node: there.node_id, cluster_id: there.cluster_id });
@@ -186,8 +190,8 @@ fn bootstrap_checkpoint(records: &[MetadataRecord]) -> Bytes {
     file.into()
 }
 
-/// Reads the records of the bootstrap checkpoint. Like Kafka, falls back to the defaults if the file is missing
-/// (`BootstrapDirectory`).
+/// Returns the metadata records in the `bootstrap.checkpoint` file, which initialize a new cluster. If the file is
+/// missing, returns the default records from `bootstrap_records`, as Kafka does (`BootstrapDirectory`).
 pub fn read_bootstrap(disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError> {
     let bytes = match disk.read(BOOTSTRAP_CHECKPOINT) {
         Ok(bytes) => bytes,

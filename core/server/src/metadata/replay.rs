@@ -17,7 +17,8 @@ use super::{
 };
 
 impl MetadataImage {
-    /// Applies the record at `offset` and returns the resulting change.
+    /// Applies the metadata `record` at log offset `offset` to this image, and returns a description of what changed.
+    /// Fails if the record is inconsistent with the image, for example if it names an unknown topic.
     pub fn apply(&mut self, record: &MetadataRecord, offset: i64) -> Result<Change, ReplayError> {
         let fail = |what: String| ReplayError { offset, what };
         let change = match record {
@@ -168,7 +169,8 @@ impl MetadataImage {
         Change::ElrCleared(cleared)
     }
 
-    /// Sets a config key, or removes it if the record has no value.
+    /// Applies a `ConfigRecord` to the image: sets one config key of a resource, or removes the key if the record has
+    /// no value.
     fn change_config(&mut self, r: &ConfigRecord, offset: i64) -> Result<Change, ReplayError> {
         let kind = ResourceType::from_code(r.resource_type)
             .ok_or_else(|| ReplayError { offset, what: format!("resource type {} is unknown", r.resource_type) })?;

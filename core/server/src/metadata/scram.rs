@@ -43,7 +43,8 @@ impl ScramCredential {
     }
 }
 
-/// Credentials by user and mechanism (1: SCRAM-SHA-256, 2: SCRAM-SHA-512).
+/// All SCRAM credentials, keyed by user name and then by mechanism code. The code is 1 for SCRAM-SHA-256 and 2 for
+/// SCRAM-SHA-512.
 pub type ScramCredentials = BTreeMap<String, BTreeMap<i8, ScramCredential>>;
 
 /// Builds a response with `error` at the top level and for each requested user (Kafka:
@@ -58,7 +59,8 @@ pub fn error_response(
     DescribeUserScramCredentialsResponse { error_code, error_message: None, results, ..Default::default() }
 }
 
-/// Describes the credentials of `users`, or of all users if it is empty (Kafka: `ScramImage.describe`).
+/// Returns the DescribeUserScramCredentials result for each of `users`, or for every user with a credential if `users`
+/// is empty. A user that is unknown or is listed twice gets an error result (Kafka: `ScramImage.describe`).
 pub fn describe(credentials: &ScramCredentials, users: &[String]) -> Vec<DescribeUserScramCredentialsResult> {
     if users.is_empty() {
         return credentials.keys().map(|user| describe_user(credentials, user)).collect();

@@ -17,8 +17,8 @@ use super::{
 };
 
 impl Raft {
-    /// Sends BeginQuorumEpoch to every voter that has not fetched recently. This request takes the place of Raft's
-    /// heartbeat.
+    /// On the leader, sends BeginQuorumEpoch to every voter that has not fetched or acknowledged this request recently.
+    /// The request tells the voter which node leads, as a heartbeat does in standard Raft.
     pub(super) fn announce_epoch(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leader) = &self.role else { return };
         let due = leader.voters.iter().filter(|(_, progress)| progress.begin_at <= self.now);
@@ -115,7 +115,8 @@ impl Raft {
         self.respond::<BeginQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Sends EndQuorumEpoch to every voter that has not acknowledged it.
+    /// After this node has resigned as leader, sends EndQuorumEpoch to every voter that has not yet acknowledged the
+    /// resignation.
     pub(super) fn announce_end(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Resigned { successors, unacked, .. } = &self.role else { return };
         let (successors, unacked) = (successors.clone(), unacked.clone());
@@ -207,11 +208,12 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Handles the response of the voter `from` to BeginQuorumEpoch or EndQuorumEpoch. Adopts any newer epoch or
-    /// leader, and backs off after an error. Returns true if the voter accepted the request and this node's role is
-    /// unchanged.
+    /// Handles the response of the voter `from` to a BeginQuorumEpoch or EndQuorumEpoch request. Adopts any newer epoch
+    /// or leader in the response. After an error, delays the next request to that voter. Returns true if the voter
+    /// accepted the request and this node's role has not changed since sending it.
     ///
-    /// `heard` holds the response's leader epoch, leader id and error code, or `None` if it has no partition entry.
+    /// `heard` is the response's (leader epoch, leader id, error code), or `None` if the response has no partition
+    /// entry.
     fn handle_announcement_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -235,9 +237,9 @@ impl Raft {
         true
     }
 
-    /// Schedules this follower's election after the leader announced its resignation in `request`. The delay depends on
-    /// this node's position among the leader's preferred successors. The first starts immediately, and each later one
-    /// waits exponentially longer.
+    /// Sets the time at which this follower starts an election, after the leader announced its resignation in
+    /// `request`. The request lists the leader's preferred successors in order. The first successor starts its election
+    /// immediately, and each later successor waits exponentially longer.
     fn prepare_succession(&mut self, request: &end::PartitionData) {
         let local = self.local_key();
         let leader = self.election.leader;

@@ -16,7 +16,8 @@ use super::{
     respond::{LISTENER, TOPIC},
 };
 
-/// Builds a topic's response with UNKNOWN_TOPIC_OR_PARTITION for each partition
+/// Builds the DescribeQuorum response entry for the requested topic `asked`, with UNKNOWN_TOPIC_OR_PARTITION for each
+/// partition. Used when the request names anything other than the metadata partition
 /// (`DescribeQuorumRequest.getPartitionLevelErrorResponse`).
 fn unknown_partition_response(asked: &TopicData) -> ResponseTopicData {
     let error = ErrorCode::UnknownTopicOrPartition;

@@ -20,7 +20,8 @@ use super::{
 };
 
 impl Raft {
-    /// Sends Vote requests to the voters that have not responded yet. A pre-vote uses the current epoch.
+    /// Sends a Vote request to each voter that has not yet responded in the current election. During the pre-vote
+    /// phase, the request is marked as a pre-vote and carries the current epoch, which has not been incremented yet.
     pub(super) fn send_vote_requests(&mut self, ctx: &mut Ctx<'_>) {
         let (ballots, pre_vote) = match &self.role {
             Role::Prospective { ballots, .. } => (ballots, true),
@@ -77,8 +78,9 @@ impl Raft {
         self.respond_vote(ctx, to, error, granted);
     }
 
-    /// Decides whether to grant the vote or pre-vote in `request`, and returns true if it is granted. A granted vote is
-    /// recorded, and is durable before the response is sent ([`Self::respond`]).
+    /// Decides whether to grant the vote or pre-vote in `request`, and returns true if it is granted. A granted vote,
+    /// unlike a pre-vote, is written to the `quorum-state` file. [`Self::respond`] holds the response until that write
+    /// is durable.
     fn decide_vote(&mut self, ctx: &mut Ctx<'_>, request: &PartitionData) -> bool {
         let epoch = request.replica_epoch;
         if epoch > self.election.epoch {
@@ -184,9 +186,9 @@ impl Raft {
         self.count_ballots(ctx);
     }
 
-    /// Counts the votes or pre-votes received so far, and acts on a majority. Winning the pre-vote makes this node a
-    /// candidate, and losing it ends the attempt. Winning the vote makes it the leader, but only once its own vote has
-    /// been synced to disk.
+    /// Counts the votes or pre-votes that this node has received, and changes its role if the outcome is decided. A
+    /// node that wins the pre-vote becomes a candidate, and a node that loses the pre-vote ends its attempt. A
+    /// candidate that wins the vote becomes the leader, but only once its vote for itself has been synced to disk.
     pub(super) fn count_ballots(&mut self, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let voters = self.config.voters.len();

@@ -4,11 +4,13 @@ use bytes::Bytes;
 use lab_common::id::{Endpoint, NodeId};
 use thiserror::Error;
 
-/// An event from the Raft client. Drain these with [`super::Raft::take_events`] after every call; they are in order.
+/// An event that the Raft client reports to its controller or broker. After every call into the client, the owner must
+/// collect the events with [`super::Raft::take_events`] and handle them in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum RaftEvent {
-    /// This node is the leader, and all records of earlier epochs have been delivered (Kafka's
-    /// `RaftClient.Listener.handleLeaderChange`). The controller may now serve requests from its state and append.
+    /// This node has become the leader of `epoch`, and all records of earlier epochs have been delivered as committed
+    /// (Kafka's `RaftClient.Listener.handleLeaderChange`). The controller's metadata is therefore up to date, and it
+    /// may now serve requests and append records.
     BecameLeader { epoch: i32 },
     /// This node is no longer the leader of `epoch`. Records that it appended but has not yet reported as `Committed`
     /// may be lost. Only follows a [`Self::BecameLeader`].
@@ -32,7 +34,9 @@ pub enum RaftEvent {
     Snapshot { end_offset: i64, epoch: i32, records: Vec<Bytes> },
 }
 
-/// An append was rejected because this node is not the leader of that epoch, or resigned after a disk error.
+/// The error from appending to the metadata log when this node is not the leader of the requested epoch, or when the
+/// disk write failed and the node resigned. The fields hold the leader and epoch that the node knew at the time of the
+/// append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("not the quorum leader (epoch {epoch}, leader {leader:?})")]
 pub struct NotLeader {

@@ -21,10 +21,12 @@ use lab_runtime::{
 
 use super::{Raft, Role, quorum_state_file::ReplicaKey, respond::TOPIC};
 
-/// The maximum size of a response, regardless of the request (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
+/// The maximum number of record bytes in one Fetch response for the metadata log, even if the request allows more
+/// (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 pub(super) const FETCH_MAX_BYTES: i32 = 8 << 20;
 
-/// A delayed fetch, waiting for new records or a higher high watermark.
+/// A Fetch request for the metadata log that the leader is holding until there are new records, the high watermark
+/// advances, or `deadline` passes.
 #[derive(Clone, Debug)]
 pub(super) struct ParkedFetch {
     pub(super) to: Reply,
@@ -41,12 +43,15 @@ struct FetchParams {
     last_fetched_epoch: i32,
     current_leader_epoch: i32,
     max_bytes: i32,
-    /// The high watermark that the fetching replica already knows. If the leader's is higher, it responds immediately
-    /// (KIP-1166). Older request versions lack this field and get no early response.
+    /// The high watermark that the fetching replica already knows. If the leader's high watermark is higher, the leader
+    /// responds immediately instead of waiting for new records (KIP-1166). Older request versions lack this field and
+    /// get no such early response.
     high_watermark: i64,
 }
 
-/// The result of validating a fetch offset against the leader's log.
+/// The result of checking a replica's fetch offset and last epoch against the leader's log. With `Valid`, the replica
+/// can fetch from that offset. With `Diverging`, it must first truncate its log. With `Snapshot`, it must download the
+/// given snapshot.
 enum Position {
     Valid,
     Diverging { epoch: i32, end_offset: i64 },
@@ -98,9 +103,9 @@ impl Raft {
         }
     }
 
-    /// Whether the leader should send the fetch response `answer` now, rather than wait for new data. True if it has an
-    /// error, records, a diverging epoch or a snapshot id. Also true if its high watermark is above the one in the
-    /// request, `asked`.
+    /// Whether the leader should send the prepared fetch response `answer` now, rather than wait for new data. True if
+    /// the response has an error, records, a diverging epoch or a snapshot id. Also true if the response's high
+    /// watermark is above the one that the replica sent in its request, `asked`.
     fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()
@@ -139,7 +144,9 @@ impl Raft {
         }
     }
 
-    /// Checks that this node is the leader of `epoch` (`validateLeaderOnlyRequest`).
+    /// Checks that this node can serve a leader-only request, such as Fetch, that was sent for `epoch`
+    /// (`validateLeaderOnlyRequest`). Returns the error code for the response if the node is shutting down, is in
+    /// another epoch, or is not the leader.
     pub(super) fn check_leader(&self, epoch: i32) -> Result<(), ErrorCode> {
         match () {
             () if self.shutdown.is_some() => Err(ErrorCode::BrokerNotAvailable),

@@ -74,15 +74,16 @@ pub struct Raft {
     is_voter: bool,
     rng: fastrand::Rng,
 
-    /// The current epoch, its leader and this node's vote. `store` persists them in the `quorum-state` file.
+    /// The quorum's current epoch, that epoch's leader, and this node's vote in that epoch. The `store` field persists
+    /// them in the `quorum-state` file.
     election: ElectionState,
     store: Store,
     log: MetadataLog,
 
     role: Role,
-    /// The number of role changes so far, such as from follower to candidate. Each request records it, so that
-    /// responses to an earlier role's requests can be recognized as stale. Such a response can only reveal a newer
-    /// epoch or leader.
+    /// The number of role transitions so far, such as from follower to candidate. Each outgoing request records this
+    /// count. If the count has changed when the response arrives, the response is stale, and is used only to learn of a
+    /// newer epoch or leader.
     round: u64,
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
@@ -118,7 +119,7 @@ pub struct Raft {
     now: Time,
 }
 
-/// The interface for the controller or broker that embeds this replica.
+/// The methods that the controller or broker calls on its replica of the metadata log.
 impl Raft {
     /// Starts a controller's replica, which votes and can lead. Fails if this node is not in
     /// `controller.quorum.voters`. `dir` is the directory for the metadata log and the `quorum-state` file, normally
@@ -169,7 +170,8 @@ impl Raft {
         self.network.owns(conn)
     }
 
-    /// Whether this replica issued the disk sync with this token.
+    /// Whether `token` identifies a pending disk sync that this replica started, for its log, a snapshot or the
+    /// `quorum-state` file.
     pub fn owns_token(&self, token: Token) -> bool {
         self.store.owns(token) || self.log.owns(token)
     }
@@ -193,7 +195,8 @@ impl Raft {
         self.drive(ctx);
     }
 
-    /// Returns the time at which this replica must next be woken.
+    /// Returns the time of this replica's next timer, at which the caller must pass `Input::Wake` to `handle_input`.
+    /// Returns `None` if no timer is set.
     pub fn deadline(&self) -> Option<Time> {
         self.next_deadline()
     }
@@ -210,14 +213,17 @@ impl Raft {
         result
     }
 
-    /// Takes the events since the last call, in order.
+    /// Removes and returns the events, such as committed batches and leader changes, that this replica has emitted
+    /// since the last call, oldest first.
     pub fn take_events(&mut self) -> Vec<RaftEvent> {
         std::mem::take(&mut self.events)
     }
 
-    /// Writes a metadata snapshot. `records` must describe the state that results from the log below `end_offset`, and
-    /// `epoch` is the leader epoch of the last record in that range. The whole range must already have been delivered
-    /// as [`RaftEvent::Committed`]. It is deleted from the log once the snapshot is durable.
+    /// Writes a metadata snapshot that replaces the log below `end_offset`. `records` must describe the metadata that
+    /// results from replaying that part of the log, and `epoch` is the leader epoch of its last record.
+    ///
+    /// Every record below `end_offset` must already have been delivered as [`RaftEvent::Committed`]. Those records are
+    /// deleted from the log once the snapshot is durable.
     pub fn create_snapshot(&mut self, ctx: &mut Ctx<'_>, end_offset: i64, epoch: i32, records: &[Bytes]) {
         self.write_snapshot(ctx, end_offset, epoch, records);
         self.drive(ctx);
@@ -242,7 +248,7 @@ impl Raft {
         self.shutdown_complete
     }
 
-    /// Returns the current leader, if this replica knows it.
+    /// Returns the id and address of the quorum's current leader, or `None` if this replica does not know the leader.
     pub fn leader(&self) -> Option<(NodeId, Endpoint)> {
         self.election.leader.and_then(|id| self.endpoint_of(id))
     }
@@ -286,8 +292,9 @@ impl Raft {
         self.log.is_full() || self.store.is_full()
     }
 
-    /// Returns the reason that this replica stopped participating: its disk lost written data, or the leader required
-    /// it to truncate committed records. A restart reloads the state from disk.
+    /// Returns the fatal error that made this replica stop taking part in the quorum, or `None` if it is healthy.
+    /// Examples are a failed sync of the log, and a leader that required truncating committed records. A restart clears
+    /// the error and reloads the state from disk.
     pub fn failure(&self) -> Option<&str> {
         self.failure.as_deref()
     }
