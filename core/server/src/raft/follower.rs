@@ -26,7 +26,8 @@ use super::{
 /// The longest time that the leader may delay a fetch response (`KafkaRaftClient.MAX_FETCH_WAIT_MS`).
 const FETCH_WAIT_MS: i32 = 500;
 
-/// A snapshot download in progress.
+/// A metadata snapshot that this replica is downloading from the leader with FetchSnapshot requests. `chunks` holds the
+/// parts received so far, and `position` is the next byte to request.
 #[derive(Clone, Debug)]
 pub(super) struct SnapshotDownload {
     key: SnapshotKey,
@@ -129,7 +130,8 @@ impl Raft {
         }
     }
 
-    /// Applies a fetch response to the log: truncates, starts a snapshot download, or appends.
+    /// Applies the leader's Fetch response to the local metadata log. Depending on the response, truncates a diverging
+    /// log, starts a snapshot download, or appends the records and advances the high watermark.
     fn apply_fetch_response(&mut self, ctx: &mut Ctx<'_>, partition: &PartitionData) -> Result<(), ApplyError> {
         let diverging = &partition.diverging_epoch;
         if diverging.epoch >= 0 {
@@ -184,11 +186,11 @@ impl Raft {
         Ok(())
     }
 
-    /// Truncates the local metadata log to where it diverges from the leader's (KIP-595). `epoch` is the diverging
-    /// epoch, and `end_offset` is its end in the leader's log.
+    /// Truncates the local metadata log to where it diverges from the leader's log (KIP-595). `epoch` is the diverging
+    /// epoch that the leader reported, and `end_offset` is where that epoch ends in the leader's log.
     ///
-    /// The error is fatal if committed records would be removed. It is retriable if there is nothing to remove or the
-    /// disk fails.
+    /// Returns a fatal error if committed records would be removed. Returns a retriable error if there is nothing to
+    /// remove or the disk fails.
     fn truncate(&mut self, ctx: &mut Ctx<'_>, epoch: i32, end_offset: i64) -> Result<(), ApplyError> {
         let (own_epoch, own_end_offset) = self.log.end_offset_for(epoch);
         let to = if own_epoch == epoch { own_end_offset.min(end_offset) } else { own_end_offset };
@@ -273,7 +275,7 @@ impl Raft {
     }
 }
 
-/// The reason why a fetch response could not be applied.
+/// The reason that a follower could not apply the leader's Fetch response to its metadata log.
 pub(super) enum ApplyError {
     /// A retriable error, such as a full disk or an invalid response. The replica backs off and fetches again.
     Later,

@@ -33,7 +33,8 @@ const CHECK_QUORUM_FACTOR_X10: u64 = 15;
 /// The time without a fetch after which the leader stops tracking an observer (a non-voting replica).
 const OBSERVER_SESSION_MS: u64 = 300_000;
 
-/// The maximum number of observers tracked for DescribeQuorum, since their ids are not verified.
+/// The maximum number of observers whose progress the leader tracks for DescribeQuorum. The limit bounds memory use,
+/// because a Fetch request may claim any replica id.
 const OBSERVERS_MAX: usize = 1000;
 
 #[derive(Clone, Debug)]
@@ -41,7 +42,8 @@ pub(super) struct Leader {
     /// The offset of the LeaderChange record that starts this epoch. The high watermark cannot advance until a majority
     /// of voters has that record (Raft 5.4.2).
     pub(super) epoch_start_offset: i64,
-    /// The high watermark, or `None` until a majority has the first record of this epoch.
+    /// The high watermark that this leader has established in its epoch. `None` until a majority of voters has the
+    /// epoch's first record.
     pub(super) high_watermark: Option<i64>,
     /// The replication progress of each other voter, by node id.
     pub(super) voters: BTreeMap<NodeId, Progress>,
@@ -52,7 +54,7 @@ pub(super) struct Leader {
     fetched: BTreeSet<NodeId>,
 }
 
-/// The leader's view of another replica.
+/// The leader's record of another replica's progress in fetching the metadata log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Progress {
     pub(super) directory_id: Uuid,
@@ -63,7 +65,8 @@ pub(super) struct Progress {
     pub(super) last_fetch_wall_ms: i64,
     /// The wall-clock time at which the replica was last caught up with the leader.
     pub(super) last_caught_up_wall_ms: Option<i64>,
-    /// The time at which to send the replica its next BeginQuorumEpoch.
+    /// The time at which the leader next sends this voter a BeginQuorumEpoch request. Each fetch from the voter
+    /// postpones it.
     pub(super) begin_at: Time,
 }
 
@@ -80,8 +83,9 @@ impl Leader {
         }
     }
 
-    /// Returns when the leader must next check its quorum or send BeginQuorumEpoch. An overdue BeginQuorumEpoch is
-    /// ignored, because the connection or response that it waits for has its own deadline.
+    /// Returns the time of the leader's next timer: either the check that a majority of voters is still fetching, or
+    /// the next BeginQuorumEpoch request. A BeginQuorumEpoch that is already overdue is not counted. It is waiting for
+    /// a connection or a response, and those have their own timeouts.
     pub(super) fn deadline(&self, now: Time) -> Time {
         let begin = self.voters.values().map(|voter| voter.begin_at).filter(|at| *at > now).min();
         if self.voters.is_empty() { Time::MAX } else { self.check_quorum_deadline.min(begin.unwrap_or(Time::MAX)) }

@@ -27,7 +27,7 @@ const SEGMENT_BYTES: u32 = 1 << 30;
 /// than a day to write this many.
 const BACKLOG_MAX: usize = 200_000;
 
-/// A disk write failed; the log is unchanged.
+/// The error from an append to the metadata log that could not be written. The log is unchanged.
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
@@ -120,7 +120,8 @@ impl MetadataLog {
         self.log.recovery_point()
     }
 
-    /// The epoch of the last record, or of the snapshot if the log is empty; initially 0.
+    /// Returns the leader epoch of the log's last record. If the log is empty, returns the epoch of the newest
+    /// snapshot, or 0 if there is no snapshot.
     pub(super) fn last_epoch(&self) -> i32 {
         self.backlog.back().map_or_else(|| self.last_written_epoch(), |batch| batch.header.partition_leader_epoch)
     }
@@ -129,8 +130,8 @@ impl MetadataLog {
         self.log.last_epoch().unwrap_or_else(|| self.snapshots.last().map_or(0, |key| key.epoch))
     }
 
-    /// Returns the largest epoch at or below `epoch` in this log, and its end offset
-    /// (`ReplicatedLog.endOffsetForEpoch`).
+    /// Returns (epoch, end offset) for the largest leader epoch in this log that does not exceed `epoch`
+    /// (`ReplicatedLog.endOffsetForEpoch`). It is used to find where two replicas' logs diverge.
     pub(super) fn end_offset_for(&self, epoch: i32) -> (i32, i64) {
         if let Some(batch) = self.backlog.iter().rfind(|batch| batch.header.partition_leader_epoch <= epoch) {
             return (batch.header.partition_leader_epoch, batch.header.next_offset());
@@ -146,7 +147,8 @@ impl MetadataLog {
         self.log.end_offset_for_epoch(epoch).unwrap_or_else(|| (epoch, self.start_offset()))
     }
 
-    /// Appends batches that already have their offsets and epochs.
+    /// Appends record batches to the metadata log unchanged. The caller must already have set their offsets and leader
+    /// epochs.
     pub(super) fn append(&mut self, disk: &mut dyn Disk, batches: &Bytes) -> Result<(), AppendFailed> {
         let result = self.log.append_as_follower(disk, batches);
         self.is_full = matches!(result, Err(AppendError::Disk(DiskError::Full)));
@@ -210,7 +212,8 @@ impl MetadataLog {
         self.backlog.range(first..).take_while(fits).cloned().collect()
     }
 
-    /// Starts syncing the unsynced records, unless a flush is in progress.
+    /// Starts syncing the metadata log's unsynced records to disk. Does nothing if all records are synced, or if an
+    /// earlier flush is still in progress.
     pub(super) fn flush(&mut self, out: &mut Outbox) {
         if self.flush.is_some() || self.durable_end() >= self.log.log_end_offset() {
             return;
@@ -228,8 +231,9 @@ impl MetadataLog {
         self.writing.contains_key(&token) || self.flush.as_ref().is_some_and(|(_, tokens)| tokens.contains(&token))
     }
 
-    /// Handles the result of the disk sync `token`, for the log or for a snapshot file. A failed log sync returns a
-    /// fatal error, because the cache may still serve data that never reached the disk.
+    /// Handles the result of the disk sync `token`, which is for the log or for a snapshot file. If a sync of the log
+    /// failed, returns an error message, and the replica must stop. The page cache may then still serve records that
+    /// never reached the disk.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>) -> Result<(), String> {
         if let Some(written) = self.writing.remove(&token) {
             // A lost checkpoint is harmless, since the log is still there.
@@ -265,11 +269,11 @@ impl MetadataLog {
         self.writing.values().chain(&self.written).any(|(_, install)| install.is_some())
     }
 
-    /// Writes the encoded snapshot `file` with the id `key`, and starts syncing it. [`Self::take_written`] returns the
-    /// snapshot once it is durable.
+    /// Writes `file`, an encoded snapshot with the id `key`, to disk and starts syncing it. [`Self::take_written`]
+    /// returns the snapshot once it is durable.
     ///
-    /// `install` holds the decoded records of a snapshot downloaded from the leader, and is `None` for one taken
-    /// locally.
+    /// For a snapshot that was downloaded from the leader, `install` holds its decoded records. For a snapshot that
+    /// this node took itself, `install` is `None`.
     pub(super) fn write_snapshot(
         &mut self,
         disk: &mut dyn Disk,

@@ -179,7 +179,7 @@ impl Store {
     }
 }
 
-/// The backoff after a failed write or sync.
+/// The delay before rewriting the `quorum-state` file after a write or sync of it has failed.
 const RETRY_MS: u64 = 1000;
 
 #[cfg(test)]

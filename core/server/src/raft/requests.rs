@@ -24,10 +24,10 @@ use super::Raft;
 /// The maximum delay before reconnecting to an unreachable voter. The backoff grows exponentially up to this value.
 const BACKOFF_MAX_MS: u64 = 500;
 
-/// The backoff cap for a voter that is reachable but responds with errors.
+/// The maximum delay before the next request to a voter that is reachable but responds with errors.
 const ANSWERED_BACKOFF_MAX_MS: u64 = 80;
 
-/// The kind of a request, which determines how its response is parsed.
+/// The kind of a request that this replica sent to a voter. It determines how the response is parsed and handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RequestKind {
     PreVote,
@@ -118,7 +118,8 @@ impl Raft {
         if free.is_empty() { None } else { Some(free[lab_common::random::index(&mut self.rng, free.len())]) }
     }
 
-    /// Sends a request. [`Self::is_ready`] must have returned true.
+    /// Sends `request` to the voter `to`. `kind` selects the handler for the response. [`Self::is_ready`] must have
+    /// returned true for that voter.
     pub(super) fn send_request<R: Request>(&mut self, ctx: &mut Ctx<'_>, to: NodeId, kind: RequestKind, request: &R) {
         let Some(version) = self.network.version::<R>(to, i16::MAX) else { return };
         self.network.send(ctx, to, version, request, InFlight { ask: kind, round: self.round });
@@ -138,7 +139,8 @@ impl Raft {
         }
     }
 
-    /// Handles a connection event. Closing an inbound connection drops its delayed fetches and held responses.
+    /// Handles a network event, such as a voter's response or a closed connection. If an inbound connection was closed,
+    /// drops the delayed fetches and unsent responses for that connection.
     pub(super) fn handle_connection(&mut self, ctx: &mut Ctx<'_>, input: &Input) {
         self.now = ctx.now.mono;
         self.network.handle(ctx, input);
@@ -149,7 +151,8 @@ impl Raft {
         self.take_network_events(ctx);
     }
 
-    /// Disconnects from voters whose requests timed out, so that they are retried.
+    /// Closes the connection to each voter whose request has timed out. The request is sent again on a new connection
+    /// if it is still needed.
     pub(super) fn expire_requests(&mut self, ctx: &mut Ctx<'_>) {
         self.network.expire(ctx);
         self.take_network_events(ctx);
@@ -160,7 +163,8 @@ impl Raft {
         self.network.deadline().into_iter().chain(retries).min()
     }
 
-    /// Sends the requests that the current role requires.
+    /// Sends the requests that this replica's current role requires: Vote during an election, BeginQuorumEpoch as the
+    /// leader, EndQuorumEpoch after resigning, and otherwise Fetch or FetchSnapshot.
     pub(super) fn send_requests(&mut self, ctx: &mut Ctx<'_>) {
         use super::Role;
         match &self.role {

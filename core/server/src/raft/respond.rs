@@ -24,10 +24,11 @@ use super::Raft;
 /// The name of the metadata topic, whose only partition the quorum replicates (`Topic.CLUSTER_METADATA_TOPIC_NAME`).
 pub(super) const TOPIC: &str = "__cluster_metadata";
 
-/// The listener name that voters advertise.
+/// The listener name under which a voter's address is given in quorum requests and responses, such as BeginQuorumEpoch.
 pub(super) const LISTENER: &str = "CONTROLLER";
 
-/// A response that is held until `quorum-state` is durable.
+/// An encoded response that is held back until the latest write of the `quorum-state` file is synced to disk. Otherwise
+/// a crash could make this node lose a vote or epoch that it has already reported.
 #[derive(Clone, Debug)]
 pub(super) struct HeldResponse {
     pub(super) to: Reply,
@@ -96,13 +97,13 @@ impl Raft {
         }
     }
 
-    /// Whether the request's cluster id is absent or matches ours (`hasValidClusterId`).
+    /// Whether `cluster_id`, taken from a request, is absent or equals this node's cluster id (`hasValidClusterId`).
     pub(super) fn is_cluster(&self, cluster_id: Option<&String>) -> bool {
         cluster_id.is_none_or(|id| *id == self.config.cluster_id)
     }
 
     /// Whether a request addressed to the voter with this `id` and `directory_id` is meant for this replica. A negative
-    /// id or a zero directory id means unspecified, and matches.
+    /// `id` names no voter, and always matches. A zero `directory_id` matches any directory.
     pub(super) fn is_local_voter(&self, id: i32, directory_id: Uuid) -> bool {
         let local = self.local_key();
         id < 0 || (id == local.id.0 && (directory_id.is_zero() || directory_id == local.directory_id))

@@ -24,7 +24,8 @@ use lab_storage::disk::{Disk, DiskResult};
 
 use super::{Raft, RaftEvent, respond::TOPIC};
 
-/// The approximate size of each record batch in a checkpoint.
+/// The size at which a record batch in a metadata snapshot (`.checkpoint`) file is closed and the next batch is
+/// started.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// Identifies a snapshot: it covers the log below `end_offset`, whose last record is from `epoch`.
@@ -49,7 +50,8 @@ impl SnapshotKey {
     }
 }
 
-/// A snapshot in memory.
+/// A metadata snapshot that has been read into memory. It replaces the log below `end_offset`, and `epoch` is the
+/// leader epoch of the last record that it covers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Snapshot {
     pub end_offset: i64,
@@ -117,7 +119,7 @@ pub fn decode(file: &Bytes) -> Result<Vec<Bytes>, String> {
     Ok(records)
 }
 
-/// Snapshots in `dir`, oldest first, without the bootstrap checkpoint.
+/// Returns the ids of the metadata snapshots in `dir`, oldest first. The bootstrap checkpoint is not included.
 pub(super) fn list(disk: &dyn Disk, dir: &str) -> DiskResult<Vec<SnapshotKey>> {
     let mut keys: Vec<_> = disk.list(dir)?.iter().filter_map(|name| SnapshotKey::parse(name)).collect();
     keys.retain(|key| *key != SnapshotKey::BOOTSTRAP);

@@ -30,7 +30,8 @@ pub(super) enum Role {
     Unattached {
         deadline: Time,
     },
-    /// The replica is collecting pre-votes, before it disrupts the quorum with a new epoch (KIP-996).
+    /// The replica is asking the other voters whether they would vote for it (a pre-vote). It starts a new epoch only
+    /// if a majority would, so that it does not disrupt a healthy quorum (KIP-996).
     Prospective {
         ballots: Ballots,
         deadline: Time,
@@ -42,7 +43,8 @@ pub(super) enum Role {
     },
     Follower {
         deadline: Time,
-        /// Whether the follower has fetched from the leader in this epoch. If so, it rejects pre-votes.
+        /// Whether the follower has fetched successfully from the leader in this epoch. If so, the follower considers
+        /// the leader alive and rejects other nodes' pre-vote requests.
         has_fetched: bool,
         /// Whether this replica is an observer whose fetches from the leader have timed out. It then sends Fetch to any
         /// voter to find the current leader.
@@ -65,7 +67,7 @@ pub(super) struct Ballots {
 }
 
 impl Role {
-    /// The role as shown in views and events.
+    /// Returns this role without its timers and other state, as the `QuorumRole` that views and trace events show.
     pub(super) fn quorum_role(&self) -> QuorumRole {
         match self {
             Self::Unattached { .. } => QuorumRole::Unattached,
@@ -156,7 +158,8 @@ impl Raft {
         Ok(raft)
     }
 
-    /// Returns the initial role for the persisted epoch, leader and vote.
+    /// Returns the role in which this replica starts, based on the epoch, leader and vote that it read from the
+    /// `quorum-state` file.
     fn first_role(&mut self) -> Role {
         let (local, election) = (self.config.node_id, self.election);
         let is_peer = |leader: NodeId| self.peers.contains_key(&leader);
@@ -252,7 +255,8 @@ impl Raft {
         ctx.out.note(|| EventKind::RaftRole { role: self.role.quorum_role(), epoch, leader });
     }
 
-    /// Moves to a higher epoch whose leader is unknown.
+    /// Moves this replica to the higher `epoch`, in the `Unattached` role, because it does not know that epoch's
+    /// leader.
     pub(super) fn become_unattached(&mut self, ctx: &mut Ctx<'_>, epoch: i32) {
         debug_assert!(epoch > self.election.epoch);
         // Keep a running election timer, so that new epochs cannot postpone an election forever.
@@ -267,7 +271,8 @@ impl Raft {
         self.transition_to(ctx, ElectionState { epoch, leader: None, voted: None }, Role::Unattached { deadline });
     }
 
-    /// Follows `leader` in `epoch`. A vote cast in the same epoch is kept, so that it cannot be cast twice.
+    /// Makes this replica a follower of `leader` in `epoch`. If the replica has already voted in that epoch, the vote
+    /// stays recorded, so that the replica cannot vote a second time.
     pub(super) fn become_follower(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: NodeId) {
         debug_assert!(leader != self.config.node_id);
         let voted = if epoch == self.election.epoch { self.election.voted } else { None };
@@ -275,7 +280,8 @@ impl Raft {
         self.transition_to(ctx, ElectionState { epoch, leader: Some(leader), voted }, role);
     }
 
-    /// Starts a pre-vote because the leader is unresponsive or unknown. No durable state changes.
+    /// Makes this voter start a pre-vote, because the leader is unresponsive or unknown. The epoch and the vote stay
+    /// the same, so nothing is written to disk.
     pub(super) fn become_prospective(&mut self, ctx: &mut Ctx<'_>) {
         assert!(self.is_voter, "observers never campaign");
         let role = Role::Prospective { ballots: self.own_ballot(), deadline: self.election_deadline() };
@@ -301,7 +307,8 @@ impl Raft {
         next
     }
 
-    /// Resigns leadership: on a clean shutdown, when check-quorum fails, or after a failed write.
+    /// Makes this node resign as leader, and does nothing if it is not the leader. Called on a clean shutdown, when a
+    /// majority of voters has stopped fetching, or after a failed write.
     pub(super) fn resign(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leader) = &self.role else { return };
         let successors = leader.successors();

@@ -13,7 +13,9 @@ use lab_runtime::seam::Time;
 
 use super::world::Node;
 
-/// A request's version and, for a vote (not a pre-vote), its epoch and candidate.
+/// A request that a node has received and not yet responded to. The first field is the API version. For a Vote request
+/// that is not a pre-vote, the second field is (epoch, candidate), so that the checker can record the vote if it is
+/// granted.
 struct PendingRequest(i16, Option<(i32, NodeId)>);
 
 fn vote_of(head: &RequestHead, body: &Bytes) -> Option<(i32, NodeId)> {
@@ -25,16 +27,18 @@ fn vote_of(head: &RequestHead, body: &Bytes) -> Option<(i32, NodeId)> {
 #[derive(Default)]
 pub(super) struct Checker {
     voters: BTreeSet<NodeId>,
-    /// The leader of every epoch so far.
+    /// The node that was seen leading each epoch. It is used to check that no epoch has two leaders.
     leaders: BTreeMap<i32, NodeId>,
     votes: BTreeMap<(NodeId, i32), NodeId>,
     epochs: BTreeMap<NodeId, i32>,
-    /// The last offset, epoch and records of each batch that any node delivered as committed, by base offset.
+    /// Every batch that any node has reported as committed, as base offset to (last offset, epoch, records). Other
+    /// nodes' batches, logs and snapshots are checked against it.
     committed: BTreeMap<i64, (i64, i32, Vec<Bytes>)>,
     delivered: BTreeMap<NodeId, i64>,
     high_watermarks: BTreeMap<NodeId, i64>,
     highest: i64,
-    /// The durable end offset of each voter.
+    /// For each voter, the offset up to which its log has been synced to disk. It is used to check that a majority of
+    /// voters has every committed record on disk.
     durable: BTreeMap<NodeId, i64>,
     open: BTreeMap<(NodeId, ConnId), BTreeMap<i32, PendingRequest>>,
     steps: u64,
@@ -54,7 +58,8 @@ impl Checker {
         self.delivered.remove(&id);
     }
 
-    /// Resets a node whose disk was wiped, along with its durable epoch and offset.
+    /// Discards the epoch and synced offset that the checker recorded for node `id`. Call it after the node's disk was
+    /// wiped, because both values then start again from zero.
     pub(super) fn wiped(&mut self, id: NodeId) {
         self.epochs.remove(&id);
         self.durable.remove(&id);
@@ -70,7 +75,8 @@ impl Checker {
         assert!(fresh.is_none(), "correlation id {} came twice to {id}", head.correlation_id);
     }
 
-    /// Checks that every response matches a pending request, and that no voter votes twice.
+    /// Checks the frame `bytes` that node `id` sent on `conn`. A response must match a pending request. A vote, whether
+    /// granted to another node or requested by the node for itself, must be the node's only vote in that epoch.
     pub(super) fn sent(&mut self, id: NodeId, conn: ConnId, bytes: &Bytes) {
         if conn.is_outbound() {
             let (head, body) = frame::parse_request(bytes).expect("nodes send whole requests");
@@ -96,18 +102,21 @@ impl Checker {
         self.open.remove(&(id, conn));
     }
 
-    /// The number of requests without a response.
+    /// Returns the number of requests that the nodes have received on open connections and not yet responded to.
     pub(super) fn pending_requests(&self) -> usize {
         self.open.values().map(BTreeMap::len).sum()
     }
 
-    /// Checks for one vote per epoch, including a candidate's own, across all incarnations of the voter.
+    /// Records that `voter` voted for `candidate` in `epoch`. Panics if the voter has voted for another node in that
+    /// epoch, even before a restart.
     fn voted(&mut self, voter: NodeId, epoch: i32, candidate: NodeId) {
         let vote = *self.votes.entry((voter, epoch)).or_insert(candidate);
         assert_eq!(vote, candidate, "{voter} voted twice in epoch {epoch}");
     }
 
-    /// State machine safety: every node delivers the same records at the same offsets.
+    /// Records that node `id` reported the batch from offset `base` to offset `last` as committed. Checks Raft's state
+    /// machine safety: the node must not skip or repeat an offset, and every node must report the same records at the
+    /// same offsets.
     pub(super) fn committed(&mut self, id: NodeId, base: i64, last: i64, epoch: i32, records: &[Bytes]) {
         let next = self.delivered.insert(id, last + 1);
         assert_eq!(next.unwrap_or(0), base, "{id} skipped or repeated records");
@@ -115,7 +124,8 @@ impl Checker {
         assert_eq!((known.0, known.1, &known.2[..]), (last, epoch, records), "{id} has other records at {base}");
     }
 
-    /// Checks that a snapshot equals the committed records before its end offset.
+    /// Checks the snapshot that node `id` has loaded: its `records` must equal all committed records below
+    /// `end_offset`.
     pub(super) fn loaded(&mut self, id: NodeId, end_offset: i64, records: &[Bytes]) {
         let before = self.committed.range(..end_offset);
         let expected: Vec<&Bytes> = before.flat_map(|(_, (_, _, records))| records).collect();
@@ -123,7 +133,7 @@ impl Checker {
         self.delivered.insert(id, end_offset);
     }
 
-    /// Epoch of the last committed batch before `offset`.
+    /// Returns the leader epoch of the last committed batch that starts below `offset`, or 0 if there is none.
     pub(super) fn epoch_before(&self, offset: i64) -> i32 {
         self.committed.range(..offset).next_back().map_or(0, |(_, (_, epoch, _))| *epoch)
     }

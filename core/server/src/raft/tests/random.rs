@@ -4,8 +4,9 @@ use lab_common::id::NodeId;
 
 use super::world::World;
 
-/// Injects kills, power losses and link cuts during continuous appends and snapshots, checking after every input. After
-/// healing, the quorum must elect a leader and commit a new record on every node.
+/// Runs a quorum of `voters` and `observers` for `ms` simulated milliseconds, with random appends, snapshots, crashes,
+/// power losses and network cuts. The invariants are checked after every input. Then the faults stop, and the quorum
+/// must elect a leader and commit a new record on every node.
 fn survive(seed: u64, voters: &[i32], observers: &[i32], ms: u64) {
     let mut world = World::new(voters, observers, seed);
     let mut rng = fastrand::Rng::with_seed(seed.wrapping_mul(0x9e37_79b9));
