@@ -8,8 +8,9 @@ use std::{
     thread,
 };
 
-/// Runs a golden-file test on every file in `core/testdata/<folder>`, in parallel. `print` receives a file's text and
-/// returns what the file should contain. Panics with the differences, counting an error from `print` as one.
+/// Runs a golden-file test on every file in `core/testdata/<folder>`, in parallel. The `print` closure receives a
+/// file's text and returns what the file should contain. Panics, listing all differences, if any file differs or
+/// `print` fails for it.
 pub fn compare(folder: &str, print: impl Fn(&str) -> Result<String, String> + Sync) {
     let only = env::var("ONLY").unwrap_or_default();
     let mut files = files(folder);
@@ -40,7 +41,7 @@ fn compare_file(file: &Path, print: impl Fn(&str) -> Result<String, String>) -> 
     }
 }
 
-/// Lists the files in `core/testdata/FOLDER`, which must not be empty.
+/// Returns the sorted paths of the files in `core/testdata/<folder>`. Panics if that directory is missing or empty.
 pub fn files(folder: &str) -> Vec<PathBuf> {
     let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../testdata").join(folder);
     let entries = fs::read_dir(&dir).unwrap_or_else(|why| panic!("{}: {why}", dir.display()));

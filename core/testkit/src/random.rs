@@ -78,8 +78,8 @@ impl Generator<'_> {
 
     /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding.
     ///
-    /// `nullable` says whether the field allows null. If `null` is true, a null is written instead of a value. To get a
-    /// non-default value, pass the field's default as text in `not`.
+    /// `nullable` says whether the field allows null. If `null` is true, a null is written instead of a value. The
+    /// parameter `not` is a value to avoid, as text: pass the field's default to get a non-default value.
     fn value(&mut self, kind: &Kind, flexible: bool, nullable: bool, null: bool, not: Option<&str>, out: &mut Vec<u8>) {
         let different = not.is_some();
         match kind {
@@ -128,8 +128,9 @@ impl Generator<'_> {
         }
     }
 
-    /// Returns a random integer, biased toward small and boundary values. `not` is a value to avoid, written in decimal
-    /// or `0x` hexadecimal. The result differs from it even when truncated to a narrower integer type.
+    /// Returns a random integer, biased toward small and boundary values. The parameter `not` is a value to avoid,
+    /// written in decimal or `0x` hexadecimal. The result differs from that value even when both are truncated to a
+    /// narrower integer type.
     fn integer(&mut self, not: Option<&str>) -> i64 {
         let not = not.map(|not| {
             let hex = not.strip_prefix("0x").map(|digits| i64::from_str_radix(digits, 16));
@@ -151,8 +152,9 @@ impl Generator<'_> {
         }
     }
 
-    /// Picks a random value from the `Palette` list that `of` selects. Returns `None` one time in eight, or if the list
-    /// is empty; the caller then generates an arbitrary value.
+    /// Picks a random value from one of the generator's lists of preferred values (`Palette`). The closure `of` selects
+    /// the list. Returns `None` one time in eight, or if the list is empty; the caller then generates an arbitrary
+    /// value.
     fn preferred<T: Clone>(&mut self, of: impl Fn(&Palette) -> &Vec<T>) -> Option<T> {
         if self.rng.u8(..8) == 0 { None } else { self.rng.choice(of(self.palette)).cloned() }
     }

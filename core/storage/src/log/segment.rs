@@ -40,8 +40,8 @@ pub(super) struct Segment {
     bytes_since_index: u64,
     /// Whether the file was preallocated, and so may extend past the last batch.
     is_preallocated: bool,
-    /// Whether the log directory has been synced since this segment was created or truncated. Until then, a power loss
-    /// can remove the new segment file, or restore segments that the truncation deleted.
+    /// Whether the log directory has been synced since this segment was created or the log was last truncated. Until
+    /// that sync, a power loss can remove the new segment file, or restore segments that the truncation deleted.
     pub(super) name_synced: bool,
     /// Whether the final contents of this segment's offset and time indexes are durable, so that later flushes can skip
     /// them.
@@ -229,7 +229,8 @@ impl Segment {
         self.times.maybe_push(disk, TimeEntry { timestamp: self.max_timestamp, offset });
     }
 
-    /// Completes and writes the indexes, when the segment is rolled or the log is closed.
+    /// Finalizes the segment's files when the segment is rolled or the log is closed. Trims any preallocated space,
+    /// adds the last time index entry, and writes the buffered entries of all indexes.
     pub(super) fn seal(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         // Trim the preallocated zeros, which recovery would treat as the end of the whole log (`FileRecords.trim`).
         if self.is_preallocated {
@@ -317,8 +318,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Returns the position of the batch that contains `offset`, or of the next batch. `None` if `offset` is beyond
-    /// this segment.
+    /// Returns the byte position in the segment file of the batch that contains `offset`. If no batch contains it,
+    /// returns the position of the next batch. Returns `None` if `offset` is beyond this segment.
     pub(super) fn position_of(&self, disk: &dyn Disk, offset: i64) -> DiskResult<Option<u64>> {
         if offset >= self.next_offset {
             return Ok(None);
@@ -337,8 +338,9 @@ impl Segment {
         Ok(None)
     }
 
-    /// Returns the offset of the first offset index entry at or after byte `position`, or `None` if there is no such
-    /// entry. All records stored before `position` have lower offsets (`OffsetIndex.fetchUpperBoundOffset`).
+    /// Returns an upper bound for the offsets stored before byte `position` of the segment file
+    /// (`OffsetIndex.fetchUpperBoundOffset`). The bound is the offset of the first indexed batch at or after
+    /// `position`. Returns `None` if no such batch is indexed.
     pub(super) fn offset_at(&self, disk: &dyn Disk, position: u64) -> DiskResult<Option<i64>> {
         let before = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         let entry = (before < self.offsets.len()).then(|| self.offsets.get(disk, before)).transpose()?;
@@ -380,7 +382,8 @@ impl Segment {
         }
     }
 
-    /// Truncates the segment at `position`, the start of the batch whose base offset is `offset`.
+    /// Removes the batch that starts at byte `position` and all later batches from the segment, and truncates the
+    /// indexes to match. `offset` is the first offset to remove.
     pub(super) fn truncate(&mut self, disk: &mut dyn Disk, position: u64, offset: i64) -> DiskResult<()> {
         let keep = self.offsets.partition_point(disk, |entry| u64::from(entry.position) < position)?;
         self.offsets.truncate(disk, keep)?;

@@ -24,20 +24,21 @@ fn text_files() {
     });
 }
 
-/// Named logs on one disk. Commands apply to the current log.
+/// The state of one test script: a set of named logs on one in-memory disk. Script commands apply to the log that
+/// `name` selects.
 #[derive(Default)]
 struct World {
     disk: MemDisk,
     config: LogConfig,
     name: String,
     logs: BTreeMap<String, Log>,
-    /// The flush in progress, if any.
+    /// The flush that the script command `flush-begins` started and that `flush-ends` has not completed yet.
     flush: Option<Flush>,
     now_ms: i64,
 }
 
 impl World {
-    /// Returns the current log and its disk.
+    /// Returns the log that script commands currently apply to, and the test's disk.
     fn parts(&mut self) -> (&mut Log, &mut MemDisk) {
         (self.logs.get_mut(&self.name).expect("open a log first"), &mut self.disk)
     }
@@ -55,7 +56,8 @@ impl World {
         }
     }
 
-    /// Runs a command that modifies a log.
+    /// Runs a script command that modifies the current log, and returns its output. Passes any other command to
+    /// `inject_fault`.
     fn run_action(&mut self, verb: &str, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let mut out = String::new();
         match verb {
@@ -109,7 +111,8 @@ impl World {
         Ok(out)
     }
 
-    /// Runs a command that injects a disk fault.
+    /// Runs a script command that injects a fault, such as a crash or a corrupt byte, and returns its output. Passes
+    /// any other command to `show`.
     fn inject_fault(&mut self, verb: &str, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         match verb {
             "crash" => {
@@ -137,7 +140,8 @@ impl World {
         Ok(String::new())
     }
 
-    /// Runs a command that inspects or queries a log.
+    /// Runs a script command that inspects the current log or its files, and returns the command's output. Panics if
+    /// `verb` is unknown.
     fn show(&mut self, verb: &str, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let mut out = String::new();
         match verb {
@@ -228,7 +232,8 @@ impl World {
         describe_append(log.append_internal(disk, batch, words.number("epoch").unwrap()))
     }
 
-    /// Replicates another log as a follower does, one fetch at a time.
+    /// Runs the script command `follow`, which copies the log named in `words` into the current log, one fetch at a
+    /// time, as a follower does. Returns the offset range appended by each fetch.
     fn follow(&mut self, words: &CommandArgs<'_>) -> String {
         let leader = self.logs[words.0[0]].clone();
         let (max, now_ms) = (words.number("max").unwrap_or(1000), self.now_ms);
@@ -253,7 +258,8 @@ impl World {
         Ok(format!("{gone} gone, start {}", log.log_start_offset()))
     }
 
-    /// Runs a cleaning pass. `keys` sets the capacity of the offset map.
+    /// Runs the script command `clean`, which compacts the current log once, and returns a summary. The command's
+    /// option `keys=N` limits the cleaner's offset map to N keys.
     fn clean(&mut self, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let mut disk = CrashingDisk { disk: std::mem::take(&mut self.disk), left: usize::MAX };
         let log = self.logs.get_mut(&self.name).expect("open a log first");
@@ -267,7 +273,8 @@ impl World {
         })
     }
 
-    /// Prints every batch, like `kafka-dump-log --print-data-log`.
+    /// Returns a listing of every batch and record in the current log, by segment, like `kafka-dump-log
+    /// --print-data-log`.
     fn records(&self) -> Result<String, DiskError> {
         let mut out = String::new();
         let log = &self.logs[&self.name];
@@ -331,7 +338,8 @@ impl World {
         out
     }
 
-    /// Prints what a `read_committed` consumer receives: the last stable offset and the aborted transactions.
+    /// Runs the script command `stable`, which reads the current log as a `read_committed` consumer does. Returns the
+    /// last stable offset and the aborted transactions as text.
     fn stable(&mut self, words: &CommandArgs<'_>) -> Result<String, DiskError> {
         let (log, disk) = self.parts();
         let high_watermark = words.number("hw").unwrap_or(log.log_end_offset());
@@ -376,9 +384,13 @@ impl World {
         Ok(out)
     }
 
-    /// `append epoch=1 a b c [pid=7 pepoch=0 seq=0] [codec=gzip] [txn] [ts=5] [step=1]`. Arguments that are not options
-    /// are record values, whose timestamps increase by `step`. With `keyed`, `a:1` is a key and value, and `a:null` a
-    /// tombstone.
+    /// Runs the script command `append`, which appends one batch to the current log. Returns the batch's offset range
+    /// or the error.
+    ///
+    /// The syntax is `append epoch=1 a b c [pid=7 pepoch=0 seq=0] [codec=gzip] [txn] [ts=5] [step=1]`. The plain words,
+    /// here `a b c`, are the record values. `epoch` is the leader epoch, and `pid`, `pepoch` and `seq` are the producer
+    /// ID, producer epoch and first sequence number. Timestamps start at `ts` and increase by `step`. With the flag
+    /// `keyed`, `a:1` is a key and value, and `a:null` is a tombstone.
     fn append(&mut self, words: &CommandArgs<'_>) -> String {
         let mut batch = BatchBuilder::new();
         if let Some(pid) = words.number("pid") {

@@ -3,8 +3,8 @@
 use super::index::{Entry, Index};
 use crate::disk::{Disk, DiskResult};
 
-/// An entry of the time index: the segment's largest `timestamp` so far, and the relative `offset` of the batch that
-/// has it.
+/// An entry of a segment's time index. `timestamp` is the largest timestamp in the segment when the entry was added.
+/// `offset` is the last offset of the batch with that timestamp, relative to the segment's base offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TimeEntry {
     pub(super) timestamp: i64,
@@ -30,7 +30,8 @@ impl Entry for TimeEntry {
 pub(super) type TimeIndex = Index<TimeEntry>;
 
 impl TimeIndex {
-    /// Adds an entry if its timestamp is larger than the last entry's.
+    /// Appends `entry` to the time index if its timestamp is not negative and is larger than that of the index's last
+    /// entry.
     pub(super) fn maybe_push(&mut self, disk: &mut dyn Disk, entry: TimeEntry) {
         if entry.timestamp >= 0 && self.last().is_none_or(|last| entry.timestamp > last.timestamp) {
             self.push(disk, entry);
@@ -43,7 +44,8 @@ impl TimeIndex {
         Ok(self.last_before(disk, |entry| entry.timestamp < timestamp)?.map_or(0, |entry| entry.offset))
     }
 
-    /// Whether timestamps strictly increase and offsets never decrease.
+    /// Whether the time index is plausible: from one entry to the next, timestamps strictly increase and offsets never
+    /// decrease.
     pub(super) fn is_sane(&self, disk: &dyn Disk) -> DiskResult<bool> {
         let entries = self.entries(disk)?;
         Ok(entries.windows(2).all(|w| w[0].timestamp < w[1].timestamp && w[0].offset <= w[1].offset))

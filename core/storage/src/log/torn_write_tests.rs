@@ -15,12 +15,14 @@ fn config() -> LogConfig {
     LogConfig { segment_bytes: 1200, index_interval_bytes: 200, ..LogConfig::default() }
 }
 
-/// The observable state of a log.
+/// Everything that a reader can observe of a log, such as its batches and aborted transactions. The tests compare this
+/// state before and after damaging the log's files.
 #[derive(Debug, PartialEq)]
 struct ObservedState {
     batches: Vec<Bytes>,
     aborted: Vec<AbortedTxn>,
-    /// The last sequence number of each producer.
+    /// The last sequence number of each producer, indexed by producer ID. `None` for a producer that the log does not
+    /// know.
     sequences: Vec<Option<i32>>,
     epochs: Vec<(i32, i64)>,
     last_stable_offset: i64,
@@ -40,8 +42,8 @@ fn observe(log: &Log, disk: &MemDisk) -> ObservedState {
     }
 }
 
-/// Builds a log with two idempotent producers and a transactional one. Every second transaction is aborted, and the
-/// last is left open.
+/// Builds a test log that two idempotent producers and a transactional one have written to. Every second transaction is
+/// aborted, and the last is left open. Returns the disk, the log, and the offset up to which the log was flushed.
 fn build_log() -> (MemDisk, Log, i64) {
     let (mut disk, mut log) = (MemDisk::new(), Log::of_new_partition(DIR, config(), TOPIC));
     let (mut sequences, mut flushed) = ([0; 3], 0);
@@ -102,8 +104,11 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
     );
 }
 
-/// `rm *index` is a common repair attempt, after which Kafka 4.3.1 rebuilds all three indexes. It does not detect the
-/// loss of `.txnindex` alone.
+/// Tests that opening a log rebuilds deleted indexes, producer snapshots and checkpoints of aborted transactions, in
+/// combination.
+///
+/// Operators often try `rm *index` as a repair, after which Kafka 4.3.1 rebuilds all three indexes. Kafka does not
+/// detect the loss of `.txnindex` alone.
 #[test]
 fn whatever_kinds_of_files_are_taken_away_they_are_made_anew() {
     const KINDS: [&str; 5] = [".index", ".timeindex", ".snapshot", ".txnindex", "aborted-checkpoint"];

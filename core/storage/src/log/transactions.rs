@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use lab_common::bug;
 
-/// A transaction that a marker has completed.
+/// A transaction that has been committed or aborted in this partition, with its producer and its offset range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CompletedTxn {
     pub producer_id: i64,
     pub first_offset: i64,
-    /// Offset of the marker.
+    /// The offset of the commit or abort marker that completed the transaction.
     pub last_offset: i64,
     pub is_aborted: bool,
 }
@@ -21,7 +21,8 @@ pub(super) struct CompletedTxn {
 pub(super) struct Verification {
     pub guard: u64,
     pub producer_epoch: i16,
-    /// The lowest sequence number of all batches received during the verification.
+    /// The lowest first sequence number among the producer's batches that arrived while the transaction verification
+    /// was pending. A batch with a higher sequence number is rejected as out of order.
     pub lowest_sequence: i32,
     /// Whether the producer bumps its epoch for each transaction (transaction version 2). If so, each of its
     /// transactions starts at sequence number 0.
@@ -57,14 +58,16 @@ impl Transactions {
         self.ongoing.first_key_value().map(|(&first, _)| first)
     }
 
-    /// Returns the first offset of the oldest transaction that is open or whose marker is not below the high watermark.
+    /// Returns the first offset of the oldest unstable transaction, or `None` if there is none. A transaction is
+    /// unstable while it is open, and until its commit or abort marker is below `high_watermark`.
     pub fn first_unstable(&self, high_watermark: i64) -> Option<i64> {
         let is_early = bug!(MarkerCountsEarly);
         let unreplicated = self.unreplicated.iter().find(|&(_, &marker)| marker >= high_watermark && !is_early);
         unreplicated.map(|(&first, _)| first).into_iter().chain(self.first_ongoing()).min()
     }
 
-    /// Removes the completed transactions whose marker is below the high watermark.
+    /// Stops tracking the completed transactions whose marker is below `high_watermark`, so that they no longer hold
+    /// back the last stable offset.
     pub fn replicated_to(&mut self, high_watermark: i64) {
         if !self.unreplicated.is_empty() {
             self.unreplicated.retain(|_, marker| *marker >= high_watermark);

@@ -82,10 +82,12 @@ impl Log {
         Ok(())
     }
 
-    /// Rebuilds the producer state from the latest valid snapshot at or before offset `trusted`, by replaying the
-    /// batches after that snapshot. Without a usable snapshot, replays from the log start offset.
+    /// Rebuilds the producer state by loading a snapshot and replaying the batches after it. The parameter `trusted` is
+    /// the highest offset at which a snapshot may be used. Without a usable snapshot, the replay begins at the log
+    /// start offset.
     ///
-    /// Also deletes the snapshots after `trusted`, and rebuilds the transaction indexes for the replayed range.
+    /// Also deletes the snapshots after that offset, and rebuilds the indexes of aborted transactions for the replayed
+    /// range.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.log_start_offset;
@@ -111,8 +113,8 @@ impl Log {
         Ok(())
     }
 
-    /// Applies the batches of the segment with index `at` to the producer state, starting at offset `from`. Returns the
-    /// transactions that the markers among those batches abort.
+    /// Replays one segment into the producer state, starting at offset `from`. The parameter `at` is the segment's
+    /// index in `segments`. Returns the transactions that were aborted by the replayed markers.
     fn replay_producers(&mut self, disk: &dyn Disk, at: usize, from: i64) -> DiskResult<Vec<AbortedTxn>> {
         let mut aborted = Vec::new();
         let segment = &self.segments[at];

@@ -13,10 +13,12 @@ use serde::{Deserialize, Serialize};
 
 use super::{LogConfig, error::AppendError};
 
-/// Maximum number of record errors reported. Kafka lists them all, but a small compressed batch can hold millions.
+/// The maximum number of invalid records that are listed when a batch is rejected. Kafka lists them all, but a small
+/// compressed batch can hold millions.
 const RECORD_ERRORS_MAX: usize = 10_000;
 
-/// The topic's requirements for a batch, and the broker's current time.
+/// The topic settings against which a produced batch is validated, and the broker's current time for the timestamp
+/// checks.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordRules {
     /// Whether records must have keys, because the topic is compacted.
@@ -134,7 +136,8 @@ pub fn validate(bytes: &Bytes, rules: &RecordRules) -> Result<ValidBatch, Append
     Ok(valid)
 }
 
-/// Checks the base offset, the size and the checksum, in that order (`UnifiedLog.analyzeAndValidateRecords`).
+/// Decodes and returns the header of a client's batch. First checks that its base offset is 0, that its size is within
+/// `max.message.bytes`, and that its checksum is correct, in that order (`UnifiedLog.analyzeAndValidateRecords`).
 fn check_header(bytes: &[u8], rules: &RecordRules) -> Result<BatchHeader, AppendError> {
     if let Some(base_offset) = bytes.first_chunk::<8>()
         && *base_offset != [0; 8]
@@ -184,8 +187,9 @@ struct Unchecked<'a> {
 }
 
 impl Unchecked<'_> {
-    /// Validates the records of an uncompressed batch that is stored uncompressed, without re-encoding them
-    /// (`assignOffsetsNonCompressed`). Their offset deltas are not checked.
+    /// Validates the records of a batch that arrived uncompressed and will be stored uncompressed, and returns the
+    /// batch ready to append (`assignOffsetsNonCompressed`). The records are not re-encoded, and their offset deltas
+    /// are not checked.
     fn validate_uncompressed(self) -> Result<ValidBatch, AppendError> {
         let mut seen = RecordValidator::new(&self);
         let mut rest = &self.records[..];
@@ -228,7 +232,8 @@ impl Unchecked<'_> {
         Ok(ValidBatch { header, records: self.records, origin: Origin::Client })
     }
 
-    /// Decodes the records in full and rebuilds the batch with the topic's codec (`buildRecordsAndAssignOffsets`).
+    /// Validates the records while rebuilding the batch with `target`, the topic's compression codec and level. Returns
+    /// the rebuilt batch (`buildRecordsAndAssignOffsets`).
     fn recompress(self, target: Compression) -> Result<ValidBatch, AppendError> {
         let header = &self.header;
         let mut seen = RecordValidator::new(&self);
@@ -357,7 +362,8 @@ impl<'a> RecordValidator<'a> {
         Err(AppendError::BadRecords(std::mem::replace(&mut self.wrong, none)))
     }
 
-    /// Returns the maximum timestamp to store in the batch, or the record errors.
+    /// Ends the validation of a batch, and returns the value for its header's maximum timestamp. With `LogAppendTime`,
+    /// that is the broker's current time. Fails if any record was invalid.
     fn finish(mut self) -> Result<i64, AppendError> {
         self.check_records()?;
         Ok(if self.rules.log_append_time { self.rules.now_ms } else { self.max_timestamp })
