@@ -97,7 +97,8 @@ impl Principal {
         }
     }
 
-    /// Returns the source address. On the real broker every user is ANONYMOUS, so its ACLs match by address.
+    /// Returns the loopback IP address from which this principal connects to a real Apache Kafka broker. That broker
+    /// sees every user as ANONYMOUS, so its ACLs tell the principals apart by address.
     const fn address(self) -> [u8; 4] {
         match self {
             Self::Friend => [127, 0, 0, 1],
@@ -106,7 +107,7 @@ impl Principal {
         }
     }
 
-    /// Returns the equivalent ACLs for the simulated cluster.
+    /// Returns the ACLs that give each test principal its permissions in the simulated cluster.
     fn acls() -> Vec<Acl> {
         use ResourceType::{Cluster, Group, Topic, TransactionalId};
         let acl = |who: Self, resource_type| Acl { principal: who.principal().into(), resource_type };
@@ -118,14 +119,16 @@ impl Principal {
 /// The controller's ID in the simulated cluster.
 const CONTROLLER: NodeId = NodeId(101);
 
-/// The cluster under test.
+/// The cluster that receives the test's requests: a simulated Kafka Lab cluster, or connections to real Apache Kafka
+/// brokers.
 enum Cluster {
     Simulated(Box<World>),
     Real(Vec<peer::Peer>),
 }
 
 impl Cluster {
-    /// Returns `None` if `KAFKA_PEER` is set but lists a different number of brokers.
+    /// Creates a simulated cluster with this many `brokers`, or uses the real brokers listed in the environment
+    /// variable `KAFKA_PEER` if it is set. Returns `None` if that variable lists a different number of brokers.
     fn new(brokers: usize) -> Option<Self> {
         if let Ok(addresses) = std::env::var("KAFKA_PEER") {
             let peers: Vec<_> = addresses.split(',').map(|address| peer::Peer::new(address.into())).collect();
@@ -164,7 +167,8 @@ fn a_broker_answers_as_kafka_did() {
     files::compare("answers", |text| Ok(run(text).unwrap_or_else(|| text.to_owned())));
 }
 
-/// Shorthand commands for the APIs that no file calls by name with `request`.
+/// Pairs of a script command and the API that it calls, for the APIs that no test file names in an `ask` command. The
+/// test that every API has a recorded response uses them to recognize those calls.
 const SHORT: &[(&str, ApiKey)] = &[
     ("elect", ApiKey::ElectLeaders),
     ("reassign", ApiKey::AlterPartitionReassignments),
@@ -174,8 +178,9 @@ const SHORT: &[(&str, ApiKey)] = &[
     ("remove-voter", ApiKey::RemoveRaftVoter),
 ];
 
-/// Every advertised API needs a recorded response to an ordinary request and to an unauthorized one. ApiVersions, SASL
-/// and delegation tokens are handled before authorization.
+/// Tests that the test files cover every API that a broker advertises, with both an ordinary request and an
+/// unauthorized one. ApiVersions, SASL and delegation token APIs need no unauthorized request, because they are handled
+/// before authorization.
 #[test]
 fn every_api_that_clients_ask_has_its_answers() {
     let asked = |line: &str| {
@@ -197,7 +202,8 @@ fn every_api_that_clients_ask_has_its_answers() {
     }
 }
 
-/// Returns each command followed by its response, or `None` if no matching cluster is available.
+/// Runs the test script `text`, and returns it with the actual response after each command. Returns `None` if
+/// `KAFKA_PEER` names a real cluster with a different number of brokers than the script needs.
 fn run(text: &str) -> Option<String> {
     let brokers =
         text.lines().find_map(|line| line.strip_prefix("brokers ")).map_or(1, |n| n.parse().expect("a number"));
@@ -237,15 +243,17 @@ struct TestClient {
     /// The broker that requests currently go to.
     asked: NodeId,
     who: Principal,
-    /// The full debug output of the last response.
+    /// The last response in `Debug` format. A script command with the flag `whole` prints this instead of its summary.
     last: String,
-    /// Producer IDs and epochs, by their name in the script.
+    /// The producer ID and epoch of each producer, keyed by the name that the test script gave it.
     producers: BTreeMap<String, (i64, i16)>,
-    /// Member IDs and generations, by their name in the script.
+    /// The member ID and generation of each group member, keyed by the name that the test script gave it.
     members: BTreeMap<String, (String, i32)>,
-    /// The IDs of the topics named in requests.
+    /// The (name, ID) of each topic whose ID a script has used, written as `@name`. Used to show topic IDs in responses
+    /// by name.
     topic_ids: Vec<(String, Uuid)>,
-    /// Values that the cluster generated, with their placeholder names.
+    /// The values that the cluster generated, such as member IDs, as (placeholder name, value) pairs. These values vary
+    /// between runs, so the test output shows the placeholder instead.
     drawn: Vec<(String, String)>,
 }
 
@@ -268,7 +276,7 @@ impl<'a> CommandArgs<'a> {
         self.0.contains(&name)
     }
 
-    /// Returns the pairs whose names are not in `names`.
+    /// Returns the command's `name=value` arguments whose names are not in `names`, as (name, value) pairs.
     fn others(&self, names: &[&str]) -> Vec<(String, String)> {
         let pairs = self.0.iter().filter_map(|word| word.split_once('='));
         pairs.filter(|(name, _)| !names.contains(name)).map(|(n, v)| (n.into(), v.into())).collect()

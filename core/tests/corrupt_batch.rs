@@ -15,8 +15,9 @@ use lab_core::{
     },
 };
 
-/// Builds a batch of three records, the second with an invalid length. The broker, like Kafka's, does not check record
-/// lengths in compressed batches, but a consumer relies on them.
+/// Builds a gzip batch of three records, in which the second record has an invalid length. Like Apache Kafka, the
+/// broker accepts it, because it does not check record lengths in compressed batches. A consumer cannot read past that
+/// record.
 fn poisoned() -> Bytes {
     let mut builder = BatchBuilder::new();
     (0..3).for_each(|i| builder.push(i, None, Some(b"value"), &[]));

@@ -11,7 +11,8 @@ fn ms(ms: u64) -> Time {
     Time::from_ms(ms)
 }
 
-/// A 30-second session with several kinds of faults.
+/// Returns a 30-second simulator session for `seed`, with a scripted broker kill, a one-way network cut and a
+/// controller power loss, and the recovery from each.
 fn session(seed: u64) -> Session {
     let actions = vec![
         (ms(6000), Action::Kill { node: NodeId(1) }),

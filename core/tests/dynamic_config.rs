@@ -31,10 +31,11 @@ use lab_core::{
 };
 
 type Properties = &'static [(&'static str, &'static str)];
-/// Uses the cluster and returns everything that it observed.
+/// A function that exercises the test cluster, for example by producing records, and returns its observations as text.
+/// Tests compare the observations of differently configured clusters.
 type Workload = fn(&mut Cluster) -> Vec<String>;
 
-/// The simulator's wall clock at its start.
+/// The wall-clock time at which every simulation starts, in Unix milliseconds.
 const EPOCH_MS: i64 = 1_767_225_600_000;
 const BROKER: NodeId = NodeId(1);
 
@@ -54,7 +55,8 @@ const TINY_OFFSET_MAP: Properties = &[
     ("log.cleaner.io.buffer.load.factor", "0.00001"),
 ];
 
-/// The key, its new value, the settings under which it matters, and the workload that shows it.
+/// The test cases, one per dynamic broker setting. Each holds the setting's name, the value to change it to, other
+/// broker properties that are needed for the change to matter, and the workload that reveals its effect.
 const CASES: &[(&str, &str, Properties, Workload)] = &[
     ("compression.gzip.level", "1", GZIP, write_records),
     ("compression.type", "gzip", PLAIN, write_records),
@@ -84,7 +86,8 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
     ("unclean.leader.election.enable", "true", PLAIN, lose_the_leader),
 ];
 
-/// Keys with a test of their own below. `log.preallocate` needs a real disk, so `native/tests/settings.rs` has it.
+/// The dynamic broker settings that have their own test instead of an entry in `CASES`. Most of those tests are in this
+/// file. `log.preallocate` needs a real disk, so it is tested in `native/tests/settings.rs`.
 const TESTED_SEPARATELY: &[&str] = &[
     "log.preallocate",
     "max.connection.creation.rate",
@@ -103,7 +106,7 @@ fn configured(mut config: NodeConfig, properties: &[(&str, &str)]) -> NodeConfig
     config
 }
 
-/// Two brokers, and topic `t` with one partition on both.
+/// A simulated test cluster of two brokers. Its topic `t` has one partition, with a replica on each broker.
 struct Cluster {
     world: World,
     leader: NodeId,
@@ -133,7 +136,8 @@ impl Cluster {
         }
     }
 
-    /// Sets keys on one broker, or for all brokers when `broker` is empty.
+    /// Changes the dynamic `settings` of the broker whose ID is `broker`, or the default for all brokers if `broker` is
+    /// empty. The request goes to node `via`. Then runs the simulation until the change has taken effect.
     fn alter(&mut self, via: NodeId, broker: &str, settings: &[(&str, &str)]) {
         let mut request = admin::configure_topic(broker.into(), settings.iter().map(|&(k, v)| (k.into(), v.into())));
         request.resources[0].resource_type = 4;
@@ -143,7 +147,8 @@ impl Cluster {
         self.run_to_next_second();
     }
 
-    /// Keeps runs comparable although their requests took different times.
+    /// Advances the simulation to the next whole second. This keeps the runs that a test compares in step, even if
+    /// their requests took different times.
     fn run_to_next_second(&mut self) {
         self.world.run_for(1000 - self.world.now().as_ms() % 1000);
     }
@@ -175,7 +180,8 @@ impl Cluster {
         format!("{error}, stamped by the broker: {}", partition.log_append_time_ms >= 0)
     }
 
-    /// The names and sizes of the leader's segments and indexes.
+    /// Returns the names and sizes of the segment and index files of partition `t-0` on its leader, as text for
+    /// comparing runs.
     fn files(&self) -> String {
         let files = self.world.disk(self.leader).unwrap().files();
         let files = files.filter(|(name, _)| name.starts_with("t-0/0") && !name.contains(".snapshot"));
@@ -188,7 +194,8 @@ impl Cluster {
     }
 }
 
-/// One batch a second with repeated keys and a tombstone, then a pause for the cleaner.
+/// A workload that produces one batch per second, with repeated keys and a tombstone, and then waits for the log
+/// cleaner. Returns the leader's log files with their sizes, and the number of compaction passes.
 fn write_records(cluster: &mut Cluster) -> Vec<String> {
     let value: String = (0..1500).map(|n| (n * n % 9973).to_string()).collect();
     let value = Some(value.as_bytes());
@@ -204,7 +211,9 @@ fn write_records(cluster: &mut Cluster) -> Vec<String> {
     vec![cluster.files(), format!("{} cleanings", cleanings.count())]
 }
 
-/// Old, future and large batches, a gap in a producer's sequence, and a transactional batch outside a transaction.
+/// A workload that produces batches that some settings reject: old, future and large batches, a gap in a producer's
+/// sequence numbers, and a transactional batch outside a transaction. Returns the result of each Produce request, then
+/// the leader's log files.
 fn send_unusual_batches(cluster: &mut Cluster) -> Vec<String> {
     let (small, large) = ([("k", Some(&b"v"[..]))], vec![b'x'; 600_000]);
     let mut seen = Vec::new();
@@ -229,7 +238,8 @@ fn stop_the_follower(cluster: &mut Cluster) -> Vec<String> {
     vec![cluster.produce(None, batch)]
 }
 
-/// The only in-sync replica stops while an out-of-sync replica is alive.
+/// A workload that stops the follower, then the leader, and restarts only the follower, which is now out of sync.
+/// Returns text that says whether that replica was elected leader.
 fn lose_the_leader(cluster: &mut Cluster) -> Vec<String> {
     let (leader, follower) = (cluster.leader, cluster.follower());
     cluster.act(&Action::Stop { node: follower }, 5000);
@@ -238,7 +248,9 @@ fn lose_the_leader(cluster: &mut Cluster) -> Vec<String> {
     vec![format!("has a leader: {}", cluster.leader_known_to(follower) == follower)]
 }
 
-/// `change` is applied at run time. Runs without one change a key that has no effect, to take the same steps.
+/// Starts a cluster with the broker `properties`, applies the dynamic setting `change`, runs `workload` and returns its
+/// observations. If `change` is `None`, a setting that has no effect is changed instead, so that all runs take the same
+/// steps.
 fn observe(properties: &[(&str, &str)], change: Option<(&str, &str)>, workload: Workload) -> Vec<String> {
     let mut cluster = Cluster::start(properties);
     cluster.alter(BROKER, "", &[change.unwrap_or(("background.threads", "11"))]);
@@ -286,7 +298,9 @@ fn a_topic_key_that_is_reported_to_have_no_effect_changes_no_setting() {
     }
 }
 
-/// Opens one more connection to the leader, on which the follower already has one.
+/// Opens a new connection to the partition's leader and sends a request. Returns `served`, `waiting` or `closed`,
+/// according to what the broker does. The follower already holds one connection to that broker, which counts towards
+/// the limits.
 fn connect(cluster: &mut Cluster) -> &'static str {
     match cluster.send(cluster.leader, 0, &ApiVersionsRequest::default(), 50) {
         ExternalResponse::Frame(_) => "served",

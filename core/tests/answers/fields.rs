@@ -12,13 +12,15 @@ pub enum Tree {
 }
 
 impl Tree {
-    /// Parses the fields, querying the cluster for topic IDs.
+    /// Parses `text`, the `{field: value, ...}` part of an `ask` command. The test client `asker` resolves references
+    /// to topic IDs and to values from earlier responses.
     pub fn parse(text: &str, asker: &mut TestClient) -> Self {
         Parser { text: text.as_bytes(), at: 0, asker }.whole()
     }
 }
 
-/// Resolves the escapes of a string without its quotes.
+/// Converts `text`, a string from a test script without its surrounding quotes, to bytes. Backslash escapes such as
+/// `\xff` and `\t` are decoded.
 pub fn unescaped(text: &str) -> Vec<u8> {
     let mut bytes = Vec::new();
     let mut left = text;
@@ -80,7 +82,8 @@ impl Parser<'_> {
         there
     }
 
-    /// Parses comma-separated values up to `end`.
+    /// Parses a comma-separated list up to and including the closing delimiter `end`, and returns its items. The
+    /// closure `one` parses a single item.
     fn until<T>(&mut self, end: u8, mut one: impl FnMut(&mut Self) -> T) -> Vec<T> {
         let mut all = Vec::new();
         while !self.take(end) {

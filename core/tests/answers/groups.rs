@@ -44,12 +44,14 @@ fn group_id(words: &CommandArgs<'_>) -> String {
     text(words, "group").unwrap_or_else(|| "g".into())
 }
 
-/// Returns the groups of a batched request: `group=g,h`.
+/// Returns the group IDs in the command's comma-separated `group` option, such as `group=g,h`. The default is the
+/// single group `g`.
 fn group_ids(words: &CommandArgs<'_>) -> Vec<String> {
     group_id(words).split(',').map(String::from).collect()
 }
 
-/// Parses partitions, with an offset (`t-0=5`) or without (`t-0`).
+/// Returns the partitions named in a script command, as (topic, partition index, offset). `t-0=5` means partition 0 of
+/// topic `t` with offset 5. Without `=`, the offset is -1.
 fn parts(words: &CommandArgs<'_>) -> Vec<(String, i32, i64)> {
     let all = words.0.iter().skip(1).map(|word| word.split_once('=').unwrap_or((word, "-1")));
     let parts = all.filter(|(name, _)| name.rsplit_once('-').is_some_and(|(_, index)| index.parse::<i32>().is_ok()));
@@ -72,7 +74,8 @@ fn bytes(kind: &str, ok: Bytes) -> Bytes {
     }
 }
 
-/// Formats partition results sorted by name, because Kafka lists rejected partitions first.
+/// Formats per-partition results, given as (topic, partition index, error code), into one line. They are sorted by
+/// name, because Apache Kafka lists rejected partitions first.
 fn listed<'a>(answers: impl Iterator<Item = (&'a String, i32, i16)>) -> String {
     let mut all: Vec<String> = answers.map(|(name, index, code)| format!("{name}-{index} {}", name_of(code))).collect();
     all.sort();
@@ -89,7 +92,8 @@ fn assignment() -> Bytes {
 }
 
 impl TestClient {
-    /// Runs a group command, or returns `None` if `verb` is not one.
+    /// Runs a consumer group command of a test script, such as `join`, and returns its output. `name` is the command's
+    /// first argument, usually a member's name. Returns `None` if `verb` is not a group command.
     pub fn group(&mut self, verb: &str, name: &str, words: &CommandArgs<'_>) -> Option<CommandResult> {
         let said = match verb {
             "coordinator" => return Some(self.coordinator(name)),
@@ -118,7 +122,8 @@ impl TestClient {
         (other.unwrap_or(own.0), words.number("generation", own.1))
     }
 
-    /// Waits until the group's coordinator is ready.
+    /// Waits until the coordinator of `group` is ready, and directs later requests to that broker. Returns `NONE` on
+    /// success, or an error after about 10 seconds.
     fn coordinator(&mut self, group: &str) -> CommandResult {
         for _ in 0..200 {
             let request = FindCoordinatorRequest { coordinator_keys: vec![group.into()], ..Default::default() };
@@ -136,7 +141,8 @@ impl TestClient {
         Err("nobody serves it".into())
     }
 
-    /// Returns the group's externally visible state.
+    /// Returns a one-line summary of a consumer group, from DescribeGroups and OffsetFetch: its state, protocol,
+    /// members and committed offsets.
     fn state(&mut self, group: &str) -> CommandResult {
         let request = DescribeGroupsRequest { groups: vec![group.into()], ..Default::default() };
         let described = self.request(5, &request)?.groups.remove(0);
@@ -262,7 +268,8 @@ impl TestClient {
         Ok(listed(each))
     }
 
-    /// Returns the group's committed offsets, for the partitions in `of` or else for all.
+    /// Fetches the committed offsets of `group`, and returns them as text. The parameter `of` selects the partitions;
+    /// `None` selects all.
     fn committed(&mut self, group: &str, of: Option<Vec<OffsetFetchRequestTopics>>) -> CommandResult {
         let asked = OffsetFetchRequestGroup { group_id: group.into(), topics: of, ..Default::default() };
         let request = OffsetFetchRequest { groups: vec![asked], ..Default::default() };

@@ -97,7 +97,8 @@ impl TestClient {
         Ok(name_of(response.error_code))
     }
 
-    /// Resolves a producer's name or numeric ID to its ID and epoch.
+    /// Returns the producer ID and epoch for `pid`, which is either a name that the script's `init` command assigned or
+    /// a numeric producer ID. A numeric ID gets epoch 0.
     fn producer(&self, pid: &str) -> (i64, i16) {
         self.producers.get(pid).copied().unwrap_or_else(|| (pid.parse().expect("a name or a number"), 0))
     }
@@ -232,8 +233,9 @@ impl TestClient {
         Ok(text)
     }
 
-    /// Shows the header of the batch stored at an offset, and its records if uncompressed. With the flag `attributes`,
-    /// shows only the attributes.
+    /// Runs the script command `stored`, which fetches the batch at the command's `offset` from `partition`. Returns
+    /// the batch's header as text, followed by its records if they are uncompressed. If the command has the flag
+    /// `attributes`, returns only the base offset and attributes.
     pub fn stored(&mut self, partition: &str, words: &CommandArgs<'_>) -> Result<String, String> {
         let (topic, partition) = split(partition);
         let fetch_offset = words.number("offset", 0);

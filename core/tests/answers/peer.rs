@@ -22,7 +22,7 @@ impl Peer {
         Self { address }
     }
 
-    /// Sleeps, because Kafka completes some work shortly after responding.
+    /// Sleeps for `ms` milliseconds of real time, to let the Kafka broker finish work that it does after responding.
     pub fn wait_ms(&self, ms: u64) {
         std::thread::sleep(Duration::from_millis(ms));
     }

@@ -40,13 +40,15 @@ fn format_error(code: i16, message: &Option<String>) -> String {
     message.as_ref().map_or_else(|| name_of(code), |message| format!("{}: {message}", name_of(code)))
 }
 
-/// Joins the top-level result and one line per part.
+/// Formats a response as several lines: first `top`, the top-level result, then each of `parts`, such as the result for
+/// one partition.
 fn lines(top: String, parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().fold(top, |text, part| text + "\n" + &part)
 }
 
 impl TestClient {
-    /// Runs a controller command, or returns `None` if `verb` is not one.
+    /// Runs a script command that sends a controller request, such as `reassign` or `elect`, and returns its output.
+    /// Returns `None` if `verb` is not such a command.
     pub fn reassignments(&mut self, verb: &str, words: &CommandArgs<'_>) -> Option<Result<String, String>> {
         Some(match verb {
             "place" => self.place(words),

@@ -12,7 +12,8 @@ use lab_core::{
 
 use super::{TestClient, name_of, request::parse_default};
 
-/// Fields that differ between clusters and are not under test.
+/// The names of response fields that are left out of the test output, because their values differ between Kafka Lab and
+/// Apache Kafka clusters and are not under test.
 const HIDDEN: &[&str] = &[
     "host",
     "port",
@@ -32,7 +33,8 @@ pub struct ResponsePrinter<'a> {
     pub sorted: bool,
     /// Whether error messages are shown.
     pub messages: bool,
-    /// Whether the response is from the controller, whose ID in the lab differs from that of Kafka's combined node.
+    /// Whether the response came from the controller. If so, node IDs are left out of the output, because the
+    /// controller's ID differs between the simulated cluster and the recorded Apache Kafka cluster.
     pub controller: bool,
     pub asker: &'a mut TestClient,
 }
