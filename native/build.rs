@@ -10,7 +10,8 @@ use std::{
     process::{Command, ExitCode},
 };
 
-/// The page's sources, relative to the workspace.
+/// The files and directories from which the web page is built, relative to the workspace root. A change to any of them
+/// rebuilds the page.
 const SOURCES: [&str; 6] = ["Cargo.lock", "core", "lessons", "static", "web", "xtask/src"];
 
 fn main() -> ExitCode {
@@ -41,7 +42,8 @@ fn embed_page() -> Result<(), Box<dyn std::error::Error>> {
     Ok(fs::write(Path::new(&out).join("page.rs"), code)?)
 }
 
-/// Runs `cargo xtask page` with its own target directory, because the outer build has locked the usual one.
+/// Builds the web page by running `cargo xtask page` in the workspace `root`, and returns the directory of the built
+/// page. The build uses `target` as its Cargo target directory, because the outer build has locked the usual one.
 fn build_page(root: &Path, target: &Path) -> Result<PathBuf, Box<dyn std::error::Error>> {
     for source in SOURCES {
         println!("cargo::rerun-if-changed={}", root.join(source).display());

@@ -10,12 +10,12 @@ use lab_core::{
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-/// A session in which a cluster loses a partition leader, an isolated follower and its quorum leader, and then
-/// recovers.
+/// A saved simulator session, in the text form of a link. In it, the cluster loses a partition leader, a follower that
+/// is cut off from the network, and the quorum leader, and then recovers.
 const SESSION: &str = include_str!("../testdata/golden/session.txt");
 
-/// Recordings of real nodes, each prefixed with its length as 8 little-endian bytes. Empty outside `cargo xtask test
-/// wasm`.
+/// The recorded inputs of real node processes, which the test replays. Each recording is prefixed with its length as 8
+/// little-endian bytes. Empty unless the test is built by `cargo xtask test wasm`.
 const RECORDINGS: &[u8] = include_bytes!(env!("LAB_RECORDINGS"));
 
 const SCRIPTS: &[(&str, &str)] = &[

@@ -22,7 +22,8 @@ fn group(world: &World) -> GroupView {
     groups.into_iter().next().unwrap()
 }
 
-/// Returns each member's partition count by client ID, and asserts that all six partitions are assigned.
+/// Returns (client ID, number of assigned partitions) for each member of `group`. Asserts that the group is stable and
+/// that each of the topic's six partitions is assigned exactly once.
 fn shares(group: &GroupView) -> Vec<(&str, usize)> {
     assert_eq!(group.state, GroupState::Stable, "{group:#?}");
     let mut all: Vec<i32> = group.members.iter().flat_map(|m| m.partitions.iter().map(|p| p.name.partition)).collect();

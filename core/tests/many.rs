@@ -8,10 +8,12 @@ use lab_core::{
 };
 
 const BROKERS: u64 = 3;
-/// The number of partitions that one step of a walk lists and then visits (`replica/walk.rs`).
+/// The number of partitions that a broker handles in one step of a background pass over all its partitions
+/// (`replica/walk.rs`). A step accesses each of them twice: once to list it, and once to visit it.
 const STEP: u64 = 500;
 
-/// Returns the replica accesses of all brokers during an idle minute, and the maximum caused by a single input.
+/// Simulates an idle cluster with this many `partitions` for a minute, and counts how often the brokers access a
+/// replica. Returns (the total count, the largest count in a single simulation step).
 fn idle_replica_accesses(partitions: i32) -> (u64, u64) {
     let mut scenario = Scenario::parse("sandbox,quiet,consumers=off").expect("it exists");
     scenario.topics[0].partitions = partitions;

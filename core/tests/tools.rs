@@ -19,7 +19,8 @@ use lab_core::{
 
 use lab_testkit::files;
 
-/// The longest timeout of any of Kafka's tools.
+/// The simulated time within which a tool command must finish, in milliseconds. It covers the longest timeout of any of
+/// Kafka's tools.
 const DONE_WITHIN_MS: u64 = 90_000;
 
 #[test]
@@ -48,7 +49,8 @@ fn simulate(text: &str) -> String {
     })
 }
 
-/// Runs the commands with Kafka's own tools, all in one JVM.
+/// Runs the commands of the test script `text` with Apache Kafka's own tools, all in one JVM. Returns the script with
+/// each command's output inserted.
 #[allow(clippy::disallowed_types, clippy::disallowed_methods)]
 fn run_kafka_tools(text: &str) -> String {
     let (peer, libs) = (env::var("KAFKA_PEER").unwrap(), env::var("KAFKA_LIBS").expect("the folder of Kafka's jars"));
@@ -68,7 +70,8 @@ fn run_kafka_tools(text: &str) -> String {
     print(text, |_| answers.pop_front().expect("one answer for each command").to_owned())
 }
 
-/// Returns each command followed by the output that `run` produces for it.
+/// Returns the test script `text` with the normalized output of each tool command inserted after that command,
+/// replacing any previous output. The `run` closure executes one command and returns its output.
 fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
     let mut printed = String::new();
     let mut lines = text.lines().peekable();
@@ -88,8 +91,9 @@ fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
     printed
 }
 
-/// Removes values that vary between runs, Java-specific output, and the option list, which Kafka documents at length.
-/// With `counts`, also masks numbers that grow over time.
+/// Returns `said`, a tool's output, in a form that can be compared between Kafka Lab and Apache Kafka. Masks values
+/// that vary between runs, and removes Java-specific output and the help text's option list. If `counts` is true, also
+/// masks numbers that increase over time, such as offsets.
 fn normalize(said: &str, counts: bool) -> String {
     let mut kept: Vec<String> = Vec::new();
     for line in said.lines() {
@@ -131,7 +135,8 @@ fn without_paths(line: &str) -> String {
     parts.fold(first, |text, part| text + "\"_\"" + part.split_once('"').map_or("", |(_, rest)| rest))
 }
 
-/// Whether `word` is an address, an ID or a timestamp.
+/// Whether `word`, from a tool's output, is a value that varies between runs and must be masked: an address, a
+/// generated ID or a timestamp.
 fn varies(word: &str) -> bool {
     let word = word.trim_matches(['"', ',', '{', '}', '[', ']']);
     let is_id = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
@@ -145,7 +150,8 @@ fn varies(word: &str) -> bool {
     is_address || is_broker || is_time_ms || is_uuid || word.starts_with("console-consumer-")
 }
 
-/// Whether `word` is a number that may grow, such as an offset or a time. Excludes the controller's node ID.
+/// Whether `word`, from a tool's output, is a number that may increase over time, such as an offset or a time, and so
+/// must be masked. Any non-negative integer qualifies except 101, the controller's node ID.
 fn grows(word: &str) -> bool {
     word.trim_end_matches(',').parse::<u64>().is_ok_and(|number| number != 101)
 }

@@ -159,7 +159,8 @@ impl Client {
         Ok(self)
     }
 
-    /// Sends a request in the newest version that both sides support, and waits for the response.
+    /// Sends `request` in the newest API version that both this client and the broker support, and blocks until it can
+    /// return the response.
     pub fn call<R: Request>(&mut self, request: &R) -> Outcome<R::Response> {
         self.call_up_to(i16::MAX, request)
     }
@@ -175,7 +176,8 @@ impl Client {
         self.call_version(version, &build(version))
     }
 
-    /// Returns the newest version of `R`, up to `max`, that both sides support.
+    /// Returns the newest version of the request `R`, at most `max`, that both this client and the broker support.
+    /// Fails if there is none.
     fn negotiate<R: Request>(&self, max: i16) -> Outcome<i16> {
         self.version(R::KEY, *R::versions().start(), max.min(*R::versions().end()))
     }

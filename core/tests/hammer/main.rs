@@ -4,7 +4,8 @@
 
 mod kinds;
 
-/// Runs `blocks` blocks of a target. See `kinds::BLOCK`.
+/// Fuzzes the target named `kind`, such as `requests`, with the seeds `0..blocks`. Each seed generates `kinds::BLOCK`
+/// inputs.
 fn sample(kind: &str, blocks: u64) {
     assert!(kinds::NAMES.contains(&kind));
     let run = kinds::by_name(kind).expect("a kind");

@@ -36,8 +36,9 @@ fn frames_of_apache_kafka_are_read_and_written_as_they_were() {
     assert!(frames > 40 || std::env::var_os("ONLY").is_some(), "only {frames} frames");
 }
 
-/// Parses `request` or `response API VERSION`, followed by lines of hexadecimal digits. Lines that start with `#` are
-/// comments.
+/// Parses a captured frame from a test file, and returns its kind and its bytes. The first line of `command` is
+/// `request` or `response API VERSION`. The remaining lines hold the bytes in hexadecimal. Lines that start with `#`
+/// are comments.
 fn parse(command: &str) -> (FrameKind, Bytes) {
     let mut lines = command.lines().filter(|line| !line.starts_with('#'));
     let words: Vec<&str> = lines.next().expect("a command").split(' ').collect();

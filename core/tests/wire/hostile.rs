@@ -6,8 +6,8 @@ use lab_core::wire::{annotate, api::ApiKey, frame, message::Message, schema::Sch
 
 use crate::{memory::peak, messages::for_each_message, mutate::mutate, random};
 
-/// The maximum ratio of an array element's size in memory to its size on the wire, including vector growth. The value
-/// was measured; Kafka's Java objects are no smaller.
+/// The maximum bytes of memory that decoding a message may allocate per byte of input. The value is the measured worst
+/// case for an array element, including vector growth. Kafka's Java objects are no smaller.
 const MAX_MEMORY_PER_WIRE_BYTE: usize = 64;
 
 fn decode_within_bounds<M: Message>(version: i16, bytes: &Bytes) {
@@ -84,7 +84,8 @@ fn noise_of_any_length_is_within_bounds() {
     for_each_message!(visit);
 }
 
-/// These six bytes make the `kafka-protocol` crate allocate gigabytes and abort.
+/// Tests that a six-byte message which claims an array of two billion elements allocates almost nothing. The same bytes
+/// make the `kafka-protocol` crate allocate gigabytes and abort.
 #[test]
 fn a_count_of_two_thousand_million_in_six_bytes_costs_nothing() {
     for bytes in [&[0x7f, 0xff, 0xff, 0xff, 0, 0][..], &[0xff, 0xff, 0xff, 0xff, 0x07, 0]] {
@@ -145,7 +146,8 @@ fn annotation_covers(schema: &'static Schema, version: i16, bytes: &Bytes) {
     covers(bytes, annotate::annotate_message(schema, version, bytes));
 }
 
-/// Asserts that the annotations are contiguous and cover all bytes.
+/// Asserts that `notes`, the field-by-field annotations of `bytes`, cover every byte in order, without gaps or
+/// overlaps.
 fn covers(bytes: &Bytes, notes: Vec<annotate::Note>) {
     let mut at = 0;
     for note in &notes {

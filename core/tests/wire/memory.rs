@@ -5,7 +5,7 @@ use std::{
     cell::Cell,
 };
 
-/// Tracks the current thread's allocated bytes and their peak.
+/// A global allocator that counts each thread's currently allocated bytes and their peak.
 struct Counting;
 
 thread_local! {

@@ -1,6 +1,7 @@
 //! The list of all messages, shared by the tests.
 
-/// Calls `$visit!(ours, theirs)` for each message, and `$visit!(ours)` for those the `kafka-protocol` crate does not have.
+/// Invokes the macro `$visit` once for each Kafka message type. The first argument is Kafka Lab's type. The second is
+/// the same message's type in the `kafka-protocol` crate, and is omitted if that crate lacks the message.
 macro_rules! for_each_message {
     ($visit:ident) => {
         for_each_message! { @list $visit

@@ -12,7 +12,8 @@ use crate::{messages::for_each_message, random};
 
 const ROUNDS: u64 = 60;
 
-/// Checks that random messages of every version re-encode byte for byte, and that the annotations cover each byte once.
+/// Checks that Kafka Lab's codec decodes and identically re-encodes random messages of type `M`, in every version. Also
+/// checks that the field annotations cover each byte once. Calls `each` with the version and bytes of every message.
 fn ours<M: Message>(mut each: impl FnMut(i16, &Bytes)) {
     for version in M::versions() {
         for seed in 0..ROUNDS {
@@ -28,7 +29,8 @@ fn ours<M: Message>(mut each: impl FnMut(i16, &Bytes)) {
     }
 }
 
-/// Returns the number of bytes that could be annotated, asserting that the annotations are contiguous.
+/// Annotates `bytes` field by field as a message of `schema`, and returns how many bytes precede the first part that
+/// cannot be decoded. Asserts that the annotations have no gaps or overlaps.
 fn annotated_len(schema: &'static lab_core::wire::schema::Schema, version: i16, bytes: &Bytes) -> usize {
     let mut at = 0;
     for note in annotate::annotate_message(schema, version, bytes) {
@@ -41,8 +43,8 @@ fn annotated_len(schema: &'static lab_core::wire::schema::Schema, version: i16, 
     at
 }
 
-/// Checks that the crate decodes our bytes and re-encodes them identically. Returns the versions that it does not
-/// support.
+/// Checks that the `kafka-protocol` crate, using its type `T`, decodes and identically re-encodes random messages of
+/// Kafka Lab's type `M`. Returns the versions of `M` that the crate does not support.
 fn theirs<M: Message, T: TheirMessage + Decodable + Encodable>() -> Vec<i16> {
     ours::<M>(|version, bytes| {
         if (T::VERSIONS.min..=T::VERSIONS.max).contains(&version) {

@@ -13,7 +13,7 @@ use lab_core::{
 use super::{Client, kafka_error};
 use crate::failure::{Failure, Outcome};
 
-/// Blocking connections to one cluster. Each opens on first use.
+/// A set of blocking connections to the brokers of one cluster. Each connection is opened on first use.
 #[derive(Debug)]
 pub(crate) struct Connections {
     bootstrap: String,

@@ -18,7 +18,7 @@ use lab_core::{
 use super::{BLOCK, assert_memory_bounded, mutate::mutate, requests};
 
 const HEADER_LEN: usize = 61;
-/// The decompression limit in these tests.
+/// The maximum size in bytes to which a fuzzed batch may be decompressed.
 const LIMIT: usize = 1 << 20;
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
@@ -56,7 +56,9 @@ fn read(bytes: &Bytes) {
     }
 }
 
-/// Generates a small batch, corrupted before compression, after it, or in its header. The checksum is usually valid.
+/// Generates a small record batch in a random codec. Its records may be corrupted before or after compression, and its
+/// header may be corrupted too. The checksum is usually recomputed, so that the corruption gets past the checksum
+/// check.
 fn hostile(rng: &mut Rng) -> Bytes {
     let codec = Codec::ALL[rng.usize(..Codec::ALL.len())];
     let mut builder = BatchBuilder::new();

@@ -15,7 +15,8 @@ use lab_core::{
 
 use super::{BLOCK, assert_memory_bounded, lone::IsolatedMachine, mutate::mutate};
 
-/// One node's files, and the program that starts on them.
+/// A broker or controller whose files the fuzzer corrupts: its role and configuration (`program`), and the path and
+/// content of each file on its disk.
 struct Node {
     program: Program,
     files: Vec<(String, Bytes)>,
@@ -34,7 +35,8 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
     })
 }
 
-/// Runs a cluster with a producer and a group for a few seconds, and returns its nodes and recordings.
+/// Simulates a small cluster for a few seconds to obtain realistic files to corrupt. Returns each broker and controller
+/// with its files, and the recorded inputs of every node.
 fn run_cluster() -> (Vec<Node>, Vec<Bytes>) {
     let mut scenario = Scenario::parse("one-broker").expect("a scenario");
     scenario.node_config.offsets_topic_num_partitions = 1;
@@ -79,7 +81,8 @@ fn start(node: &Node, disk: MemDisk) {
     (0..4).for_each(|_| lone.wake());
 }
 
-/// Opens every log on the disk, after reading the checkpoints, and reads from it.
+/// Reads the checkpoint files on `disk`, then opens every log on it and reads from each. Errors are ignored, because
+/// the fuzzer has corrupted the files and looks only for panics.
 fn open_logs(rng: &mut Rng, mut disk: MemDisk) {
     for name in [checkpoint::REPLICATION_OFFSET, checkpoint::RECOVERY_POINT, checkpoint::LOG_START_OFFSET] {
         let _ = checkpoint::read_offsets(&disk, name);

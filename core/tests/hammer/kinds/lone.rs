@@ -48,7 +48,8 @@ impl IsolatedMachine {
         self.process.handle(&mut Ctx { now: self.now, disk: &mut self.disk, out: &mut self.out }, input);
     }
 
-    /// Performs the machine's outputs until none are left.
+    /// Performs the outputs of the state machine, such as disk syncs and background jobs, and feeds their results back
+    /// to it until it emits no more. Requests that it sends are stored in `asked`.
     fn perform(&mut self) {
         while !self.out.is_empty() {
             let outputs: Vec<Output> = self.out.drain().collect();

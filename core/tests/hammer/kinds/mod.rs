@@ -15,12 +15,14 @@ mod requests;
 mod responses;
 mod snapshots;
 
-/// The number of inputs per block. They share one state machine, which is recreated for the next block.
+/// The number of fuzzed inputs that are generated from one seed, which is called a block. The inputs of a block go to
+/// the same cluster or state machine, which is recreated for the next block.
 pub const BLOCK: u64 = 64;
 
 pub const NAMES: [&str; 5] = ["requests", "responses", "batches", "snapshots", "files"];
 
-/// Returns the function that runs one block of the named target for a seed.
+/// Returns the fuzz target named `kind`, such as `requests`, or `None` if the name is unknown. The target is a function
+/// that takes a seed, and generates and runs `BLOCK` inputs.
 pub fn by_name(kind: &str) -> Option<Box<dyn FnMut(u64)>> {
     Some(match kind {
         "requests" => requests::blocks(),
@@ -32,7 +34,8 @@ pub fn by_name(kind: &str) -> Option<Box<dyn FnMut(u64)>> {
     })
 }
 
-/// Asserts that `work` uses at most `base + per_byte * bytes` bytes of memory.
+/// Runs `work`, and asserts that it allocates at most `base + per_byte * bytes` bytes at its peak. `bytes` is the size
+/// of the fuzzed input, and `what` names the operation in the failure message.
 fn assert_memory_bounded(bytes: usize, base: usize, per_byte: usize, what: &str, work: impl FnOnce()) {
     let taken = memory::peak(work);
     assert!(taken <= base + per_byte * bytes, "{what}: {taken} bytes of memory for {bytes}");

@@ -14,10 +14,11 @@ use lab_core::{
 
 use super::{BLOCK, assert_memory_bounded, mutate::mutate, random};
 
-/// The memory that a request may use beyond its own size. It covers the response, the largest of which lists all
-/// configurations.
+/// The bytes of memory that handling one fuzzed request may allocate, in addition to an allowance per request byte. It
+/// leaves room for the largest response, which lists all configuration settings.
 const BASE: usize = 4 << 20;
-/// The same allowance for requests that create partitions, since a few bytes can request 10,000.
+/// The fixed memory allowance in bytes for a fuzzed CreateTopics or CreatePartitions request. It replaces `BASE`,
+/// because a few bytes can request 10,000 partitions.
 const CREATING: usize = 24 << 20;
 const PER_BYTE: usize = 256;
 
@@ -47,7 +48,8 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
     })
 }
 
-/// One controller and one broker with a topic and some records.
+/// Returns a running simulated cluster to send fuzzed input to. It has one controller, one broker, and a topic with
+/// some records.
 pub fn running() -> World {
     let mut scenario = Scenario::parse("one-broker").expect("a scenario");
     scenario.node_config.offsets_topic_num_partitions = 2;

@@ -22,7 +22,8 @@ use super::{
 
 type Decode = fn(i16, &Bytes);
 
-/// The memory allowance, which is generous because state machines retain data from responses.
+/// The bytes of memory that handling one fuzzed response may allocate, in addition to an allowance per response byte.
+/// It is generous because state machines retain data from responses.
 const BASE: usize = 8 << 20;
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
@@ -50,7 +51,9 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
     })
 }
 
-/// Responds to one of the machine's requests, or advances time if there is none.
+/// Sends a random response to one of the pending requests of `lone`, the state machine under test, or occasionally
+/// closes that connection instead. Asserts that memory use stays bounded. If no request is pending, fires the machine's
+/// next timer.
 fn respond(rng: &mut Rng, lone: &mut IsolatedMachine, palette: &random::Palette) {
     if lone.asked.is_empty() {
         return lone.wake();
@@ -80,7 +83,8 @@ fn body(rng: &mut Rng, schema: &Schema, version: i16, palette: &random::Palette)
     bytes.into()
 }
 
-/// Returns every kind of program, each with a fresh disk and its initial commands.
+/// Returns the state machines that can receive fuzzed responses: a controller, a broker and each kind of client. Each
+/// entry holds the machine's configuration, a fresh disk, and the commands that make it start sending requests.
 fn starts() -> Vec<(Program, MemDisk, Vec<Command>)> {
     let scenario = Scenario::cluster("hammer", 3, 3);
     let bootstrap = scenario.bootstrap();

@@ -41,7 +41,8 @@ fn load(file: &Bytes) {
     drop(image.to_records());
 }
 
-/// Generates a record: frame version, type and version, followed by its fields.
+/// Generates a random encoded KRaft metadata record: the frame version, record type and record version, followed by the
+/// fields. One record in three is then corrupted.
 fn record(rng: &mut Rng, palette: &random::Palette) -> Bytes {
     let schemas = metadata_records::SCHEMAS;
     let schema = schemas[rng.usize(..schemas.len())];
