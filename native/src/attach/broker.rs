@@ -21,7 +21,8 @@ use crate::{admin::Client, failure::Outcome};
 
 const DEBUGGING_REPLICA: i32 = -2;
 const LATEST: i64 = -1;
-/// The last Fetch version that identifies topics by name.
+/// The newest Fetch version that identifies topics by name rather than by topic ID. `kafka-lab attach` fetches with at
+/// most this version.
 const FETCH_BY_NAME: i16 = 12;
 /// The `session_epoch` value that makes a Fetch request a full fetch without creating a fetch session (KIP-227).
 const NO_SESSION: i32 = -1;
@@ -34,8 +35,8 @@ const TAILS: usize = 60;
 
 /// Queries `broker` over the connection `client`, and returns the offsets and newest records of each of its replicas.
 ///
-/// `hosted` lists the partitions with a replica on this broker. `before` is the previous poll's result. Records already
-/// in that result are not fetched again.
+/// `hosted` lists the partitions with a replica on this broker. The parameter `before` is the previous poll's result,
+/// whose records are not fetched again.
 pub(super) fn replicas(
     client: &mut Client,
     broker: NodeId,
@@ -66,7 +67,8 @@ pub(super) fn replicas(
     Ok(views)
 }
 
-/// Returns the local log end offset of each replica on this broker.
+/// Queries the broker behind `client` for the log end offset of its replica of each partition in `hosted`. Partitions
+/// for which the broker returns an error are omitted.
 fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<TopicPartition, i64>> {
     let mut topics: BTreeMap<&str, Vec<ListOffsetsPartition>> = BTreeMap::new();
     for partition in hosted {

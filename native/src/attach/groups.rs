@@ -12,8 +12,9 @@ use lab_core::{
 
 use crate::{admin::Client, failure::Outcome};
 
-/// Returns the consumer groups that the broker coordinates. A classic group includes its members and committed offsets.
-/// Other groups (KIP-848) have only a name, a state and offsets.
+/// Returns the consumer groups whose coordinator is the broker behind `client`. `coordinator` is that broker's node ID.
+/// A group that uses the classic protocol includes its members and committed offsets. A group that uses the newer
+/// protocol (KIP-848) has only a name, a state and offsets.
 pub(super) fn coordinated_by(client: &mut Client, coordinator: NodeId) -> Outcome<Vec<GroupView>> {
     let listed = client.call(&ListGroupsRequest::default())?.groups;
     let consumers = |protocol: &str| protocol == "consumer" || protocol.is_empty();

@@ -32,10 +32,12 @@ use crate::{
 const RETRY_BACKOFF: Duration = Duration::from_secs(5);
 /// A broker that takes longer than this to respond is considered unresponsive.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
-/// The fetch lag in milliseconds above which a KRaft voter is shown as down. The lag is measured from the most recent
-/// fetch of any voter. The quorum's own limit is `controller.quorum.fetch.timeout.ms`, 2 s by default (KIP-595).
+/// A KRaft voter is shown as down if its last fetch is more than this many milliseconds older than the most recent
+/// fetch of any voter. For comparison, the quorum's own timeout is `controller.quorum.fetch.timeout.ms`, 2 s by default
+/// (KIP-595).
 const VOTER_SILENT_MS: i64 = 5_000;
-/// The refresh interval for topic configs, which seldom change.
+/// The interval at which the topics' `min.insync.replicas` values are fetched again. They seldom change, so they are
+/// not fetched on every poll.
 const CONFIG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
 const TOPIC: i8 = 2;
 
@@ -46,13 +48,14 @@ pub(super) struct Observer {
     clients: BTreeMap<NodeId, Client>,
     /// For each unresponsive broker, the time before which it is not queried again.
     silent: BTreeMap<NodeId, Instant>,
-    /// The last state that each broker reported, with the time of the report.
+    /// The state of each broker from its last successful poll, with the time of that poll. It is still shown while the
+    /// broker is unresponsive.
     said: BTreeMap<NodeId, (Time, BrokerView)>,
     min_insync_replicas: BTreeMap<String, i32>,
     configs_at: Option<Instant>,
 }
 
-/// One broker's description of the whole cluster.
+/// One broker's responses to DescribeCluster, Metadata and DescribeQuorum, which together describe the whole cluster.
 struct ClusterDescription {
     cluster: DescribeClusterResponse,
     metadata: MetadataResponse,
@@ -290,8 +293,8 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds each KRaft voter in `quorum`, a DescribeQuorum result, to `nodes` as a controller. The quorum leader also gets
-/// `active`, the cluster's broker and partition metadata.
+/// Adds each KRaft voter in `quorum`, a DescribeQuorum result, to `nodes` as a controller. The parameter `active` holds
+/// the cluster's broker and partition metadata, which is attached to the quorum leader's entry.
 ///
 /// If `quorum` is `None`, the controllers are unknown. Node 0 then serves as a placeholder controller that holds the
 /// metadata.

@@ -80,7 +80,8 @@ pub(super) fn offset(text: &str) -> Result<OffsetReset, String> {
     }
 }
 
-/// Fails if the topic or one of the partitions does not exist, instead of waiting for it.
+/// Checks that `topic` and each of its listed `partitions` exist on the cluster at `bootstrap`. Fails immediately if
+/// one is missing.
 pub(super) fn require(bootstrap: &str, topic: &str, partitions: &[i32]) -> Outcome {
     let name = topic.to_owned();
     let metadata = Client::connect(bootstrap)?.metadata(Some(std::slice::from_ref(&name)))?;
@@ -147,8 +148,9 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
     })
 }
 
-/// Writes the consumer's records to standard output, until the command should end. Before returning, rewinds the
-/// consumer to the first unwritten record, so that no offset commit skips a record.
+/// Writes the consumer's records to standard output until `--count` or `--exit` is satisfied, a termination signal
+/// arrives or the output is closed. Before returning, rewinds the consumer to the first unwritten record, so that no
+/// offset commit skips a record.
 async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Signals) -> Outcome {
     let mut closed = std::pin::pin!(output::closed());
     let to_terminal = std::io::stdout().is_terminal();

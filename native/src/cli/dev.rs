@@ -18,7 +18,8 @@ use crate::{
     testing::TestCluster,
 };
 
-/// The time that the user's command has to exit after a signal is forwarded to it, before it is killed.
+/// The time that the command run by `kafka-lab dev` gets to exit after a termination signal is forwarded to it. After
+/// that, the command is killed.
 const GRACE: Duration = Duration::from_secs(10);
 
 #[derive(Debug, Args)]

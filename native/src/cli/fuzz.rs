@@ -26,8 +26,8 @@ use crate::failure::{Failure, Outcome};
 /// The time limit for reducing a failing simulation to a smaller one that violates the same invariant.
 const SHRINK_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The number of seeds from which `fuzz --reach` fails on incomplete coverage. Shorter runs only report the gaps. A gap
-/// is an expected event, error or invariant branch that never occurred.
+/// The minimum number of seeds at which `fuzz --reach` treats a coverage gap as a failure. Runs with fewer seeds only
+/// report the gaps. A gap is an expected event, error or branch of an invariant check that never occurred.
 const ENOUGH_SEEDS: u64 = 1000;
 
 #[derive(Debug, Args)]
@@ -57,7 +57,8 @@ pub(super) fn fuzz(args: &FuzzArgs) -> Outcome {
     if args.reach { reach(args) } else { check(args) }
 }
 
-/// Runs the seeds and reports invariant violations.
+/// Simulates the seeds that `args` selects, and prints any invariant violations and a summary. Also reduces the first
+/// failing run to a smaller reproduction. Fails if a seed violates an invariant or panics.
 fn check(args: &FuzzArgs) -> Outcome {
     let began = Instant::now();
     let (mut outcomes, panics) = each_seed(args, |seed, bar| {
@@ -127,7 +128,7 @@ fn each_seed<T: Send>(args: &FuzzArgs, run: impl Fn(u64, &ProgressBar) -> T + Sy
 }
 
 thread_local! {
-    /// The seed that this thread is running.
+    /// The seed that the current fuzzing thread is simulating, so that the panic hook can report it.
     static SEED: Cell<u64> = const { Cell::new(0) };
 }
 
@@ -158,7 +159,8 @@ fn print_violations(outcome: &fuzz::Outcome, as_json: bool) {
     println!("  open /#s={link}");
 }
 
-/// Shrinks the failing run for up to a minute, and prints the smallest run found that violates the same invariant.
+/// Reduces the failing simulation `outcome` to a smaller one that violates the same invariant, searching for up to a
+/// minute. Prints the smallest run found.
 fn shrink(outcome: &fuzz::Outcome, as_json: bool) {
     let bar = if as_json { ProgressBar::hidden() } else { ProgressBar::new_spinner() };
     bar.set_message(format!("shrinking the failing run of seed {}", outcome.seed));

@@ -20,7 +20,8 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
-/// The number of attempts to find a coordinator. On a new cluster, it takes a moment to become available.
+/// The maximum number of attempts, 200 ms apart, to reach a group's coordinator. On a new cluster, the coordinator
+/// takes a moment to become available.
 const ATTEMPTS: u32 = 50;
 
 #[derive(Debug, Subcommand)]

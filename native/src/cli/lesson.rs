@@ -155,7 +155,7 @@ fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>
 struct NativeReport {
     #[serde(flatten)]
     scripts: Report,
-    /// The number of commands in the exercise.
+    /// The number of shell commands in the lesson's hands-on exercise, or 0 if no exercise ran.
     commands: usize,
 }
 
@@ -195,8 +195,8 @@ fn check_lesson_natively(args: &CheckArgs, lesson: &Lesson) -> Outcome<Option<Na
     Ok(Some(NativeReport { scripts: report, commands }))
 }
 
-/// Checks each of the `chosen` lessons on a real cluster, and fails if any of them does not pass. They run in real
-/// time, so a lesson can take a minute or more.
+/// Checks each lesson in `chosen` on real clusters, and fails if any lesson does not pass. The checks run in real time,
+/// so one lesson can take a minute or more.
 fn check_native(args: &CheckArgs, chosen: &[Lesson]) -> Outcome {
     let mut reports = Vec::new();
     for lesson in chosen {
