@@ -47,7 +47,8 @@ impl Lines {
         Writing { written: written.clone(), task: spawn_blocking(move || self.write_all(&written)) }
     }
 
-    /// Writes all lines to standard output, and stores the number of fully written lines in `written` as it goes.
+    /// Writes all lines to standard output, and keeps the counter `written` up to date with the number of complete
+    /// lines written.
     ///
     /// Each write ends at a line boundary. Exiting during a blocked write therefore does not leave a partial line in a
     /// pipe.
@@ -86,7 +87,8 @@ impl Writing {
     }
 }
 
-/// Completes when standard output is a pipe and its reader has closed it, even if nothing is being written.
+/// Waits until the process that reads this program's standard output closes the pipe, even if nothing is being written.
+/// Never completes if standard output is not a pipe.
 pub(super) async fn closed() {
     let stdout = rustix::stdio::stdout();
     let is_pipe = rustix::fs::fstat(stdout).is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode) == FileType::Fifo);

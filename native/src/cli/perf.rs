@@ -21,7 +21,7 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
-/// The interval between progress lines.
+/// The interval at which `kafka-lab perf` prints a line with the current throughput and latency.
 const PROGRESS: Duration = Duration::from_secs(1);
 /// The number of records that the benchmark sends before it yields, so that the network tasks on the same thread can
 /// run.
@@ -125,12 +125,13 @@ pub(super) fn run(command: PerfCommand) -> Outcome {
     })
 }
 
-/// The throughput and latency metrics of a run.
+/// The throughput and latency measurements of one `kafka-lab perf` benchmark run.
 struct Meter {
     began: Instant,
     records: u64,
     bytes: u64,
-    /// Latencies in microseconds, for the whole run (`latency`) and since the last progress line (`recent`).
+    /// A histogram of the record latencies of the whole benchmark run, in microseconds. The field `recent` holds only
+    /// those since the last progress line.
     latency: Histogram<u64>,
     recent: Histogram<u64>,
     told_at: Instant,

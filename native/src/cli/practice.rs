@@ -19,8 +19,8 @@ use crate::{
     supervisor::{practice, status::Status},
 };
 
-/// The subcommands that select their cluster with `--dir`: `status` and the fault injection commands. `kafka-lab
-/// practice` passes them the practice cluster's directory in that option.
+/// The `kafka-lab` subcommands that select their cluster with `--dir`: `status` and the fault injection commands. When
+/// `kafka-lab practice` runs one of them, it adds `--dir` with the practice cluster's directory.
 const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "resume", "cut", "slow", "heal"];
 /// The subcommands that are Kafka clients and select their cluster with `--bootstrap`. `kafka-lab practice` adds that
 /// option when it runs one of them.
@@ -113,11 +113,11 @@ fn status(dir: &Path) -> Outcome<Status> {
     faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
 }
 
-/// Returns `words`, a subcommand with its arguments, extended to run against the practice cluster in `dir`.
+/// Returns the command line in `words`, a `kafka-lab` subcommand with its arguments, with an option added so that it
+/// runs against the practice cluster in `dir`.
 ///
-/// Client subcommands get `--bootstrap`, restricted to the broker with ID `broker` if that is set. Most other
-/// subcommands get `--dir`. For the `log` subcommand, this function instead changes the process's working directory to
-/// `dir`.
+/// Client subcommands get `--bootstrap`, which lists only the given `broker` if there is one. Most other subcommands
+/// get `--dir`. For the `log` subcommand, this function instead changes the process's working directory to `dir`.
 fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
     let name = words[0].to_string_lossy();
     let mut line = words.to_vec();
@@ -138,9 +138,9 @@ fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<
     Ok(line)
 }
 
-/// Returns a comma-separated bootstrap list of the running brokers. If `only` is set, lists just the broker with that
-/// ID. Paused brokers are left out, because they would accept the connection and never respond. Fails if the list would
-/// be empty.
+/// Returns a comma-separated bootstrap list of the running brokers in the cluster's `status`. If the parameter `only`
+/// holds a broker ID, the list has just that broker. Paused brokers are left out, because they would accept the
+/// connection and never respond. Fails if the list would be empty.
 fn bootstrap(status: &Status, only: Option<i32>) -> Outcome<String> {
     let brokers = status.nodes.iter().filter(|node| node.roles == "broker" && only.is_none_or(|id| id == node.id.0));
     let running = brokers.filter(|node| ["alive", "fenced"].contains(&node.state.as_str()));

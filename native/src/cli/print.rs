@@ -5,7 +5,7 @@ use std::{borrow::Cow, io::Write};
 use lab_core::printable::printable;
 use serde::Serialize;
 
-/// Prints one line to standard output.
+/// Prints `text` as one line to standard output, with control characters escaped.
 pub(super) fn line(text: &str) {
     println!("{}", printable(text));
 }

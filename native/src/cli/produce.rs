@@ -28,8 +28,8 @@ use crate::{
 /// The number of unacknowledged records at which `produce` pauses reading standard input. Their total size is limited
 /// separately, by `buffer.memory`.
 const MAX_UNACKNOWLEDGED: u64 = 20_000;
-/// The time for which `produce` keeps reading standard input after a termination signal, to send lines that were
-/// already in the pipe.
+/// The time for which `kafka-lab produce` keeps reading standard input after a termination signal, so that lines
+/// already in the pipe are still sent.
 const DRAIN: Duration = Duration::from_millis(250);
 const BLANK_LINE: &str = "no key separator in a blank line";
 
@@ -102,7 +102,7 @@ struct Interrupt {
     drain_until: Instant,
 }
 
-/// One run of the command: the producer, and the counts for the final report.
+/// The state of one run of `kafka-lab produce`: its producer, and the counts of lines and records for the final report.
 struct Session<'a> {
     args: &'a ProduceArgs,
     producer: RunningProducer,
@@ -110,14 +110,15 @@ struct Session<'a> {
     /// Whether a user is typing the input, in which case a bad line is reported and skipped.
     interactive: bool,
     lines: u64,
-    /// Numbers of the skipped lines, in ascending order.
+    /// The 1-based numbers of the invalid input lines that were skipped in interactive mode, in ascending order.
     skipped: Vec<u64>,
-    /// The number of the first input line that is blank and so lacks the `--key-separator`. The error for that line is
-    /// reported only if more input follows that is not blank. Trailing blank lines are therefore ignored.
+    /// The line number of the first blank input line, which is invalid because it lacks the `--key-separator`. The
+    /// error is deferred until a non-blank line follows, so that blank lines at the end of the input are ignored.
     blank_line: Option<u64>,
     stored: u64,
     failed: u64,
-    /// The earliest record that could not be delivered, as (0-based index in send order, error message).
+    /// The earliest record that could not be delivered, as (its 0-based position among the records sent, the error
+    /// message).
     first_failure: Option<(u64, String)>,
     output_error: Option<std::io::Error>,
 }
@@ -214,8 +215,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Returns the failure to report for the invalid input line `number`, with the message `error`. If an earlier blank
-    /// line lacked the key separator, reports that line instead.
+    /// Builds the failure for an invalid input line, from its line `number` and the `error` message. If an earlier
+    /// blank line lacked the key separator, the failure names that blank line instead.
     fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
         let cause = match self.blank_line {
             Some(blank) => format!("line {blank}: {BLANK_LINE}"),
@@ -230,7 +231,8 @@ impl<'a> Session<'a> {
         Ok(())
     }
 
-    /// Waits until every record is acknowledged or has failed.
+    /// Sends the producer's buffered records, and waits until each is acknowledged or has failed. Failed records are
+    /// only counted. Returns an error only if the producer has a fatal error.
     async fn flush(&mut self) -> Outcome {
         self.producer.begin_flush();
         loop {
@@ -276,8 +278,8 @@ impl<'a> Session<'a> {
 
     /// Prints the number of stored records, and returns the final result of the `produce` command.
     ///
-    /// `read` is the result of reading the input. `flushed` is the result of waiting for the acknowledgements. If both
-    /// failed, the delivery error is returned and the input error is only printed.
+    /// The parameter `read` is the result of reading the input, and `flushed` is the result of waiting for the
+    /// acknowledgements. If both failed, the delivery error is returned and the input error is only printed.
     fn conclude(&mut self, read: Outcome, flushed: Outcome) -> Outcome {
         let sent = self.delivery_outcome(flushed);
         if !self.args.json || read.is_err() || sent.is_err() {

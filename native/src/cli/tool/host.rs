@@ -29,11 +29,12 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
-    /// Returns the tool's bootstrap addresses. `named` holds the addresses from the tool's own arguments, which are
-    /// used if there are any. Otherwise the result is the bootstrap list of the cluster that `kafka-lab` selects.
+    /// Returns the bootstrap addresses that a Kafka tool should connect to. The parameter `named` holds the addresses
+    /// given in the tool's own arguments. They are returned if there are any. Otherwise the result is the bootstrap
+    /// list of the cluster that `kafka-lab` selects.
     ///
-    /// If `--bootstrap` or `--dir` explicitly selects a cluster, fails unless every address in `named` is in its
-    /// bootstrap list.
+    /// Fails if `--bootstrap` or `--dir` explicitly selects a cluster, and the tool's arguments give an address that is
+    /// not in that cluster's bootstrap list.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());

@@ -36,14 +36,15 @@ use crate::{
 const READ_BYTES: usize = 64 << 10;
 /// The delay before retrying a read or write on a standard stream that was interrupted or would have blocked.
 const RETRY_AFTER: Duration = Duration::from_millis(1);
-/// How often time limits are checked.
+/// The interval at which a running Kafka tool is checked against its shutdown deadlines and for long-lasting retries.
 const TICK: Duration = Duration::from_millis(100);
 /// The time limit for a write to standard output or error after a termination signal. If a write blocks for longer, all
 /// further output to that stream is discarded.
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
 /// The time that a producer tool has to flush its records after a termination signal.
 const FLUSH_WITHIN: Duration = Duration::from_secs(30);
-/// The time after which a warning is printed about an error that the tool keeps retrying.
+/// The time for which a Kafka tool may keep retrying after an error before `kafka-lab` prints a warning about that
+/// error.
 const WARN_AFTER: Duration = Duration::from_secs(3);
 
 struct Program {
@@ -62,8 +63,8 @@ struct Program {
     /// The exit status (128 plus the signal number) of the first termination signal received, and the time it arrived.
     signal: Option<(u8, Instant)>,
     failed: bool,
-    /// The tool's current period of retries, as (start time, whether the user has been warned). `None` while the tool
-    /// is not retrying after an error.
+    /// The time at which the tool began retrying after an error, and whether a warning about that error has been
+    /// printed. `None` while the tool is not retrying.
     trouble: Option<(Instant, bool)>,
 }
 
