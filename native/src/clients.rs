@@ -167,7 +167,7 @@ impl RunningProducer {
         self.0.step(Input::Command(Command::Flush));
     }
 
-    /// Begins a transaction, like `beginTransaction`.
+    /// Begins a transaction, like `KafkaProducer.beginTransaction` in the Java client.
     pub fn begin(&self) {
         self.0.with(|producer, ctx| producer.begin(ctx.ms()));
     }
@@ -202,7 +202,8 @@ impl RunningProducer {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }
 
-    /// Returns the current error, if any, such as "cannot connect to ...".
+    /// Returns the producer's most recent error message, such as "cannot connect to ...", or `None` if there is no
+    /// current error.
     pub fn last_error(&self) -> Option<String> {
         self.0.read(|producer, _, _| producer.view().last_error)
     }
@@ -305,12 +306,13 @@ impl RunningConsumer {
         }
     }
 
-    /// Returns an error message if the data at the consumer's current position cannot be read, and otherwise `None`.
+    /// Returns an error message if the consumer is stuck at a record batch that it cannot decode, and otherwise `None`.
     pub fn unreadable(&self) -> Option<String> {
         self.0.read(|consumer, _, _| consumer.unreadable())
     }
 
-    /// Commits offsets and leaves the group, if any. Times out if the coordinator does not respond.
+    /// Closes the consumer: commits its offsets and leaves its group, if it has one. Returns after at most 5 seconds,
+    /// even if the group coordinator has not responded.
     pub async fn close(&self) {
         self.begin_close();
         let until = Instant::now() + CLOSE_WITHIN;
@@ -319,7 +321,8 @@ impl RunningConsumer {
         }
     }
 
-    /// Like [`Self::close`], but does not wait.
+    /// Starts closing the consumer, which commits its offsets and leaves its group. Unlike [`Self::close`], this
+    /// returns without waiting.
     pub fn begin_close(&self) {
         self.0.step(Input::Shutdown);
     }
@@ -358,8 +361,8 @@ impl RunningClient {
     /// Starts a client with tracing enabled. [`Self::take_events`] returns its trace events, whose timestamps come from
     /// `clock`.
     ///
-    /// The client allocates event IDs starting from the counters in `numbering`. To restart a client without reusing
-    /// IDs, pass the value that `kill` returned.
+    /// The parameter `numbering` holds the counters from which the client allocates event IDs. To restart a client
+    /// without reusing IDs, pass the value that `kill` returned.
     pub fn traced(bootstrap: &str, mut config: ClientConfig, clock: Clock, numbering: Numbering) -> Outcome<Self> {
         config.set_bootstrap(admin::endpoints(bootstrap)?);
         let (id, program) = (config.id(), Program::from(config.with_seed(random_u64())));
@@ -388,7 +391,8 @@ impl RunningClient {
         self.0.step(Input::Command(Command::Consumer(command)));
     }
 
-    /// Starts a clean shutdown: the client finishes its work, commits and leaves its group.
+    /// Starts a clean shutdown without waiting for it. The client finishes its current work, commits its offsets and
+    /// leaves its consumer group.
     pub fn begin_close(&self) {
         self.0.step(Input::Shutdown);
     }

@@ -6,8 +6,8 @@ use lab_core::seam::{Now, Time};
 use rustix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
-/// A time source. All processes of a cluster share an origin on the host's monotonic clock, so that the times in their
-/// views and events are comparable.
+/// The time source of a node or client, which measures time from an origin on the host's monotonic clock. All processes
+/// of a cluster use the same origin, so that the times in their reports and events are comparable.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     origin_us: u64,
@@ -44,7 +44,7 @@ impl Clock {
         Now { mono: self.time(), wall_ms }
     }
 
-    /// Converts `time` into a tokio deadline.
+    /// Converts `time`, which is measured from this clock's origin, into an `Instant` that a tokio timer can wait for.
     pub fn instant(self, time: Time) -> Instant {
         let left = time.0.saturating_sub(self.time().0);
         // Cap the wait at a year, so that the addition cannot overflow.

@@ -15,9 +15,11 @@ use std::{
 use bytes::Bytes;
 use lab_core::disk::{Disk, DiskError, DiskResult, FileId, FileSlice, SyncTarget};
 
-/// The maximum number of open files, whatever the process limit. Each costs kernel memory, and reopening is cheap.
+/// The upper limit on the file descriptors that one disk keeps open, however high the process's own limit is. Each
+/// descriptor costs kernel memory, and reopening a file is cheap.
 const MAX_OPEN_FILES: usize = 4000;
-/// The minimum size of the descriptor cache. With fewer, files would be reopened constantly.
+/// The lower limit on the number of file descriptors that one disk may keep open. With fewer, files would be reopened
+/// constantly.
 const MIN_OPEN_FILES: usize = 16;
 /// The number of attempts, 10 ms apart, to open a file while the process is out of descriptors.
 const OPEN_ATTEMPTS: u32 = 1000;
@@ -30,7 +32,7 @@ pub struct FileDisk {
     /// The index into `files` for each file ID, or `None` once that ID has been closed. IDs are never reused.
     handles: Vec<Option<usize>>,
     files: Vec<OpenFile>,
-    /// Free slots in `files`.
+    /// The indexes of the entries in `files` that belong to closed files and can be reused.
     free: Vec<usize>,
     /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
     by_path: BTreeMap<String, usize>,
@@ -48,7 +50,8 @@ pub struct FileDisk {
 #[derive(Debug)]
 struct OpenFile {
     path: String,
-    /// Whether `path` no longer refers to this file. An unlinked file must not be reopened by name.
+    /// Whether this file has been deleted or replaced, so that `path` no longer refers to it. Such a file must not be
+    /// reopened by name.
     unlinked: bool,
     file: RefCell<Option<Arc<File>>>,
     /// The value of the disk's access counter when this file was last used. It orders the files in `FileDisk::idle`,
@@ -197,8 +200,8 @@ impl FileDisk {
         Ok((open, file))
     }
 
-    /// Marks a file as the most recently used in the LRU cache of descriptors. `open` is the file's entry in `files`,
-    /// and `number` is that entry's index.
+    /// Marks a file as the most recently used in the LRU cache of descriptors. The parameter `open` is the file's entry
+    /// in `files`, and `number` is that entry's index.
     fn mark_used(&self, number: usize, open: &OpenFile) {
         self.clock.set(self.clock.get() + 1);
         let mut idle = self.idle.borrow_mut();
@@ -215,8 +218,9 @@ impl FileDisk {
         }
     }
 
-    /// Calls `open`, retrying if the process is out of file descriptors, and returns its result. Before each retry,
-    /// permanently halves the cache of open files to free descriptors. Sockets count against the same process limit.
+    /// Calls the `open` closure and returns its result, retrying if the process is out of file descriptors. Before each
+    /// retry, it frees descriptors by permanently halving the number of files that this disk keeps open. Sockets count
+    /// against the same process limit.
     fn with_descriptor_retry<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             let opened = open();
@@ -230,7 +234,8 @@ impl FileDisk {
         }
     }
 
-    /// Validates `path` and resolves it against the root.
+    /// Returns the file system path for `path`, which is relative to the disk's root directory. Fails if `path` has an
+    /// empty, `.` or `..` component.
     fn path(&self, path: &str) -> DiskResult<PathBuf> {
         let plain = path.split('/').all(|part| !part.is_empty() && part != "." && part != "..");
         if plain {
@@ -240,7 +245,8 @@ impl FileDisk {
         }
     }
 
-    /// Removes the open files at or under `path` from `by_path`, and returns each file's path and index into `files`.
+    /// Removes the open files at or under `path` from `by_path`, the lookup table from path to open file. Returns each
+    /// removed file's path and its index in `files`.
     fn take_below(&mut self, path: &str) -> Vec<(String, usize)> {
         let mut taken: Vec<(String, usize)> = self.by_path.remove_entry(path).into_iter().collect();
         // The range of paths that start with `path/`: `0` is the character after `/`.
@@ -250,7 +256,8 @@ impl FileDisk {
         taken
     }
 
-    /// Marks the open files at or under `path` as unlinked.
+    /// Marks the open files at or under `path` as deleted, so that they are never reopened by name. Their current
+    /// descriptors stay open. Removes nothing from the file system.
     fn unlink(&mut self, path: &str) {
         for (_, number) in self.take_below(path) {
             let open = &mut self.files[number];
@@ -535,7 +542,7 @@ fn sync_directory(path: &Path) -> io::Result<()> {
     }
 }
 
-/// Whether the process or the system has reached its limit of open files.
+/// Whether `error` means that the process or the system has reached its limit of open files.
 fn lacks_descriptors(error: &io::Error) -> bool {
     let codes = [rustix::io::Errno::MFILE, rustix::io::Errno::NFILE].map(|errno| errno.raw_os_error());
     error.raw_os_error().is_some_and(|code| codes.contains(&code))

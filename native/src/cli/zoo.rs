@@ -19,7 +19,8 @@ const SCENARIOS: [&str; 3] =
 
 const HOW_TO_BUILD: &str = "In a checkout, `cargo xtask test binary` builds target/checked/kafka-lab, which can.";
 
-/// The timeout for one seed. A seed normally takes a second, so a run this long is considered hung.
+/// The time limit for simulating one seed during mutation testing. A seed normally takes a second, so a run that takes
+/// this long is considered hung.
 const SEED_TIMEOUT: Duration = Duration::from_secs(600);
 
 #[derive(Debug, Args)]

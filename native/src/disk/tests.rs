@@ -112,7 +112,8 @@ fn a_removed_file_stays_open_for_those_who_have_it() {
     assert_eq!((with_descriptor(&disk), disk.by_path.len()), (0, 0));
 }
 
-/// Every write to `/dev/full` fails with "disk full".
+/// Tests that a write to a full disk is reported as `DiskError::Full`. It writes to `/dev/full`, which always reports
+/// that it has no space.
 #[test]
 fn a_full_disk_is_called_that() {
     let (dir, mut disk) = scratch();
@@ -145,8 +146,9 @@ fn a_log_lives_in_files_and_comes_back() {
     assert_eq!(first.unwrap().header.base_offset, 17);
 }
 
-/// The expected lengths are those of Apache Kafka 4.3.1 after the same three records, and after `kill -9` and a
-/// restart.
+/// Tests that with `preallocate=true`, only the active segment has the preallocated size, and no record is lost in a
+/// crash. The expected file lengths were measured on Apache Kafka 4.3.1 with the same three records, both before and
+/// after a `kill -9` and restart.
 #[test]
 fn only_the_active_segment_is_preallocated_and_a_crash_costs_no_record() {
     for is_clean in [false, true] {

@@ -36,7 +36,8 @@ const QUEUE_MAX: usize = 256 << 20;
 /// Each zero-copy slice holds a file descriptor until it is sent, and a fetch may cover more partitions than the
 /// process has descriptors.
 const MAX_PINNED_FILES: usize = 4;
-/// The number of bytes after which a flush yields, so that one fast reader cannot starve other connections.
+/// The maximum number of bytes written to one connection before other connections get a turn, so that one fast reader
+/// cannot starve them.
 const WRITE_TURN: usize = 4 << 20;
 /// The maximum number of buffers per vectored write.
 const PIECES: usize = 32;
@@ -48,7 +49,7 @@ enum Piece {
     Length([u8; 4], u8),
     Bytes(Bytes),
     File(Arc<File>, FileSlice),
-    /// Delays the following pieces until this time, to simulate a slow link.
+    /// A marker that holds back the output queued after it until this time, to simulate a slow network link.
     NotBefore(Instant),
 }
 
@@ -60,7 +61,7 @@ pub(super) enum Flushed {
     /// Output remains queued, so the caller must flush again later. This happens if the socket is full or not yet
     /// connected. It also happens after a large write, to give other connections a turn.
     Later,
-    /// The next frame is delayed until this time.
+    /// The next queued frame must not be sent before this time, because an injected network fault delays the link.
     Until(Instant),
     /// Nothing can be sent, because an injected network fault has cut the link.
     Cut,
@@ -76,11 +77,12 @@ pub(super) struct Conn {
     /// The socket, which is set once the connection is established.
     pub(super) stream: OnceCell<TcpStream>,
     queue: RefCell<VecDeque<Piece>>,
-    /// The number of bytes in `queue` that are held in memory.
+    /// The number of bytes in the output queue that are held in memory, as opposed to file ranges. Used to detect a
+    /// congested connection.
     queued: Cell<usize>,
     congested: Cell<bool>,
     pub(super) muted: Cell<bool>,
-    /// Whether a close was requested. Queued output is still sent.
+    /// Whether the state machine has asked to close this connection. Output that is already queued is still sent.
     pub(super) closing: Cell<bool>,
     pub(super) failed: RefCell<Option<String>>,
     pub(super) peer: Cell<Option<NodeId>>,
@@ -190,8 +192,11 @@ impl Conn {
         !self.queue.borrow().is_empty()
     }
 
-    /// Whether the next frame may be read. Reading from an accepted connection pauses while a response is unsent. A
-    /// client that stops reading therefore ties up at most one response.
+    /// Whether the next frame may be read from this connection. Reading stops while the connection is muted, closing or
+    /// cut by an injected fault.
+    ///
+    /// An inbound connection also pauses while a response is unsent. A client that stops reading therefore ties up at
+    /// most one response.
     pub(super) fn may_read(&self) -> bool {
         !self.muted.get() && !self.closing.get() && !self.link.get().cut_in && (!self.accepted || !self.has_output())
     }
@@ -217,7 +222,8 @@ impl Conn {
         }
     }
 
-    /// Writes as much as possible now, and leaves the rest to the connection's task.
+    /// Writes as much of the connection's queued output to the socket as possible without blocking. Wakes the
+    /// connection's background task to send any remainder.
     pub(super) fn flush_now(&self, files: &impl Files) {
         match self.flush(files) {
             Ok(Flushed::All) => {}
@@ -235,7 +241,8 @@ impl Conn {
     /// Writes as much queued output to the socket as possible without blocking. The result says whether the queue is
     /// now empty, or why writing stopped.
     ///
-    /// Fails on a socket error, or if a file with queued bytes has since been truncated on the disk `files`.
+    /// Fails on a socket error, or if a queued file range belongs to a file that has since been truncated. The
+    /// parameter `files` is the disk that holds those files.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();

@@ -50,7 +50,8 @@ pub use socket::take;
 
 pub use crate::deprecated::driver::*;
 
-/// The maximum number of buffered trace events. Further events are dropped, and the live page shows the loss.
+/// The maximum number of trace events that the driver buffers until they are collected. Further events are dropped, and
+/// the web page shows that events were lost.
 const TRACED_MAX: usize = 10_000;
 /// The maximum number of connections that the kernel queues on a listening socket before they are accepted.
 const BACKLOG: u32 = 1024;
@@ -110,7 +111,7 @@ impl Counters {
     }
 }
 
-/// An event traced by the state machine, with the time of the input that caused it.
+/// A trace event that the state machine emitted, with the time of the input that caused it.
 pub struct Traced {
     pub id: EventId,
     pub at: Time,
@@ -125,9 +126,9 @@ pub struct Traced {
 /// (`Tap`).
 pub struct TappedFrame<'a> {
     pub conn: ConnId,
-    /// The peer, if it is a known node.
+    /// The ID of the node at the other end of the frame's connection, or `None` if it is unknown.
     pub peer: Option<NodeId>,
-    /// The peer's address.
+    /// The network address of the other end of the frame's connection.
     pub remote: &'a str,
     /// Whether the state machine sent the frame, as opposed to receiving it.
     pub sent: bool,
@@ -160,8 +161,8 @@ struct State<M, D> {
     /// listening when the state machine emits [`Output::Listen`].
     ports: Vec<(TcpSocket, Acceptor)>,
     listening: bool,
-    /// The connections on which the current input caused output to be queued. They are flushed once all outputs are
-    /// performed.
+    /// The connections that have new output queued while the current input is being handled. They are flushed to their
+    /// sockets once all of the state machine's outputs have been performed.
     dirty: Vec<Rc<Conn>>,
     traced: Vec<Traced>,
     tap: Option<Tap>,
@@ -176,16 +177,17 @@ struct Shared<M, D> {
     run_job: RunJob,
     me: NodeId,
     timer: Notify,
-    /// The deadline that the timer task is waiting for.
+    /// The time at which the timer task will next wake the state machine, or `None` if no wake-up is scheduled.
     armed: Cell<Option<Time>>,
     exited: Cell<bool>,
     exit: Notify,
     panicked: Cell<bool>,
-    /// Notified when events are traced.
+    /// Signalled when the state machine emits a trace event, to wake the task that collects those events.
     traced: Notify,
-    /// Notified each time the state machine has handled an input.
+    /// Signalled each time the state machine has handled an input, to wake a caller of `wait_for_activity`.
     stirred: Notify,
-    /// All tasks of this driver.
+    /// The tokio tasks that this driver has spawned, such as its timer and connection tasks. They are aborted when the
+    /// driver is killed.
     tasks: RefCell<JoinSet<()>>,
 }
 
@@ -199,8 +201,9 @@ impl<M, D> Clone for Driver<M, D> {
 }
 
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
-    /// Creates the state machine for node `me` by calling `start`, and performs its initial outputs. `run_job` executes
-    /// its background jobs. Must be called inside a tokio `LocalSet`.
+    /// Creates the state machine by calling the `start` closure, performs its initial outputs, and returns the driver
+    /// that runs it. The parameter `me` is its node ID, and `run_job` executes its background jobs. Must be called
+    /// inside a tokio `LocalSet`.
     pub fn start<E>(
         me: NodeId,
         mut disk: D,
@@ -248,9 +251,9 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         Ok(driver)
     }
 
-    /// Registers the bound socket `port` as a server socket. The driver accepts connections on it once the state
-    /// machine asks to listen. `kind` is the Kafka listener that is reported to the state machine for each such
-    /// connection.
+    /// Registers `port`, a bound socket, as a server socket. The driver starts accepting connections on it when the
+    /// state machine asks to listen. `kind` says whether those connections belong to the broker listener or the
+    /// controller listener.
     pub fn serve(&self, port: TcpSocket, kind: Listener) {
         self.serve_as(port, Acceptor::Default(kind));
     }
@@ -323,7 +326,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         tasks.spawn_local(task);
     }
 
-    /// Stops immediately, as on SIGKILL: sockets are closed, and the state machine gets no further input.
+    /// Stops the driver immediately, as SIGKILL would: its sockets are closed, and its state machine gets no further
+    /// input.
     pub fn kill(&self) {
         self.0.tasks.borrow_mut().abort_all();
         self.0.state.borrow_mut().conns.clear();
@@ -335,7 +339,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow().outbox.numbering()
     }
 
-    /// Calls `read` with the state machine, its disk and the current time.
+    /// Calls the `read` closure with the state machine, its disk and the current time, and returns the closure's
+    /// result.
     pub fn read<R>(&self, read: impl FnOnce(&M, &D, Now) -> R) -> R {
         let state = self.0.state.borrow();
         read(&state.machine, &state.disk, self.0.clock.now())
@@ -516,7 +521,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Wakes the state machine at its deadline.
+    /// Runs the timer task, which sends the state machine a `Wake` input each time the deadline that it requested
+    /// arrives.
     async fn run_timer(self) {
         loop {
             let deadline = self.0.state.borrow().machine.deadline();
@@ -542,7 +548,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         }
     }
 
-    /// Closes stalled and idle connections (`connections.max.idle.ms`, like Kafka's `Selector`).
+    /// Periodically closes connections whose peer has stopped reading, and inbound connections that have been idle for
+    /// `connections.max.idle.ms`, like Kafka's `Selector`. Runs until the driver is killed.
     async fn sweep(self) {
         loop {
             sleep(SWEEP.min(self.0.limits.stalled)).await;
