@@ -12,7 +12,7 @@ pub struct Failure {
     code: u8,
 }
 
-/// The result of a command.
+/// The result of a `kafka-lab` command or of one of its steps. The error is a `Failure` to show to the user.
 pub type Outcome<T = ()> = Result<T, Failure>;
 
 impl Failure {
@@ -31,7 +31,7 @@ impl Failure {
         Self { cause: String::new(), next: None, code }
     }
 
-    /// Replaces the exit status.
+    /// Returns this failure with `code` as the process's exit status.
     #[must_use]
     pub(crate) fn with_code(self, code: u8) -> Self {
         Self { code, ..self }

@@ -8,7 +8,8 @@ use lab_core::{
     seam::Part,
 };
 
-/// A disk that also supports zero-copy sends from its files, and syncs on another thread.
+/// A `Disk` with the extra operations that the driver needs: zero-copy sends from its files, and fsyncs that run on
+/// another thread.
 pub trait Files: Disk {
     /// Returns the open file that contains the byte range `slice`, for a zero-copy send. The handle stays readable even
     /// if the file is deleted. Returns `None` if the file is closed, or was truncated since the slice was created.
@@ -17,12 +18,12 @@ pub trait Files: Disk {
     /// Reads the byte range `slice` of a file into memory. Fails if the file was truncated since the slice was created.
     fn read_slice(&self, slice: &FileSlice) -> DiskResult<Bytes>;
 
-    /// Returns a closure that makes `target` durable. It blocks, so the driver runs it on another thread.
+    /// Returns a closure that fsyncs `target`. The closure blocks, so the driver runs it on another thread.
     fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send>;
 }
 
-/// Copies up to `most` bytes from the start of an outgoing frame into one buffer, reading any file ranges in `parts`
-/// from `disk`. Stops early at a read error.
+/// Returns the beginning of an outgoing frame as one buffer, whose size is limited by the parameter `most`. The frame
+/// consists of `parts`, and any file ranges among them are read from `disk`. The result is cut short at a read error.
 pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
     let mut all = BytesMut::new();
     for part in parts {

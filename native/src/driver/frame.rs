@@ -6,8 +6,8 @@ use thiserror::Error;
 
 /// The minimum free space, in bytes, that the receive buffer has before each socket read.
 const READ_MIN: usize = 16 << 10;
-/// The maximum capacity reserved for a frame before its bytes arrive. A peer that announces 100 MiB and sends nothing
-/// therefore holds little memory.
+/// The maximum number of bytes reserved at once for a frame whose data has not arrived yet. A peer that announces a 100
+/// MiB frame and sends nothing therefore ties up little memory.
 const RESERVE_AT_ONCE: usize = 1 << 20;
 /// The capacity in bytes above which an empty receive buffer is freed instead of being reused.
 const KEEP: usize = 64 << 10;

@@ -15,13 +15,13 @@ use super::{
     throttle::{self, Category},
 };
 
-/// The time after this node starts in which its peers may still be starting too. During this time, refused connections
-/// are logged only after the peer has been unreachable for [`STARTUP_GRACE`].
+/// The length of a node's startup period, during which its peers may still be starting too. In this period, a refused
+/// connection is logged only once the peer has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// The shortest wait that counts as a timeout when the state machine closes an outbound connection. After waiting this
-/// long to connect or for a response, the peer is considered unreachable. An earlier close may only mean that the
-/// connection is no longer needed.
+/// The minimum time that an outbound connection must have been waiting for its close to count as a timeout. If the
+/// state machine closes a connection that has waited this long to connect or for a response, the peer is considered
+/// unreachable. An earlier close may only mean that the connection is no longer needed.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -78,9 +78,9 @@ impl Peers {
         }
     }
 
-    /// Handles an outbound connection that broke for the reason `why`. Marks the peer as unreachable only if the
-    /// connection was still waiting for its first response. Otherwise the next connection attempt will show whether the
-    /// peer is down.
+    /// Handles the loss of the outbound connection `conn`. The parameter `why` describes the cause. Marks the peer as
+    /// unreachable only if the connection was still waiting for its first response. Otherwise the next connection
+    /// attempt will show whether the peer is down.
     pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
         if !conn.responded.get() && conn.waiting_since.get().is_some() {
             self.failed(conn, &format!("the connection ended before the first response: {why}"), true);

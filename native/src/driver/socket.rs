@@ -24,7 +24,8 @@ use super::{
 
 /// The time that a connection may keep sending its queued output after the state machine has asked to close it.
 const LINGER: Duration = Duration::from_secs(5);
-/// The number of frames after which a connection yields, so that one busy client cannot starve the others.
+/// The maximum number of frames handled from one connection before other connections get a turn, so that one busy
+/// client cannot starve them.
 const FRAMES_TURN: usize = 64;
 /// The principal of an unauthenticated connection (Kafka's `KafkaPrincipal.ANONYMOUS`).
 const ANONYMOUS: &str = "User:ANONYMOUS";
@@ -33,7 +34,7 @@ const ANONYMOUS: &str = "User:ANONYMOUS";
 #[derive(Clone, Debug)]
 pub(crate) enum Acceptor {
     Default(Listener),
-    /// A broker's listener, by its name in `listeners`.
+    /// A broker listener, identified by its name in the `listeners` setting, such as `PLAINTEXT`.
     Named(String),
 }
 
@@ -206,8 +207,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Reads once from the socket into `buffer`, and passes any complete frames to the state machine.
     ///
-    /// `Break` means that more data may be waiting, so the caller should yield and call again. `Continue` means that
-    /// the socket has no data. `Err` means that the connection has ended.
+    /// Returns `Break` if more data may be waiting, in which case the caller should yield and call again. Returns
+    /// `Continue` if the socket has no data, and an error if the connection has ended.
     fn receive(&self, conn: &Conn, buffer: &mut FrameBuffer) -> Result<ControlFlow<()>, End> {
         let stream = conn.stream.get().expect("connected");
         match stream.try_read_buf(buffer.read_buffer()) {

@@ -16,8 +16,9 @@ use tokio::{runtime::Builder, task::LocalSet};
 
 use super::*;
 
-/// Echoes each frame. A frame that starts with `!` is delayed by 20 ms, with its connection muted. `*` gets a 64 MiB
-/// response, and `i` identifies the peer as node 2.
+/// A test state machine that echoes each frame that it receives. Some first bytes are special. `!` delays the echo by
+/// 20 ms and pauses reading from the connection. `*` gets a 64 MiB response. `i` identifies the peer as node 2, and `x`
+/// closes the connection.
 #[derive(Default)]
 struct Echo {
     parked: Vec<(Time, ConnId, Bytes)>,
@@ -82,8 +83,9 @@ impl Machine for Echo {
     }
 }
 
-/// Runs an echo server on this thread, and `client` on another with the server's address and a handle to its link
-/// faults.
+/// Runs a test against an echo server with the connection `limits`, and returns the server's I/O counters. The `client`
+/// closure runs on another thread, and receives the server's address and a handle for injecting network faults. If the
+/// parameter `call` holds an address, the server also opens a connection to it.
 fn with_echo(
     limits: Limits,
     call: Option<Endpoint>,
@@ -118,7 +120,8 @@ fn with_echo(
     })
 }
 
-/// The client's handle for setting link faults. The server stops when it is dropped.
+/// The handle with which a test's client injects network faults into the echo server. Dropping the handle stops the
+/// server.
 struct LinkControl(tokio::sync::mpsc::UnboundedSender<LinkTable>);
 
 fn no_jobs(_: Job) -> JobResult {

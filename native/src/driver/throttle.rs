@@ -44,8 +44,9 @@ pub(super) fn resolved(category: Category, prefix: &str) {
     }
 }
 
-/// Logs a rate-limited warning that the connection from `remote` is being closed for the reason `why`. Repeats are
-/// matched by host, because each new connection has a different port.
+/// Logs a rate-limited warning that the connection from the address `remote` is being closed. The parameter `why` is
+/// the reason. Warnings with the same host and reason count as repeats, because each new connection has a different
+/// port.
 pub(crate) fn warn_rejected(remote: &str, why: &str) {
     let host = remote.rsplit_once(':').map_or(remote, |(host, _)| host);
     warn(Category::Client, &format!("{host} {why}"), &format!("closing the connection from {remote}: {why}"));
@@ -61,10 +62,10 @@ fn throttle() -> MutexGuard<'static, Throttle> {
     THROTTLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The rate limiter for warnings. Within each category, it maps a warning's key to that warning's repeats in the
-/// current time window.
+/// The state of the rate limiter for warnings. For each category, it maps a key that identifies a warning to that
+/// warning's repeat count in the current time window.
 ///
-/// A category tracks at most [`PROBLEMS_MAX`] keys. Warnings with further keys are counted together under `None`.
+/// A category tracks at most [`PROBLEMS_MAX`] keys. Any further warnings are counted together under the key `None`.
 #[derive(Debug, Default)]
 struct Throttle(BTreeMap<Category, BTreeMap<Option<String>, Repeats>>);
 

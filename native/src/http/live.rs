@@ -108,10 +108,10 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
 }
 
 /// Handles `text`, a JSON request from the web page. Returns the response, or `None` if the response will be sent later
-/// on the `done` channel.
+/// through the channel `done`.
 ///
-/// A request may be a command typed into the page's terminal. The output of such a command is sent on the `tell`
-/// channel.
+/// If the request is a command typed into the page's terminal, the command's output is sent separately through the
+/// channel `tell`.
 fn handle_message(
     text: &str,
     cluster: &Handle,

@@ -21,7 +21,8 @@ use crate::node::channel::Report;
 
 pub use crate::deprecated::http_metrics::*;
 
-/// The metrics of one node.
+/// The data that `/metrics` exports for one node: whether the node is running, and its latest status report if there is
+/// one.
 #[derive(Clone, Debug, Default)]
 pub struct NodeMetrics {
     pub node: NodeId,

@@ -30,7 +30,7 @@ use crate::{
     supervisor::Handle,
 };
 
-/// The state shared by all routes.
+/// The state shared by all of the web server's HTTP routes.
 #[derive(Clone)]
 pub(crate) struct Server {
     /// The cluster that the page shows, if any.
@@ -91,8 +91,8 @@ pub(crate) fn bind_metrics_on(host: Option<&str>, port: u16) -> Outcome<(StdList
     Ok((listener, address))
 }
 
-/// Serves `/metrics` and `/healthz` for one node on `listener`. Each HTTP request fetches fresh metrics from the node:
-/// it sends a one-shot sender through `reports`, and the node replies on that.
+/// Serves `/metrics` and `/healthz` for one node on `listener`. For each HTTP request, the server sends a one-shot
+/// reply channel through `reports`. The node must respond on that channel with its current metrics.
 pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Outcome {
     async fn request_metrics(reports: &mpsc::Sender<oneshot::Sender<NodeMetrics>>) -> Option<NodeMetrics> {
         let (reply, answer) = oneshot::channel();
@@ -126,7 +126,8 @@ async fn session(State(server): State<Server>, headers: HeaderMap) -> Response {
     Json(SessionInfo { live: server.cluster.is_some(), token }).into_response()
 }
 
-/// Guards against DNS rebinding by accepting only IP addresses and localhost as `Host`.
+/// HTTP middleware that rejects a request unless its `Host` header is an IP address or `localhost`. This prevents DNS
+/// rebinding attacks.
 async fn check_host(request: Request, next: Next) -> Response {
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     if is_own_host(host) {
@@ -144,8 +145,8 @@ fn is_own_host(host: &str) -> bool {
     name.eq_ignore_ascii_case("localhost") || name.parse::<std::net::IpAddr>().is_ok()
 }
 
-/// Whether the request is same-origin or has no `Origin`. Browsers send `Origin` with WebSockets and cross-site
-/// requests; other clients omit it.
+/// Whether an HTTP request's `Origin` header matches its `Host` header, or is absent. Browsers send `Origin` with
+/// WebSocket and cross-site requests; other clients omit it.
 fn same_origin(headers: &HeaderMap) -> bool {
     let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
     match text(header::ORIGIN) {

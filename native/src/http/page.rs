@@ -17,8 +17,8 @@ const MISSING: &str = "<!doctype html><title>Kafka lab</title>\
     <p>It was built with <code>--no-default-features</code>, or it is a debug build. Install it with its default features, \
     or run <code>cargo xtask lab</code> in a checkout.";
 
-/// Serves the file at `path`, or the page itself at `/`. Prefers the precompressed Brotli version if the browser
-/// accepts it.
+/// Builds the HTTP response for the static file at the URL `path`, where `/` means `index.html`. Sends the
+/// precompressed Brotli version if the `request` headers accept it.
 pub(super) fn respond(files: Files, path: &str, request: &HeaderMap) -> Response {
     let name = match path.trim_start_matches('/') {
         "" => "index.html",

@@ -28,17 +28,19 @@ use crate::{
     },
 };
 
-/// The interval between evaluations of the goals.
+/// The interval at which a lesson's goals are evaluated while a solution script runs on a real cluster.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// The time for which events are buffered, so that events from several processes can be merged in time order.
+/// The time in milliseconds for which cluster events are held before the lesson's goals see them, so that events from
+/// several processes can be merged in time order.
 const LATE_MS: u64 = 800;
-/// The timeout for the cluster, its topics and its clients to come up.
+/// The time limit for a lesson's real cluster, topics and clients to become ready before its solution script starts.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The time limit for each wait in a lesson's solution script. It applies to every `until` command, and to the final
 /// wait for the lesson's goals.
 const UNTIL: Duration = Duration::from_secs(60);
 
-/// The result of checking a lesson on a real cluster.
+/// The result of running a lesson's solution scripts on real clusters: how many scripts and goals were checked, the
+/// time taken, and any failures.
 #[derive(Debug, serde::Serialize)]
 pub struct Report {
     pub lesson: String,
@@ -140,7 +142,8 @@ struct ScriptRunner<'a> {
     handle: Handle,
     progress: Progress,
     events: mpsc::UnboundedReceiver<Vec<Event>>,
-    /// Events held back because an earlier event from another process may still arrive.
+    /// The cluster events that have not been applied to the lesson's progress yet, because an earlier event from
+    /// another process may still arrive.
     late: Vec<Event>,
 }
 
@@ -227,8 +230,8 @@ impl<'a> ScriptRunner<'a> {
         }
     }
 
-    /// Updates the lesson's progress from the cluster's latest state and events. Events newer than `LATE_MS` wait for a
-    /// later call, so that events from different processes are applied in time order.
+    /// Updates the lesson's progress from the cluster's latest state and events. Events from the last `LATE_MS`
+    /// milliseconds are held for a later call, so that events from different processes are applied in time order.
     fn observe(&mut self) {
         while let Ok(events) = self.events.try_recv() {
             self.late.extend(events);

@@ -47,10 +47,10 @@ pub struct ClientsReport {
 pub type Order = (Action, oneshot::Sender<Result<(), String>>);
 
 /// Starts the scenario's producers and consumers on a new thread, connected to the cluster at `bootstrap`. The thread
-/// regularly passes their new events and current state to the `tell` callback.
+/// regularly passes the clients' new events and current state to the `tell` callback.
 ///
-/// Returns a channel for sending them actions, such as producing a record. Dropping the channel stops the clients, and
-/// the consumers leave their groups.
+/// Returns a channel for sending actions to the clients, such as producing a record. Dropping the channel stops the
+/// clients, and the consumers leave their groups.
 pub fn start(
     scenario: Scenario,
     bootstrap: String,
