@@ -113,8 +113,8 @@ impl Drop for Shell {
     }
 }
 
-/// Builds a command that has the current `kafka-lab` binary first on its `PATH`, and stores its practice cluster under
-/// `home`.
+/// Builds a command that runs `program` for an exercise. The current `kafka-lab` binary comes first on its `PATH`. Its
+/// working and home directory is `home`, so the exercise's practice cluster is stored there.
 fn command(program: &str, home: &Path) -> io::Result<Command> {
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths([home.join("bin")].into_iter().chain(env::split_paths(&path)));

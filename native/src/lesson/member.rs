@@ -50,15 +50,16 @@ impl Member {
         self.begin(bootstrap)
     }
 
-    /// Starts the client and connects it to `bootstrap`, without recording the `Started` event that [`Self::start`]
-    /// records. Used for clients that are already running when the lesson opens.
+    /// Starts the client and connects it to `bootstrap`. Unlike [`Self::start`], this emits no `Started` event. Used
+    /// for the clients that run from the beginning of a lesson.
     pub(super) fn begin(&mut self, bootstrap: &str) -> Result<(), String> {
         let client = RunningClient::traced(bootstrap, self.config.clone(), self.clock, self.numbering);
         self.client = Some(client.map_err(|failure| failure.to_string())?);
         Ok(())
     }
 
-    /// Requests a clean stop, in which the client commits and leaves its group. [`Self::poll`] completes the stop.
+    /// Asks the client to stop cleanly, by committing its offsets and leaving its group. Does not wait: [`Self::poll`]
+    /// later detects that the client has stopped. Fails if the client is not running or is already stopping.
     pub(super) fn stop(&mut self) -> Result<(), String> {
         let client = running(self.client.as_ref(), &self.config)?;
         if self.ends.is_some() {
@@ -82,9 +83,10 @@ impl Member {
         Ok(())
     }
 
-    /// Appends this client's new events and current state to `told`, the report for the supervisor.
+    /// Adds this client's new events and current state to the report for the supervisor, which is the parameter `told`.
     ///
-    /// If the client has exited or has missed its shutdown deadline, this also drops it and reports a `Stopped` event.
+    /// If the client has exited or has missed its shutdown deadline, this also releases the client and reports a
+    /// `Stopped` event.
     pub(super) fn poll(&mut self, told: &mut ClientsReport) {
         if let Some(client) = &self.client {
             client.discard_results();

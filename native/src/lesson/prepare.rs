@@ -25,7 +25,8 @@ const MEMBER_EXPIRY_TIMEOUT: Duration = Duration::from_secs(50);
 /// The interval between attempts to delete a lesson's consumer groups while they still have members.
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Creates the scenario's topics that do not exist yet. Blocks.
+/// Creates the topics of `scenario` that do not yet exist on the cluster at `bootstrap`. Blocks until the cluster has
+/// responded.
 pub fn create_topics(bootstrap: &str, scenario: &Scenario) -> Outcome {
     for topic in &scenario.topics {
         let action = Action::CreateTopic {

@@ -29,7 +29,7 @@ pub enum Order {
     /// Tells the node whether a browser has the cluster's page open. While one does, the node reports more often and
     /// sends its events.
     Watch { on: bool },
-    /// Requests an immediate report.
+    /// Asks the node to send its status report immediately, including its partitions, replicas and consumer groups.
     Report,
     /// Requests the captured bytes of a network frame, identified by the ID of the event that reported it.
     Frame { frame: EventId },
@@ -43,15 +43,16 @@ pub enum NodeMessage {
     Events {
         events: Vec<Event>,
     },
-    /// The response to a request for a captured network frame. `kept` holds its bytes, or is `None` if they have been
-    /// evicted.
+    /// The node's response to a request for the bytes of a captured network frame. The field `kept` holds the bytes, or
+    /// is `None` if the node no longer has them.
     Frame {
         frame: EventId,
         kept: Option<CapturedFrame>,
     },
 }
 
-/// The first bytes of a captured frame in hexadecimal, and its full length.
+/// A request or response that a node captured for display on the web page. `hex` holds its first bytes in hexadecimal,
+/// and `len` is its full length.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CapturedFrame {
     pub hex: String,
@@ -61,8 +62,8 @@ pub struct CapturedFrame {
 /// The state and metrics of a node's broker and controller, which the node sends to its supervisor periodically.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Report {
-    /// Whether partitions, replicas and groups are included. They are sent only on demand, because there may be very
-    /// many.
+    /// Whether this report includes the lists of partitions, replicas and consumer groups. They are sent only on
+    /// demand, because they can be very long.
     pub whole: bool,
     pub controller: Option<ControllerView>,
     pub broker: Option<BrokerView>,
@@ -99,8 +100,8 @@ impl Lines {
 }
 
 impl Report {
-    /// Copies the lists of replicas, groups and partitions from the previous report, `before`, if this report omitted
-    /// them. Does nothing if this report includes them.
+    /// Fills in the lists of replicas, groups and partitions if this report omitted them, by taking them from the
+    /// node's previous report. The parameter `before` is that previous report.
     pub fn complete_from(&mut self, before: Self) {
         if self.whole {
             return;

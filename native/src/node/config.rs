@@ -53,8 +53,8 @@ fn read_with(path: &Path, variables: &[(String, String)]) -> Outcome<ServerConfi
 
 /// Parses and validates `bytes`, the content of the `server.properties` at `path`.
 ///
-/// Pass the file's directory as `node_dir` if `kafka-lab up` created the node, so that a relative `log.dirs` is
-/// resolved against it. With `None`, it stays relative to the working directory, as in Kafka.
+/// A relative `log.dirs` is resolved against `node_dir`. Pass the file's directory if `kafka-lab up` created the node.
+/// With `None`, `log.dirs` stays relative to the working directory, as in Kafka.
 pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
     parse_with(path, bytes, node_dir, &[])
 }
@@ -90,11 +90,12 @@ pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
-/// Takes the content of a `server.properties`, and returns it with an absolute `log.dirs` made relative, so that the
-/// cluster directory can be moved. Releases up to 0.2.0 wrote an absolute path.
+/// Upgrades the content of a `server.properties` so that the cluster directory can be moved, and returns the new
+/// content. Releases up to 0.2.0 wrote `log.dirs` as an absolute path, which this replaces with the relative path
+/// `data`.
 ///
-/// `recorded` is the node's directory according to `cluster.json`. The content is returned unchanged unless `log.dirs`
-/// is `recorded/data`.
+/// The parameter `recorded` is the node's directory according to `cluster.json`. The content is returned unchanged
+/// unless `log.dirs` is the `data` directory inside it.
 pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.
@@ -120,9 +121,9 @@ pub(crate) fn node_id_of(dir: &Path) -> Option<u32> {
     digits.parse().ok().filter(|id: &u32| id.to_string() == digits)
 }
 
-/// Returns the path that the cluster's `cluster.json` stores for the node in `node_dir`. The two paths can differ if
-/// the cluster directory was moved. Returns `None` if there is no readable `cluster.json` next to `node_dir`, or it
-/// does not list the node.
+/// Returns the node's directory as recorded in the cluster's `cluster.json`. It can differ from `node_dir`, the node's
+/// actual directory, if the cluster was moved. Returns `None` if there is no readable `cluster.json` next to
+/// `node_dir`, or it does not list the node.
 pub(crate) fn recorded_dir(node_dir: &Path) -> Option<PathBuf> {
     let id = node_id_of(node_dir)?;
     let file: serde_json::Value =

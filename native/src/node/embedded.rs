@@ -18,7 +18,8 @@ pub(crate) struct EmbeddedNode {
 }
 
 impl EmbeddedNode {
-    /// Starts a node on a formatted directory that no other process uses.
+    /// Starts a node inside this process, listening on `ports`, and waits until its broker and controller have started.
+    /// The data directory in `config` must be formatted, and must not be in use by another process.
     pub(crate) fn start(config: &ServerConfig, ports: Ports) -> Outcome<Self> {
         // State machines send events only while a viewer has the page open.
         let (events, _) = mpsc::channel(1);

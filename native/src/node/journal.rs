@@ -16,8 +16,8 @@ use tracing::{info, warn};
 
 use crate::driver::throttle::{self, Category};
 
-/// The minimum interval between identical log lines. Warnings about repeating failures are rate-limited by [`throttle`]
-/// instead.
+/// The minimum interval between identical lines in a node's log. Duplicates within this time are dropped. Warnings
+/// about repeating failures are rate-limited by [`throttle`] instead.
 const DEDUP_WINDOW: Duration = Duration::from_secs(10);
 /// The maximum number of recent log lines that are remembered in order to suppress duplicates.
 const MAX_TRACKED_LINES: usize = 256;
@@ -87,7 +87,7 @@ fn advice(error: i16) -> &'static str {
     }
 }
 
-/// Whether an event is logged as a warning.
+/// Whether an event of this `kind` is written to the node's log as a warning rather than at the info level.
 fn is_warning(kind: &EventKind) -> bool {
     match kind {
         // In a controlled shutdown the broker asks to be fenced, so `silent_ms` is 0.

@@ -14,7 +14,7 @@ use crate::{
     properties::ServerConfig,
 };
 
-/// Binds a listener and starts listening. The error names the port and the cause.
+/// Returns a TCP socket that is listening on `endpoint`. On failure, the error names the port and the cause.
 pub fn bind(endpoint: &Endpoint) -> Outcome<TcpListener> {
     bind_first(endpoint, TcpListener::bind)
 }
@@ -33,8 +33,9 @@ pub(crate) struct Ports {
 }
 
 impl Ports {
-    /// Reserves the ports of all listeners. In `config`, replaces an advertised port 0 with the port that was bound
-    /// (Kafka: `ListenerInfo.withEphemeralPortsCorrected`).
+    /// Binds the ports of all of a node's listeners without listening on them yet, and returns the sockets. If a
+    /// listener advertises port 0, `config` is updated with the port that the system assigned (Kafka:
+    /// `ListenerInfo.withEphemeralPortsCorrected`).
     pub(crate) fn reserve(config: &mut ServerConfig) -> Outcome<Self> {
         let controller = reserve(&mut config.controller_listeners)?;
         let broker = reserve(&mut config.broker_listeners)?;
@@ -55,8 +56,8 @@ impl Ports {
     }
 }
 
-/// Reserves the ports without listening on them, so that connections are refused until the node is ready. Port 0 is
-/// replaced with the port that the system assigned.
+/// Binds a socket to each of `endpoints` and returns the sockets. They do not listen yet, so connections are refused
+/// until the node is ready. An endpoint with port 0 is updated with the port that the system assigned.
 fn reserve(endpoints: &mut [Endpoint]) -> Outcome<Vec<TcpSocket>> {
     let reserve_one = |endpoint: &mut Endpoint| {
         let socket = bind_first(endpoint, reserve_address)?;

@@ -43,7 +43,8 @@ pub(super) enum MachineRequest {
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
     Links(LinkTable),
     Tracing(bool),
-    /// Starts a controlled shutdown. The thread signals `done` when the state machine has exited.
+    /// Starts a controlled shutdown of the broker or controller. The `done` channel of its `Running` handle is
+    /// signalled when it has exited.
     Stop,
 }
 
@@ -226,9 +227,9 @@ fn metrics_report(counters: Counters, requests: &Requests, journal: &Journal) ->
     }
 }
 
-/// Builds the driver callback that observes every frame sent or received. The callback updates the request metrics in
-/// `requests`. If `watch` is given, it also passes each frame to that sampler, which selects the frames that the web
-/// page shows.
+/// Builds the callback that the driver calls for every frame sent or received. The callback updates the request metrics
+/// in `requests`. The optional `watch` is the sampler that selects frames for the web page, and the callback passes
+/// each frame to it too.
 fn tap(requests: &Rc<RefCell<Requests>>, watch: Option<&Rc<RefCell<Watch>>>) -> Tap {
     let (requests, watch) = (Rc::clone(requests), watch.cloned());
     Box::new(move |passing| {

@@ -57,10 +57,11 @@ use crate::{
     properties::ServerConfig,
 };
 
-/// The time limit for a broker's controlled shutdown, after which it stops anyway. The whole process exits within 10 s.
+/// The time limit for a broker's controlled shutdown, after which the broker stops anyway. It is short enough for the
+/// whole node process to exit within 10 s.
 const BROKER_STOP_TIMEOUT: Duration = Duration::from_millis(6000);
 const CONTROLLER_STOP_TIMEOUT: Duration = Duration::from_millis(1500);
-/// The interval between a node's reports during startup.
+/// The interval at which a node sends status reports to its supervisor until the node is ready.
 const REPORT_STARTING: Duration = Duration::from_millis(50);
 const REPORT_WATCHED: Duration = Duration::from_millis(200);
 const REPORT_IDLE: Duration = Duration::from_millis(2000);
@@ -68,18 +69,20 @@ const REPORT_IDLE: Duration = Duration::from_millis(2000);
 /// Options for running a node.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Whether standard input is a socket to a supervisor.
+    /// Whether the node was started by a supervisor, the parent process that manages a local cluster. If so, the node's
+    /// standard input is a socket to that process.
     pub supervised: bool,
     /// The reading of the host's monotonic clock, in microseconds, that counts as time zero. All nodes of a cluster
     /// share it, so that their times are comparable. With `None`, time zero is this node's start.
     pub origin_us: Option<u64>,
-    /// The cluster ID that the data directory must have.
+    /// The cluster ID that the node's data directory must have been formatted with. With `None`, the directory's own
+    /// cluster ID is used.
     pub cluster_id: Option<String>,
     /// The file in which to record the node's inputs, for `kafka-lab replay`.
     pub record: Option<PathBuf>,
     /// The port for this node's `/metrics` and `/healthz`.
     pub metrics_port: Option<u16>,
-    /// The address that `metrics_port` binds. The default is 127.0.0.1.
+    /// The host address on which the node serves `/metrics` and `/healthz`. The default is 127.0.0.1.
     pub metrics_host: Option<String>,
 }
 
@@ -286,8 +289,8 @@ type UnixStreamStd = std::os::unix::net::UnixStream;
 /// Starts the node's broker, its controller or both, each on its own thread, and returns their handles. They listen on
 /// `ports` and send their trace events to `events`.
 ///
-/// `lock`, the data directory's lock, is acquired again before the threads start. This is needed because `--record`
-/// reads every file in the directory, and closing the lock file releases its POSIX lock.
+/// The data directory's `lock` is acquired again before the threads start. With `--record`, the node first reads every
+/// file in the directory, and closing the lock file releases its POSIX lock.
 fn start(
     config: &ServerConfig,
     ports: Ports,
@@ -353,8 +356,9 @@ fn start(
     Ok(machines)
 }
 
-/// Returns the captured bytes of the network frame whose event ID is `frame`, asking the node's broker and controller
-/// in turn. Returns `None` if neither still has it.
+/// Returns the bytes of a request or response that was captured for display on the web page. The parameter `frame` is
+/// the ID of the event that reported it. Returns `None` if neither the node's broker nor its controller still has the
+/// bytes.
 async fn kept_frame(machines: &[Running], frame: EventId) -> Option<CapturedFrame> {
     for machine in machines {
         let (reply, answer) = oneshot::channel();
@@ -408,7 +412,7 @@ async fn next_order(orders: &mut Option<Lines>) -> Option<Order> {
     }
 }
 
-/// Waits until one of the state machines has exited, and returns its name.
+/// Waits until the node's broker or controller has exited, and returns which one: `broker` or `controller`.
 async fn ended(machines: &mut [Running]) -> &'static str {
     match machines {
         [one] => {
@@ -468,7 +472,8 @@ fn supervisor_socket() -> Outcome<UnixStreamStd> {
     Ok(stream)
 }
 
-/// Raises the open file limit, because every connection and segment needs a descriptor.
+/// Raises this process's limit on open files as far as the system allows, because every connection and segment needs a
+/// file descriptor.
 pub(crate) fn raise_file_limit() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
     let limit = getrlimit(Resource::Nofile);

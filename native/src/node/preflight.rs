@@ -125,7 +125,8 @@ impl Target<'_> {
         format!("rm -rf {} && kafka-lab format --config {config}{id}", paths.join(" "))
     }
 
-    /// Fails if the metadata has a record that Kafka Lab cannot read. Skipping such a record could drop an ACL.
+    /// Fails if the stored cluster metadata has a record that Kafka Lab cannot decode. Skipping such a record could
+    /// silently drop an ACL.
     fn check_records(&self, stored: &StoredMetadata) -> Outcome {
         let Some(cause) = &stored.unreadable else { return Ok(()) };
         Err(self.failure(&format!("has metadata that Kafka Lab cannot read: {cause}")).next(format!(
@@ -158,11 +159,11 @@ impl Target<'_> {
     }
 }
 
-/// Checks that a controller with no metadata log in its data directory will not start an empty cluster by mistake. The
+/// Checks that a controller whose data directory has no metadata log will not start an empty cluster by mistake. The
 /// brokers of an empty cluster would delete every replica.
 ///
-/// Fails if the log is in `metadata.log.dir`, which is not supported. Also fails if this is the only voter and the
-/// directory already has partitions.
+/// Fails if the metadata log is in a separate `metadata.log.dir`, which is not supported. Also fails if this controller
+/// is the only voter and its data directory already holds topic partitions.
 fn check_metadata_is_here(config: &ServerConfig) -> Outcome {
     let data_dir = &config.data_dir;
     let elsewhere = config.node.properties.get("metadata.log.dir").map(Path::new);

@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::driver::TappedFrame;
 
-/// The length of a latency window. Percentiles cover the current window and the previous one.
+/// The length of one time window for request latency metrics. The reported percentiles cover the current window and the
+/// previous one.
 const WINDOW: Duration = Duration::from_secs(30);
 /// The maximum number of connections on which pending requests are timed for the latency metrics. At this limit, all
 /// pending timings are discarded.
@@ -38,8 +39,9 @@ pub struct RequestMetrics {
 }
 
 impl RequestMetrics {
-    /// Merges the per-API metrics in `more` into `all`, to combine those of a node's broker and controller. For an API
-    /// in both, counts and total times are summed, and the higher of each percentile is kept.
+    /// Merges two lists of per-API metrics, to combine those of a node's broker and controller. The list `more` is
+    /// merged into the list `all`. For an API in both lists, counts and total times are summed, and the higher value of
+    /// each percentile is kept.
     pub fn merge(all: &mut Vec<Self>, more: Vec<Self>) {
         for other in more {
             match all.iter_mut().find(|known| known.request == other.request) {
@@ -67,7 +69,8 @@ pub(super) struct Requests {
 struct ApiMetrics {
     count: u64,
     total: Duration,
-    /// The request latencies of the current time window, in microseconds. `before` holds those of the previous window.
+    /// The request latencies of the current time window, in microseconds. The field `before` holds those of the
+    /// previous window.
     window: Histogram<u32>,
     before: Histogram<u32>,
     since: Instant,

@@ -35,11 +35,11 @@ pub(super) struct StoredMetadata {
 }
 
 impl StoredMetadata {
-    /// Returns a summary of the latest metadata snapshot in `data_dir` and the log after it. Reading stops at the first
-    /// corrupt batch, which the node's own recovery repairs or reports.
+    /// Returns a summary of the cluster metadata in `data_dir`, from the latest snapshot and the log after it. Reading
+    /// stops at the first corrupt batch, which the node's own recovery repairs or reports.
     ///
-    /// Formatting writes the initial records to a bootstrap checkpoint. These are included if `is_controller` is set
-    /// and the log has no `metadata.version` yet (Kafka: `ActivationRecordsGenerator`).
+    /// If `is_controller` is true and the log has no `metadata.version` yet, the summary also includes the bootstrap
+    /// records that formatting wrote (Kafka: `ActivationRecordsGenerator`).
     pub(super) fn read(data_dir: &Path, is_controller: bool) -> Self {
         let mut stored = Self::default();
         let log_dir = data_dir.join(METADATA_DIR);
@@ -59,8 +59,8 @@ impl StoredMetadata {
         stored
     }
 
-    /// Updates this summary with the batches of the metadata log segment at `path`. Batches that end before the offset
-    /// `start` are skipped. Returns `None` if the file cannot be read or a batch is damaged, and `Some(())` otherwise.
+    /// Updates this metadata summary from the metadata log segment at `path`, skipping the batches that end before
+    /// offset `start`. Returns `Some(())` on success, and `None` if the file cannot be read or a batch is damaged.
     fn apply_segment(&mut self, path: &Path, start: i64) -> Option<()> {
         let file = File::open(path).ok()?;
         let mut left = usize::try_from(file.metadata().ok()?.len()).ok()?;
@@ -113,8 +113,8 @@ impl StoredMetadata {
     }
 }
 
-/// Returns the offset and path of each file in `dir` with this extension, sorted by offset. The offset is the start of
-/// the file's name.
+/// Returns (offset, path) for each file in `dir` with this `extension`, sorted by offset. The offset is parsed from the
+/// first 20 digits of the file's name.
 fn files(dir: &Path, extension: &str) -> Vec<(i64, PathBuf)> {
     let paths = fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
     let with_offset = |path: PathBuf| Some((path.file_name()?.to_str()?.get(..20)?.parse().ok()?, path));

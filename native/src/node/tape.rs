@@ -28,7 +28,8 @@ const FILES_MAX: usize = 256 << 20;
 pub(super) struct Tape {
     file: File,
     path: PathBuf,
-    /// Set after a write error. Nothing more is written, because entries after a gap could not be replayed.
+    /// Whether a write to the recording file has failed. If so, nothing more is written, because entries after a gap
+    /// could not be replayed.
     broken: bool,
 }
 
@@ -89,8 +90,8 @@ pub(super) struct Taped<M> {
 }
 
 impl<M> Taped<M> {
-    /// Creates the state machine by calling `start`. If `recorder` is given, it records the startup and all later
-    /// inputs.
+    /// Creates the wrapped state machine by calling the `start` closure. If a `recorder` is given, the startup and all
+    /// later inputs are recorded for replay.
     pub(super) fn start<E>(
         mut recorder: Option<Recorder<Tape>>,
         ctx: &mut Ctx<'_>,
