@@ -28,7 +28,7 @@ const RATE: u64 = 20;
 /// Sampling a request for the web page costs one token. The reserve keeps background traffic from crowding out other
 /// requests.
 const FOREGROUND_RESERVE: u64 = 10;
-/// The maximum number of bytes retained per frame.
+/// The maximum number of bytes of one sampled request or response that are kept for display on the web page.
 const MAX_FRAME_BYTES: usize = 64 << 10;
 const MAX_TOTAL_BYTES: usize = 4 << 20;
 /// The maximum number of connections for which the request sampler keeps state. At this limit, the state of all
@@ -126,9 +126,9 @@ impl Watch {
         self.report_frame(passing, response, correlation_id, cause);
     }
 
-    /// Tries to take one token from the rate limiter, and returns whether a request may be sampled. Set `quiet` if the
-    /// request is probably background traffic, such as a heartbeat. Such a request cannot use the last
-    /// `FOREGROUND_RESERVE` tokens.
+    /// Returns whether a request may be sampled for the web page, and if so takes one token from the rate limiter. Pass
+    /// `quiet` as true if the request is probably background traffic, such as a heartbeat. Such a request cannot use
+    /// the last `FOREGROUND_RESERVE` tokens.
     fn allows(&mut self, now: Time, quiet: bool) -> bool {
         let earned = now.0.saturating_sub(self.allowed_at.0).saturating_mul(RATE) / 1000;
         self.allowance = self.allowance.saturating_add(earned).min(1000 * RATE);
@@ -179,10 +179,11 @@ impl Watch {
     }
 }
 
-/// Returns the ID that the web page uses for the client on a frame's connection, or `None` if it is unknown.
+/// Returns the ID that the web page uses for the Kafka client at the other end of a frame's connection, or `None` if it
+/// is unknown. The parameter `followed` is the sampler's state for that connection.
 ///
-/// For a request, derives the ID from the remote address and the `client.id` in `bytes`, and caches it in the
-/// connection's state, `followed`. For a response, returns the cached ID.
+/// For a request, the ID is derived from the remote address and the `client.id` in the frame's `bytes`, and is cached
+/// in that state. For a response, the cached ID is returned.
 fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;

@@ -89,7 +89,8 @@ fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     pairs
 }
 
-/// Replaces the host of each `NAME://HOST:PORT` with `0.0.0.0`.
+/// Returns the comma-separated list `listeners` with the host of each `NAME://HOST:PORT` replaced by `0.0.0.0`, so that
+/// it binds all interfaces.
 fn on_all_interfaces(listeners: &str) -> String {
     let replace = |listener: &str| match (listener.split_once("://"), listener.rsplit_once(':')) {
         (Some((name, _)), Some((_, port))) => format!("{name}://0.0.0.0:{port}"),

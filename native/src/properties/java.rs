@@ -26,8 +26,8 @@ pub(crate) enum SyntaxError {
 pub(super) struct Entry {
     pub(super) key: String,
     pub(super) value: String,
-    /// The line on which the entry starts if it contains a malformed `\u` escape, and otherwise `None`. Such an escape
-    /// is left undecoded in the key or value.
+    /// The line number on which the entry starts if it contains a malformed `\u` escape, and otherwise `None`. Such an
+    /// escape is left undecoded in the key or value.
     malformed: Option<usize>,
     /// Whether the value contains unescaped non-ASCII characters in UTF-8. Java would misread them as ISO-8859-1.
     pub(super) raw_utf8: bool,
@@ -35,8 +35,8 @@ pub(super) struct Entry {
     span: Range<usize>,
 }
 
-/// Reads the pairs of a properties file in file order. The last value of a repeated key wins, and trailing whitespace
-/// is part of a value.
+/// Parses the properties file `bytes` into key-value pairs, in file order. The last value of a repeated key wins, and
+/// trailing whitespace is part of a value. Fails on a malformed Unicode escape or an unsupported encoding.
 pub(crate) fn load(bytes: &[u8]) -> Result<Vec<(String, String)>, SyntaxError> {
     if bytes.starts_with(b"\xff\xfe") || bytes.starts_with(b"\xfe\xff") || bytes.iter().take(2).any(|byte| *byte == 0) {
         return Err(SyntaxError::Encoding);
@@ -118,7 +118,7 @@ pub(super) fn entries(bytes: &[u8]) -> Vec<Entry> {
 }
 
 /// Parses one entry of a properties file, splitting `line` into key and value at the first unescaped `=`, `:` or blank
-/// (Java: `Properties.load0`). `number` and `span` are its line number and byte range in the file.
+/// (Java: `Properties.load0`). `number` is the entry's line number, and `span` is its byte range in the file.
 fn entry(line: &[u8], number: usize, span: Range<usize>) -> Entry {
     let mut at = 0;
     while line.get(at).is_some_and(|byte| !is_blank(*byte) && !matches!(byte, b'=' | b':')) {

@@ -53,7 +53,8 @@ pub struct ServerConfig {
 pub struct BadValue {
     pub key: String,
     pub value: String,
-    /// The explanation that ends the error message. It usually describes the values that the key allows.
+    /// The reason that the value is rejected, shown at the end of the error message. It usually describes the values
+    /// that the key allows.
     pub allowed: String,
 }
 
@@ -131,7 +132,8 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Returns the trimmed value of `key` (Kafka: `ConfigDef.parseType`).
+    /// Returns the configured value of `key` without surrounding whitespace, or `None` if the key is not set (Kafka:
+    /// `ConfigDef.parseType`). If the key is repeated, the last value wins.
     fn get(&self, key: &str) -> Option<&str> {
         self.pairs.iter().rev().find(|(known, _)| known == key).map(|(_, text)| value::trim(text))
     }
@@ -238,7 +240,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Returns whether the node is a broker and whether it is a controller.
+    /// Parses `process.roles`, and returns (whether the node is a broker, whether it is a controller).
     fn roles(&self) -> Result<(bool, bool), BadValue> {
         let roles = self.list("process.roles");
         if roles.is_empty() || roles.iter().any(|role| !["broker", "controller"].contains(role)) {

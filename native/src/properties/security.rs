@@ -20,7 +20,8 @@ const ENFORCING_CLASSES: [(&str, &str); 5] = [
     ("client.quota.callback.class", "custom quota callbacks"),
 ];
 
-/// Keys that Kafka's `StandardAuthorizer` reads. `KafkaConfig` does not define them.
+/// The config keys that Kafka's `StandardAuthorizer` reads, and that `KafkaConfig` does not define. Setting one causes
+/// a warning that it has no effect without an authorizer, instead of a warning about an unknown key.
 pub(super) const AUTHORIZER_KEYS: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];
 
 /// Rejects the setting `key` with the value `text` if it enables an access restriction that Kafka Lab cannot enforce,

@@ -73,8 +73,9 @@ impl Supervisor {
         let _ = reply.send(result);
     }
 
-    /// Sends `action` to the running lesson's producers and consumers, which respond on `reply`. Returns the unused
-    /// `reply` channel as the error if no lesson is running, or if the action is not meant for a client.
+    /// Forwards `action` to the running lesson's producers and consumers, which send the result on `reply`. If no
+    /// lesson is running or the action is not meant for a client, returns `Err(reply)` so that the caller can handle
+    /// the action itself.
     fn forward_to_lesson_clients(
         &self,
         action: &Action,

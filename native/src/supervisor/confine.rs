@@ -24,7 +24,8 @@ use crate::{
 /// is stored in the link's target, and contains the path of the owning node's directory.
 const OWNER_FILE: &str = ".kafka-lab-owner";
 
-/// Fails if `path` is a symbolic link. Opening a dangling link would create its target.
+/// Fails if `path` is a symbolic link. Call it before creating a file there, because opening a dangling link would
+/// create the link's target, possibly outside the cluster directory.
 pub(super) fn reject_link(path: &Path) -> Outcome {
     let Ok(target) = fs::read_link(path) else { return Ok(()) };
     Err(Failure::new(format!("{} is a symbolic link to {}", path.display(), target.display())).next(
@@ -47,11 +48,11 @@ pub(super) fn check_log_dirs(node_dir: &Path, config: &ServerConfig) -> Outcome 
         )))
 }
 
-/// Checks that a node cannot modify files outside its directory, `node_dir`. Fails if the directory contains a
-/// hard-linked log segment or a symbolic link.
+/// Checks that no link in the node's directory, `node_dir`, lets the node modify files outside it. Fails if the
+/// directory contains a hard-linked log segment or a symbolic link.
 ///
-/// Two symbolic links are allowed: `server.properties`, and `data` if its target is used by no other node and is empty
-/// or formatted for `cluster_id`.
+/// Two symbolic links are allowed. One is `server.properties`. The other is `data`, provided that no other node uses
+/// its target and that the target is empty or formatted for `cluster_id`.
 pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
     reject_link(node_dir)?;
     let data = node_dir.join(DATA);

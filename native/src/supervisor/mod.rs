@@ -44,7 +44,8 @@ use crate::{
 const PUBLISH: Duration = Duration::from_millis(150);
 /// The time to wait for a node to send a requested status report, after which its previous report is used.
 const REPORT_TIMEOUT: Duration = Duration::from_millis(700);
-/// The timeout for a request to stop or start a node.
+/// The time that the supervisor waits for a node to exit or start after a user's request, before it reports a timeout
+/// to that user.
 const ACTION_TIMEOUT: Duration = Duration::from_secs(12);
 
 /// Starts, monitors and stops the node processes of a local cluster, and applies users' actions to them. Other code
@@ -79,8 +80,8 @@ pub struct Supervisor {
     clients: Vec<ClientView>,
 }
 
-/// A user's request to kill, stop or start a node, kept until the node has exited or started. `for_end` is true for a
-/// kill or stop, and false for a start. The request times out at `until`.
+/// A user's request to kill, stop or start a node, kept until the node has exited or started. The field `for_end` is
+/// true for a kill or stop, and false for a start. The field `until` is the time at which the request times out.
 struct PendingAction {
     node: NodeId,
     for_end: bool,
@@ -94,7 +95,7 @@ struct PendingFrame {
     reply: oneshot::Sender<Option<CapturedFrame>>,
 }
 
-/// A status or metrics request that is waiting for the nodes' reports.
+/// A request for the cluster's status or metrics that is waiting for fresh reports from the nodes listed in `missing`.
 struct PendingQuery {
     missing: Vec<NodeId>,
     until: Instant,
@@ -149,8 +150,8 @@ impl Supervisor {
         (supervisor, handle)
     }
 
-    /// Starts all nodes, runs until `stop` resolves, then stops them. Calls `on_ready` once, when every broker is
-    /// registered and unfenced.
+    /// Starts all nodes and supervises them until the future `stop` completes, then shuts them down. Calls `on_ready`
+    /// once, when every broker is registered and unfenced. Fails if a node does not start.
     pub async fn run(mut self, stop: impl Future<Output = ()>, on_ready: impl FnOnce()) -> Outcome {
         self.layout.file.supervisor_pid = Some(std::process::id());
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
@@ -202,7 +203,7 @@ impl Supervisor {
         self.metrics_port = port;
     }
 
-    /// Sets the address that the metrics ports bind, instead of 127.0.0.1.
+    /// Sets the host address on which each node serves its metrics. With `None`, the nodes use 127.0.0.1.
     pub(crate) fn set_metrics_host(&mut self, host: Option<String>) {
         self.metrics_host = host;
     }
@@ -355,7 +356,7 @@ impl Supervisor {
         self.complete_queries();
     }
 
-    /// Stops waiting for a report from node `id` in all pending status and metrics requests. Responds to any request
+    /// Marks node `id` as having reported, in all pending status and metrics requests. Then responds to each request
     /// that has no other node to wait for. Called when the node sends a full report or exits.
     fn mark_reported(&mut self, id: NodeId) {
         self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
@@ -439,7 +440,8 @@ impl Supervisor {
         })
     }
 
-    /// Queues a supervisor event for connected browsers, such as a node being killed or a link being cut.
+    /// Queues an event that the supervisor itself caused or observed, such as `node` being killed or a link being cut,
+    /// for sending to connected browsers.
     fn record_event(&mut self, node: NodeId, kind: EventKind) {
         let id = EventId::new(NodeId(0), self.event_count + 1);
         self.queue_events(vec![Event { id, at: self.clock.time(), node, cause: None, kind }]);
@@ -462,8 +464,8 @@ impl Supervisor {
     }
 }
 
-/// Returns a node's metrics port: `first` for node 1, and `first + ID - 1` in general. The listener ports follow the
-/// same pattern.
+/// Returns the metrics port of `node`. The parameter `first` is the port of node 1, and node N gets `first + N - 1`,
+/// the same pattern as for the listener ports. Fails if the port would exceed 65535.
 pub fn metrics_port(first: u16, node: NodeId) -> Outcome<u16> {
     let port = i32::from(first) + node.0 - 1;
     u16::try_from(port).map_err(|_| {
