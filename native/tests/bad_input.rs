@@ -22,7 +22,8 @@ use lab::{Cluster, alive, free_ports, lab, run, signal, stderr, until};
 const ONE_EACH: &[&str] = &["--brokers", "1", "--controllers", "1"];
 const THREE_BROKERS: &[&str] = &["--brokers", "3", "--controllers", "1"];
 
-/// Asserts that the command exited with `code` and that its stderr contains all of `words` and no backtrace.
+/// Asserts that a command's `output` has the exit status `code`, and that its standard error contains every string in
+/// `words` and no panic or backtrace.
 #[track_caller]
 fn assert_rejected(output: &Output, code: i32, words: &[&str]) {
     let said = stderr(output);
@@ -154,7 +155,8 @@ fn a_data_folder_of_somebody_else() {
     assert_eq!(cluster.consume_all("orders", 200), lines(0, 200));
 }
 
-/// The node is formatted without the cluster's id, so the quorum rejects it and the node logs the error.
+/// Tests that the controller rejects a broker that was formatted with a different cluster ID, and that the broker logs
+/// the error and keeps running.
 #[test]
 fn a_lone_node_of_another_cluster_is_turned_away() {
     let cluster = Cluster::up(ONE_EACH);
@@ -249,7 +251,7 @@ fn a_full_disk_loses_nothing() {
     cluster.produce("orders", &big[..50]);
 }
 
-/// The newest segment of `orders-0` on a node.
+/// Returns the path of the newest log segment of partition `orders-0` on the broker with ID `node`.
 fn segment(cluster: &Cluster, node: i64) -> PathBuf {
     let folder = cluster.dir.path().join(format!("node-{node}/data/orders-0"));
     let mut segments: Vec<PathBuf> = fs::read_dir(folder)
@@ -279,7 +281,7 @@ fn add_zeros(path: &Path, bytes: u64) {
     file.set_len(file.metadata().unwrap().len() + bytes).unwrap();
 }
 
-/// A named function that corrupts a file.
+/// A way to corrupt a log segment in a test: a description, and a function that damages the file at the given path.
 type Damage = (&'static str, fn(&Path));
 
 #[test]
@@ -356,8 +358,8 @@ fn strangers_at_the_port_get_nothing_and_harm_nobody() {
     assert_eq!(cluster.client(&["topics", "create", "quiet"]), "created topic quiet\n");
 }
 
-/// A client that keeps sending large fetches and never reads costs the broker one buffered response. Other clients are
-/// still served.
+/// Tests that clients which keep sending large fetches and never read the responses cost the broker little memory, one
+/// buffered response each. Other clients must still be served.
 #[test]
 fn a_client_that_never_reads_costs_one_answer() {
     let cluster = Cluster::up(ONE_EACH);
@@ -384,7 +386,7 @@ fn a_client_that_never_reads_costs_one_answer() {
     drop(deaf);
 }
 
-/// Encodes a framed Fetch v4 request for partition 0 from offset 0.
+/// Encodes a Fetch v4 request, with its length prefix, for all records of partition 0 of `topic`.
 fn fetch_everything(topic: &str) -> Vec<u8> {
     let mut body = Vec::new();
     body.extend([0, 1, 0, 4, 0, 0, 0, 1, 0xff, 0xff]);

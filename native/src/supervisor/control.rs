@@ -62,8 +62,9 @@ pub(super) fn connect(dir: &Path) -> Option<StdUnixStream> {
     if path.is_symlink() { None } else { StdUnixStream::connect(&path).ok() }
 }
 
-/// Returns a path to the control socket, and a directory handle that must stay open while the path is used. Socket
-/// paths are limited to 108 bytes, so on Linux a longer path is replaced by one under `/proc/self/fd`.
+/// Returns a path to the control socket of the cluster in `dir`. Socket paths are limited to 108 bytes, so on Linux a
+/// longer path is replaced by one under `/proc/self/fd`. In that case the result includes a directory handle, which
+/// must stay open while the path is used.
 fn socket_path(dir: &Path) -> Outcome<(PathBuf, Option<fs::File>)> {
     let path = dir.join("control.sock");
     if path.as_os_str().len() < 100 {

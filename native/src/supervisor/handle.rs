@@ -36,7 +36,8 @@ pub(crate) enum Message {
     /// Adjusts the count of connected browsers: 1 when one connects, and -1 when one disconnects.
     Watchers(i32),
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
-    /// Replaces the lesson's clients with those of this scenario, or stops them if `None`.
+    /// Stops the clients of the current lesson, and starts the producers and consumers of this scenario instead. With
+    /// `None`, no new clients are started.
     Lesson(Option<Box<Scenario>>),
     /// A report from a lesson's producers and consumers. The number identifies the lesson that started them, so that
     /// late reports from an earlier lesson can be ignored.
@@ -58,7 +59,8 @@ pub struct Handle {
 }
 
 impl Handle {
-    /// Performs a user's action. The error is a message for the user.
+    /// Applies a user's `action`, such as killing a node, to the cluster, and waits for the result. The error is a
+    /// message to show to the user.
     pub async fn act(&self, action: Action) -> Result<(), String> {
         let (reply, answer) = oneshot::channel();
         let gone = || "the cluster is being stopped".to_owned();
@@ -66,16 +68,16 @@ impl Handle {
         answer.await.unwrap_or_else(|_| Err(gone()))
     }
 
-    /// Returns the captured bytes of the request or response whose `Sent` event has the ID `frame`. Returns `None` if
-    /// its node no longer has them.
+    /// Returns the bytes of a request or response that a node captured for the web page. The parameter `frame` is the
+    /// ID of its `Sent` event. Returns `None` if the node no longer has the bytes.
     pub async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
         let (reply, answer) = oneshot::channel();
         self.messages.send(Message::Frame(frame, reply)).ok()?;
         answer.await.ok().flatten()
     }
 
-    /// Starts a lesson: stops the previous lesson's clients, creates the scenario's topics, deletes its old groups and
-    /// starts its clients.
+    /// Starts a lesson on this cluster. Stops the previous lesson's clients, creates the topics of `scenario`, deletes
+    /// its consumer groups from earlier runs, and starts its clients.
     pub async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
         let (bootstrap, topics) = (self.bootstrap.clone(), scenario.clone());
         let gone = || "the cluster is being stopped".to_owned();
@@ -127,7 +129,8 @@ impl Drop for Watching {
     }
 }
 
-/// The page's features that are unavailable on a local cluster, with the reasons.
+/// Returns the web page's features that work only in the simulator and not on a local cluster, each with a reason to
+/// show to the user.
 pub(super) fn unsupported_features() -> Vec<UnsupportedFeature> {
     let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
     vec![

@@ -102,9 +102,9 @@ pub struct ClusterFile {
     pub cluster_id: String,
     /// The `bootstrap.servers` value for Kafka clients: every broker's `HOST:PORT`, separated by commas.
     pub bootstrap: String,
-    /// Address of the page, while the cluster runs.
+    /// The URL of the cluster's web page, or `None` if the cluster is not running or serves no page.
     pub http: Option<String>,
-    /// The process that supervises the nodes, while the cluster runs.
+    /// The process ID of the supervisor that manages the nodes, or `None` if the cluster is not running.
     pub supervisor_pid: Option<u32>,
     pub nodes: Vec<NodeEntry>,
     pub presets: Vec<PresetEntry>,
@@ -121,11 +121,11 @@ pub struct NodeEntry {
     /// The node's directory, which is always `node-ID` in the cluster directory. `cluster.json` stores it as a relative
     /// path.
     pub dir: PathBuf,
-    /// The process ID, while the node is running.
+    /// The node's process ID, or `None` if the node is not running.
     pub pid: Option<u32>,
 }
 
-/// Serializes a node's kind as a `process.roles` value.
+/// Serde helpers that read and write a node's kind as a `process.roles` value, such as `broker,controller`.
 pub mod process_roles {
     use super::{Deserialize, NodeKind};
 
@@ -163,12 +163,13 @@ impl From<PresetEntry> for Preset {
     }
 }
 
-/// A cluster's directory, locked so that two supervisors never share it.
+/// The directory of a local cluster, with the content of its `cluster.json`. The directory stays locked while this
+/// value exists, so that two supervisors never share it.
 #[derive(Debug)]
 pub struct Layout {
     pub dir: PathBuf,
     pub file: ClusterFile,
-    /// Whether the cluster already existed, with its data.
+    /// Whether the directory already held a cluster when it was opened, as opposed to a new cluster being created.
     pub existed: bool,
     _lock: File,
 }
@@ -228,10 +229,11 @@ pub(super) fn replace_file(path: &Path, bytes: &[u8]) -> Outcome {
 }
 
 impl Layout {
-    /// Locks and opens the cluster directory `dir`. If it holds no cluster, creates one from the specification `wish`.
-    /// An existing cluster must have the same nodes, roles and ports as the specification.
+    /// Locks and opens the cluster directory `dir`. The parameter `wish` is the requested cluster specification. If the
+    /// directory holds no cluster, one is created from that specification. An existing cluster must have the same
+    /// nodes, roles and ports as the specification.
     ///
-    /// Writes each node's `server.properties`, but only if all of them are valid.
+    /// Also writes each node's `server.properties`, but only if all of them are valid.
     pub fn open(dir: &Path, wish: &ClusterSpec) -> Outcome<Self> {
         if !dir.join(CLUSTER_FILE).exists() {
             Self::check_spec(dir, wish)?;
@@ -313,8 +315,8 @@ impl Layout {
         replace_file(&self.dir.join(CLUSTER_FILE), text.as_bytes())
     }
 
-    /// Fails if the specification `wish` has different node IDs, roles or ports from the existing cluster. These cannot
-    /// be changed after a cluster is created.
+    /// Fails if `wish`, the requested cluster specification, has different node IDs, roles or ports from the existing
+    /// cluster. These cannot be changed after a cluster is created.
     fn check_topology(&self, wish: &ClusterSpec) -> Outcome {
         let wanted = plan(&self.dir, wish)?;
         let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
@@ -362,7 +364,7 @@ impl Layout {
         Ok(())
     }
 
-    /// Returns every address at which a node can be reached, with its ID.
+    /// Returns an (address, node ID) pair for every address that any of the cluster's nodes binds or advertises.
     pub fn endpoints(&self) -> Vec<(Endpoint, NodeId)> {
         let mut endpoints = Vec::new();
         for entry in &self.file.nodes {
@@ -376,8 +378,8 @@ impl Layout {
     }
 }
 
-/// Returns the content of an existing node's `server.properties`, updated with the `--host` and `--config` options of
-/// the cluster specification `wish`. The result is validated but not written to disk.
+/// Returns the content of an existing node's `server.properties`, updated with the `--host` and `--config` options from
+/// `wish`, the requested cluster specification. The result is validated but not written to disk.
 fn edited_config(entry: &NodeEntry, wish: &ClusterSpec) -> Outcome<Vec<u8>> {
     let path = entry.dir.join(CONFIG_FILE);
     let mut bytes = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
@@ -455,9 +457,9 @@ fn voters(wish: &ClusterSpec) -> String {
     voters.collect::<Vec<_>>().join(",")
 }
 
-/// Builds the content of `cluster.json` for a new cluster in `dir` from the specification `wish`, without writing it.
-/// It has a random cluster ID, and each node's ID, address and directory. Fails if the node counts or the port are out
-/// of range.
+/// Builds the content of `cluster.json` for a new cluster in `dir`, without writing it. The parameter `wish` is the
+/// requested cluster specification. The result has a random cluster ID, and each node's ID, address and directory.
+/// Fails if the node counts or the port are out of range.
 fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
     if wish.brokers == 0 || wish.controllers == 0 {
         return Err(Failure::usage("a cluster needs at least one broker and one controller"));

@@ -16,7 +16,7 @@ use crate::{
     node::channel::{self, NodeMessage, Order, Report},
 };
 
-/// The host and port on which a node serves its own metrics.
+/// The host and port on which a node serves its own metrics. A host of `None` means 127.0.0.1.
 type Metrics<'a> = (Option<&'a str>, u16);
 
 /// The supervisor's state for one node.
@@ -25,8 +25,8 @@ pub(super) struct NodeProcess {
     pub(super) entry: NodeEntry,
     pub(super) state: ProcessState,
     pub(super) pid: Option<u32>,
-    /// The number of times that this node has been started. Messages carry it, so that those from an earlier process
-    /// can be ignored.
+    /// The number of times that this node has been started. Each message from the node's process carries this number,
+    /// so that messages from an earlier process can be ignored.
     pub(super) start: u64,
     pub(super) orders: Option<mpsc::UnboundedSender<Order>>,
     pub(super) report: Option<Report>,
@@ -92,10 +92,11 @@ impl NodeProcess {
         command
     }
 
-    /// Starts the node as a child process. Its reports and its exit arrive as messages on the `tell` channel.
+    /// Starts the node as a child process. The node's reports and its exit are delivered as messages on the channel
+    /// `tell`.
     ///
-    /// `origin_us` is the monotonic clock reading that all nodes use as time zero. If `record` is set, the node records
-    /// its inputs for replay. If `metrics` is given, the node serves its metrics at that address.
+    /// `origin_us` is the monotonic clock reading that all nodes use as time zero. If `record` is true, the node
+    /// records its inputs for replay. If `metrics` is given, the node serves its metrics at that address.
     pub(super) fn spawn(
         &mut self,
         cluster_id: &str,
@@ -171,7 +172,7 @@ impl NodeProcess {
         }
     }
 
-    /// Records that the process has exited.
+    /// Updates the supervisor's state for this node after its process has exited, marking the node as down.
     pub(super) fn ended(&mut self) {
         self.pid = None;
         self.orders = None;

@@ -40,8 +40,8 @@ impl Supervisor {
     /// Waits until the selected nodes have exited or `deadline` passes. Messages are still handled meanwhile, but user
     /// actions are rejected.
     ///
-    /// `which` is called with `true` for a broker and `false` for a controller-only node, and returns whether to wait
-    /// for that node.
+    /// The closure `which` selects the nodes to wait for. Its argument is `true` for a broker and `false` for a
+    /// controller-only node.
     async fn wait_until(&mut self, deadline: Instant, which: impl Fn(bool) -> bool) {
         while self.nodes.values().any(|node| node.runs() && which(node.is_broker())) {
             match timeout_at(deadline, self.inbox.recv()).await {

@@ -12,13 +12,13 @@ pub struct Status {
     pub bootstrap: String,
     pub http: Option<String>,
     pub quorum: QuorumStatus,
-    /// Partitions with fewer in-sync replicas than replicas.
+    /// The number of partitions whose ISR is smaller than their replica list.
     pub under_replicated: usize,
-    /// Partitions without a leader.
+    /// The number of partitions that have no leader.
     pub offline: usize,
     pub partitions: usize,
     pub nodes: Vec<NodeStatus>,
-    /// Descriptions of the injected link faults.
+    /// One description for each network fault (a cut or slowed link between two nodes) that is currently injected.
     pub links: Vec<String>,
 }
 

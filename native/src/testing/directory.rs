@@ -13,7 +13,8 @@ use tempfile::TempDir;
 use crate::failure::{Failure, Outcome};
 
 const PREFIX: &str = "kafka-lab-dev-";
-/// The name of the file that stays locked while the directory is in use.
+/// The name of the lock file in a test cluster's temporary directory. It stays locked while the cluster runs, so an
+/// unlocked file marks the directory as abandoned.
 const LOCK_FILE: &str = "kafka-lab-dev.lock";
 
 pub(super) struct Directory {
@@ -46,7 +47,7 @@ impl Directory {
     }
 }
 
-/// Removes this user's cluster directories whose process has ended.
+/// Deletes the current user's test cluster directories in `parent` that were left behind by a process that has ended.
 fn remove_abandoned(parent: &Path) {
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let is_ours = entry.file_name().to_string_lossy().starts_with(PREFIX)

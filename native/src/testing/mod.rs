@@ -46,7 +46,7 @@ pub struct Builder {
 }
 
 impl Builder {
-    /// The number of brokers, which get the ids 1, 2, 3 and so on. The default is one.
+    /// Sets the number of brokers, which get the IDs 1, 2, 3 and so on. The default is one.
     pub fn brokers(self, brokers: u16) -> Self {
         Self { brokers, ..self }
     }
@@ -173,7 +173,8 @@ pub struct TestCluster {
 struct Broker {
     config: ServerConfig,
     node: Option<EmbeddedNode>,
-    /// The broker's ports, reserved while it is down so that no other test is given them.
+    /// The broker's bound sockets while it is not running. Holding them stops another test from taking the broker's
+    /// ports.
     ports: Option<Ports>,
 }
 
@@ -206,7 +207,8 @@ impl TestCluster {
         Self::builder().start()
     }
 
-    /// `HOST:PORT,...` of all brokers, for `bootstrap.servers`. A broker keeps its port when it is restarted.
+    /// Returns the `HOST:PORT` of every broker, separated by commas, for a client's `bootstrap.servers`. A broker keeps
+    /// its port when it is restarted.
     pub fn bootstrap_servers(&self) -> &str {
         &self.bootstrap
     }
