@@ -3,7 +3,8 @@
 use crate::{page::Page, server::Server};
 
 const DONE: &str = ".lesson .foot [role=status]";
-/// Script that counts the buttons in the colour of the lesson's primary button.
+/// JavaScript that counts the page's main buttons that have the same colour as the first one. Tests use it to check
+/// that only one button looks like the primary action.
 const PRIMARY: &str = "(all => all.filter(colour => colour === all[0]).length)\
     ([...document.querySelectorAll('.btn.main')].map(e => getComputedStyle(e).backgroundColor))";
 
@@ -11,7 +12,8 @@ async fn is_playing(page: &Page) -> bool {
     page.try_find("button", "Pause").await.is_some()
 }
 
-/// Asserts that the tour step fits the page, has one primary button, and is completed by `work` and not earlier.
+/// Performs one step of the guided tour by awaiting `work`, then moves to the next step. Asserts that the step has no
+/// layout problems and exactly one primary button, and that it is marked as done only after `work`.
 async fn step(page: &Page, work: impl Future<Output = ()>) {
     let title = page.text(".lesson h1").await;
     assert_eq!(page.layout_problems().await, Vec::<String>::new(), "{title}");

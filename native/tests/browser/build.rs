@@ -7,7 +7,8 @@ const TEXT: &str = "document.querySelector('.build textarea')?.value ?? ''";
 const REFUSED: &str = "document.querySelector('.build [role=alert]')?.innerText ?? ''";
 const BROKERS: &str = "window.lab.view().nodes.filter(n => n.kind === 'broker').length";
 
-/// Sets the value of a field and fires the events that a user's edit would.
+/// Finds the form field with this ARIA `role` and accessible `name`, sets it to `value`, and fires the events that a
+/// user's edit would.
 async fn choose(page: &Page, role: &str, name: &str, value: &str) {
     let put = format!(
         "function() {{ this.focus(); this.value = {value:?}; \
@@ -62,7 +63,8 @@ async fn a_cluster_is_built_and_has_an_address() {
     page.close().await;
 }
 
-/// Compares two built clusters, e.g. to see the effect of another rack. The same actions are applied to both.
+/// Tests comparing two clusters from the cluster builder, for example to see the effect of another rack. The same
+/// actions are applied to both clusters.
 #[tokio::test]
 async fn two_built_clusters_are_compared() {
     let Some(server) = Server::serve() else { return };

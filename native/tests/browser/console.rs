@@ -6,7 +6,8 @@ use crate::{page::Page, server::Server};
 const OUTPUT: &str = "document.querySelector('[aria-label=Output]')?.innerText ?? ''";
 const LINE: &str = "document.querySelector('[aria-label=Command]').value";
 
-/// Types `line` key by key and waits until the output contains `answer`.
+/// Types `line` into the page's console key by key, and presses Enter. Waits until the console's output contains
+/// `answer`, then returns the whole output.
 async fn type_line(page: &Page, line: &str, answer: &str) -> String {
     page.find("textbox", "Command").await.focus().await;
     for letter in line.chars() {
@@ -66,7 +67,8 @@ async fn kafkas_own_tools_in_the_console() {
     page.close().await;
 }
 
-/// Runs the same tools on a live cluster, including one that prints nothing until it receives input.
+/// Tests Kafka's command-line tools in the page's console against a real cluster, including the console producer, which
+/// prints nothing until it receives input.
 #[tokio::test]
 async fn kafkas_own_tools_on_real_processes() {
     let Some(cluster) = Server::up() else { return };
@@ -90,7 +92,8 @@ async fn kafkas_own_tools_on_real_processes() {
     page.close().await;
 }
 
-/// `until` stops the simulation as soon as the condition holds, like a breakpoint.
+/// Tests that the console command `until` runs the simulation and stops it as soon as the given condition holds, like a
+/// breakpoint.
 #[tokio::test]
 async fn time_runs_until_something_is_the_case() {
     let Some(server) = Server::serve() else { return };

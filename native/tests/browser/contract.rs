@@ -106,8 +106,10 @@ async fn landmarks_and_names_of_the_contract() {
     }
 }
 
-/// Runs axe on every visually distinct state, wide and narrow, and in both themes in a full run. Prints a notice and
-/// skips if `AXE` is unset (see `cargo xtask test`).
+/// Runs the axe-core accessibility checker on each visually distinct state of the page, in a wide and a narrow window.
+/// A full test run checks both colour themes at each width.
+///
+/// The test is skipped with a notice if the environment variable `AXE` is not set (see `cargo xtask test`).
 #[tokio::test]
 async fn axe_finds_nothing_serious() {
     if std::env::var_os("AXE").is_none() {

@@ -3,7 +3,8 @@
 
 use crate::{page::Page, server::Server};
 
-/// Viewport sizes. The last is a small laptop at 200% zoom.
+/// The viewport sizes at which the page's layout is tested, as (width, height) in pixels. The last is a small laptop at
+/// 200% zoom.
 const SIZES: [(u32, u32); 4] = [(1440, 900), (1024, 768), (390, 844), (720, 450)];
 const LOOKS: [(&str, &[(&str, &str)]); 4] = [
     ("light", &[]),
@@ -47,7 +48,8 @@ async fn everything_fits_at_every_size() {
     page.close().await;
 }
 
-/// Opens `address` afresh, even if the page is already there.
+/// Navigates the browser to `address` on the test server. It visits another screen first, so that `address` is opened
+/// afresh even if it is already showing.
 async fn open(page: &Page, server: &Server, address: &str) {
     page.goto(&server.url("/#course")).await;
     page.goto(&server.url(address)).await;

@@ -5,15 +5,16 @@ use serde_json::Value;
 
 use crate::{page::Page, server::Server};
 
-/// Script that returns the group as rendered: its attributes, and each member's name and partitions.
+/// JavaScript that returns the consumer group `billing` as the page displays it: its state, generation, lag and
+/// coordinator, and each member's name and partitions.
 const RENDERED_GROUP: &str = "(() => { const g = document.querySelector('[role=group][aria-label=\"Group billing\"]'); \
     if (!g) return null; const members = [...g.querySelectorAll('li')] \
         .map(li => [li.getAttribute('aria-label'), li.dataset.partitions.split(',').filter(p => p)]); \
     return { state: g.dataset.state, generation: +g.dataset.generation, lag: +g.dataset.lag, \
         coordinator: +g.dataset.coordinator, members: Object.fromEntries(members) }; })()";
 
-/// Script that returns the coordinator's state of the same group from the page's view data: the generation and each
-/// member's partitions.
+/// JavaScript that returns the consumer group `billing` as its coordinator knows it, including the generation and each
+/// member's partitions. Tests compare this with what the page displays.
 const COORDINATOR_GROUP: &str = "(() => { const groups = lab.view().nodes.flatMap(n => n.broker && n.process !== 'down' \
         ? n.broker.groups.map(g => [n.id, g]) : []).filter(([, g]) => g.id === 'billing') \
         .sort((a, b) => b[1].generation - a[1].generation); if (!groups.length) return null; const [id, g] = groups[0]; \
@@ -21,7 +22,7 @@ const COORDINATOR_GROUP: &str = "(() => { const groups = lab.view().nodes.flatMa
         members: Object.fromEntries(g.members.map(m => ['Consumer ' + m.client_id, \
             m.partitions.map(p => p.topic + '-' + p.partition).sort()])) }; })()";
 
-/// Script that returns the diagram's vertical overflow in pixels.
+/// JavaScript that returns by how many pixels the cluster diagram is taller than its visible area.
 const OVERFLOW_PX: &str =
     "(() => { const s = document.querySelector('.stage .scroll'); return s.scrollHeight - s.clientHeight; })()";
 

@@ -8,7 +8,8 @@ const RESULTS: &str = "[...document.querySelectorAll('[aria-label=\"Search resul
 const SCROLLS_SIDEWAYS: &str = "document.documentElement.scrollWidth > innerWidth";
 const NONE: [&str; 0] = [];
 
-/// Search queries, each with the URL fragment that must be among its first two results.
+/// Test queries for the handbook's search. Each is paired with the URL fragment of a page that must be among the first
+/// two results.
 const LOOK_UPS: [(&str, &str); 10] = [
     ("consumer rebalancing", "#lesson=stop-the-world"),
     ("idempotent producer", "#lesson=lost-answer"),

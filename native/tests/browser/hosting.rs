@@ -17,7 +17,8 @@ const ALERT: &str = "document.querySelector('.say')?.innerText ?? ''";
 const TITLE: &str = "document.querySelector('[aria-label=Lesson] h1')?.innerText ?? ''";
 const PREFIX: &str = "/kafka's/lab";
 
-/// Serves the page below [`PREFIX`] only. Returns the port, and the paths outside of it that were requested.
+/// Starts a proxy that serves the page only under the URL path [`PREFIX`]. Returns the proxy's port, and a shared list
+/// that collects any requested paths outside that prefix.
 fn below_a_path(server: &Server) -> (u16, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let port = listener.local_addr().expect("an address").port();
@@ -50,7 +51,8 @@ async fn until_shown(page: &Page, expression: &str, text: &str) -> String {
     shown.as_str().unwrap_or_default().to_owned()
 }
 
-/// Returns the JSON that "Save as a file" downloads. Leaves the settings open.
+/// Returns the learner's saved progress, as the JSON that the settings dialog's "Save as a file" link downloads. Leaves
+/// the dialog open.
 async fn saved_file(page: &Page) -> Value {
     if page.try_find("dialog", "Settings").await.is_none() {
         open_settings(page).await;
@@ -60,7 +62,7 @@ async fn saved_file(page: &Page) -> Value {
     serde_json::from_str(text.as_str().expect("text")).expect("JSON")
 }
 
-/// Opens the settings. In a lesson, the button appears only after "Inspect".
+/// Opens the page's settings dialog. In a lesson, this first presses "Inspect", which reveals the Settings button.
 async fn open_settings(page: &Page) {
     if page.try_find("button", "Settings").await.is_none() {
         page.press_button("Inspect").await;
@@ -125,7 +127,8 @@ async fn works_below_a_path_on_plain_http_with_storage_blocked() {
     page.close().await;
 }
 
-/// Whether `saved` has everything in `old`. Objects may have gained fields.
+/// Whether the JSON value `saved` contains all the data in the JSON value `old`. An object in `saved` may have
+/// additional fields; everything else must be equal.
 fn includes(saved: &Value, old: &Value) -> bool {
     match (saved, old) {
         (Value::Object(saved), Value::Object(old)) => {
@@ -138,7 +141,8 @@ fn includes(saved: &Value, old: &Value) -> bool {
     }
 }
 
-/// The fixtures are described in `web/testdata/README.md`.
+/// Tests that a learner's progress saved by earlier releases loads without losing any data. The saved files are
+/// described in `web/testdata/README.md`.
 #[tokio::test]
 async fn progress_of_releases_opens_whole() {
     let Some(server) = Server::serve() else { return };

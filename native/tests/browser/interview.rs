@@ -13,7 +13,8 @@ struct Candidate {
 }
 
 impl Candidate {
-    /// Goes from the navigation to the first of three questions.
+    /// Opens the Interview page from the main navigation, starts a three-question practice interview, and waits for its
+    /// first question. `has_clock` turns on the countdown clock.
     async fn begin(&self, has_clock: bool) {
         let page = &self.page;
         page.find("navigation", "Main").await;
@@ -35,7 +36,7 @@ impl Candidate {
         self.page.until(place, PLACE, |shown| shown == place).await;
     }
 
-    /// Gives any answer to a question from a lesson.
+    /// Enters an arbitrary answer to the displayed quiz question, without submitting it.
     async fn answer(&self) {
         let page = &self.page;
         page.find("form", "Question").await;
@@ -61,7 +62,8 @@ impl Candidate {
         self.page.wait_until_idle().await;
     }
 
-    /// Plays the answer on the cluster, or checks that the page explains why there is nothing to show.
+    /// Presses "Show me" to demonstrate the question's answer on the simulated cluster, then returns to the question.
+    /// If there is no such button, asserts that the page explains why.
     async fn watch(&self) {
         if self.page.try_find("button", "Show me").await.is_some() {
             self.page.press_button("Show me").await;

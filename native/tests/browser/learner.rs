@@ -13,19 +13,21 @@ use crate::page::Page;
 const PRIMARY: &str = "document.querySelector('.ls-action > .is-primary')";
 pub const PLACE: &str = "document.querySelector('[aria-label=Lesson] [aria-label=Lessons] span')?.textContent";
 pub const GOALS: &str = "[...document.querySelectorAll('[aria-label=Goals] li')].map(li => li.dataset.met).join()";
-/// Script that returns the metrics in the what-if table, row by row.
+/// JavaScript that returns the cell texts of each row in a lesson's what-if table, which compares the metrics of two
+/// runs.
 const WHAT_IF_METRICS: &str = "[...document.querySelectorAll('.ls-what-if tbody tr')]\
     .filter(row => row.querySelector('th') && !row.querySelector('[role=img]'))\
     .map(row => [...row.querySelectorAll('td')].map(cell => cell.innerText.trim()))";
 
-/// A learner in one lesson.
+/// A scripted user who works through one lesson in the browser by keyboard.
 pub struct Learner<'a> {
     page: &'a Page,
     lesson: Lesson,
     width: u32,
     /// The cluster state at the start of the lesson.
     start: ClusterView,
-    /// The bounding box of the primary button in the first step.
+    /// The position and size of the page's primary button in the lesson's first step. Later steps are compared with it,
+    /// to check that the button does not move.
     primary_box: Value,
 }
 
@@ -47,7 +49,7 @@ impl<'a> Learner<'a> {
         self.page.until(&format!("{}: {place}", self.lesson.name), PLACE, |text| text == &*place).await;
     }
 
-    /// Performs the step and waits until the primary button reads "Next".
+    /// Performs the lesson step at `index` as a learner would, and waits until the page's primary button reads "Next".
     pub async fn complete(&self, index: usize) {
         let (page, step) = (self.page, &self.lesson.steps[index]);
         match step.kind {
@@ -88,7 +90,9 @@ impl<'a> Learner<'a> {
         progress
     }
 
-    /// Presses the button for a step with one action. With several, the first must have a button, and the hint performs all.
+    /// Performs the actions that a lesson `step` asks the learner to take. If one button performs them all, this
+    /// presses that button. Otherwise it checks that the first action has a button, then uses the hint's "Do it for me"
+    /// to perform all of them.
     async fn act(&self, step: &Step) {
         let (page, lines) = (self.page, &step.scene.as_ref().expect("a scene").lines);
         let button = self.button_for(step, lines).await;
@@ -140,7 +144,7 @@ impl<'a> Learner<'a> {
         self.wait_for_step(index + 1).await;
     }
 
-    /// Completes the steps before `end`.
+    /// Completes the lesson's steps with an index below `end`, so that the page then shows the step at index `end`.
     pub async fn go_to(&self, end: usize) {
         for index in 0..end {
             self.complete(index).await;
@@ -148,8 +152,9 @@ impl<'a> Learner<'a> {
         }
     }
 
-    /// Returns the problems on the current screen: a simulation that is still running, small or overflowing text, a
-    /// moved primary button, console errors.
+    /// Checks the screen of the lesson step at `index`, and returns a message for each problem found. Problems include
+    /// a simulation that is still running, text that is too small or overflows, a primary button that has moved, and
+    /// browser console errors.
     async fn problems(&self, index: usize) -> Vec<String> {
         let (page, place) = (self.page, format!("{}-{}-{}", self.lesson.name, self.width, index + 1));
         let mut found = Vec::new();
@@ -172,7 +177,7 @@ impl<'a> Learner<'a> {
         found.iter().map(|problem| format!("{place}: {problem}")).collect()
     }
 
-    /// Takes the whole lesson and returns the problems of all its screens.
+    /// Completes every step of the lesson, and returns a message for each display problem found on any of its screens.
     pub async fn walk(&self) -> Vec<String> {
         let (page, name, last) = (self.page, &self.lesson.name, self.lesson.steps.len() - 1);
         let mut problems = Vec::new();
@@ -198,7 +203,8 @@ pub async fn bounds(page: &Page, element: &str) -> Value {
     page.eval(&format!("(r => [r.x, r.y, r.width, r.height].map(Math.round))({element}.getBoundingClientRect())")).await
 }
 
-/// Sets the value directly, because a phone hides the control. A live cluster has none.
+/// Sets the simulation's playback speed by script, because the speed control is hidden on a phone. Does nothing on a
+/// real cluster, which has no such control.
 pub async fn set_speed(page: &Page, speed: f64) {
     let change = format!("select.value = '{speed}', select.dispatchEvent(new Event('change', {{ bubbles: true }}))");
     page.eval(&format!("document.querySelectorAll('select[aria-label=Speed]').forEach(select => ({change}))")).await;
@@ -209,7 +215,7 @@ async fn view(page: &Page) -> ClusterView {
     serde_json::from_str(text.as_str().unwrap_or_default()).expect("a view")
 }
 
-/// Returns the node's name as it appears on the scene's buttons.
+/// Returns the name of node or client `id` as it appears on a lesson's buttons, such as `broker 1`.
 fn node_name(view: &ClusterView, id: NodeId) -> String {
     let consumer = view.consumers().find(|consumer| consumer.id == id);
     match (view.node(id), consumer) {

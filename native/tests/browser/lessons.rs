@@ -65,7 +65,8 @@ async fn lost_and_repeated_records_are_marked() {
     page.close().await;
 }
 
-/// A second tab resumes at the first tab's position, and the first tab then picks up the second one's progress.
+/// Tests that two browser tabs share a learner's progress. A second tab resumes at the first tab's position, and the
+/// first tab then picks up the progress made in the second.
 #[tokio::test]
 async fn two_tabs_share_their_place() {
     let Some(server) = Server::serve() else { return };
@@ -103,7 +104,8 @@ async fn two_tabs_share_their_place() {
     page.close().await;
 }
 
-/// Real consumers join the group, while the quiz question is evaluated on a simulated stand-in cluster.
+/// Tests the consumer group lesson on a real cluster. Real consumers join the group, while the lesson's quiz question
+/// is evaluated on a simulated cluster.
 #[tokio::test]
 async fn a_live_group_divides_its_partitions() {
     let Some(cluster) = Server::up() else { return };

@@ -27,7 +27,8 @@ mod sandbox;
 mod scenes;
 mod vary;
 
-/// Whether to run every lesson, size and theme instead of a sample. `cargo xtask test --full` sets the variable.
+/// Whether the browser tests should cover every lesson, window size and theme instead of a sample. True if the
+/// environment variable `LAB_FULL` is set, as `cargo xtask test --full` does.
 fn is_full_run() -> bool {
     std::env::var_os("LAB_FULL").is_some()
 }
