@@ -19,7 +19,7 @@ fn cluster() -> Cluster {
     Cluster::up(&["--brokers", "1", "--controllers", "1", "--config", "group.initial.rebalance.delay.ms=0"])
 }
 
-/// Runs client commands against one address.
+/// A test helper that runs `kafka-lab` client commands, such as `produce`, against the bootstrap address that it holds.
 struct Cli(String);
 
 impl Cli {
@@ -27,7 +27,8 @@ impl Cli {
         Self(format!("127.0.0.1:{}", cluster.port))
     }
 
-    /// `line` is split at spaces.
+    /// Builds a `kafka-lab` command for this bootstrap address, with its standard streams piped. `line` holds the
+    /// arguments, separated by spaces.
     fn command(&self, line: &str) -> Command {
         let mut command = lab(&line.split(' ').collect::<Vec<_>>());
         command.args(["--bootstrap", &self.0]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -76,7 +77,7 @@ impl Cli {
     }
 }
 
-/// A command that is killed when the test ends.
+/// A running child process that is killed when this value is dropped, so that it does not outlive the test.
 struct Process(Child);
 
 impl Process {
@@ -243,7 +244,9 @@ fn names_are_escaped_and_a_directory_selects_its_cluster() {
     assert_eq!(cli.text("consume t --exit"), "a\n");
 }
 
-/// `cargo xtask releases` sets `KAFKA_ZOOKEEPER` or `KAFKA_KRAFT` to the address of a real, empty cluster of one node.
+/// Tests that the client commands work with older Apache Kafka releases. By default, a proxy makes a Kafka Lab broker
+/// imitate those releases. To use a real one, `cargo xtask releases` sets `KAFKA_ZOOKEEPER` or `KAFKA_KRAFT` to the
+/// address of an empty single-node cluster.
 #[test]
 fn commands_work_with_other_releases() {
     if let Ok(address) = std::env::var("KAFKA_ZOOKEEPER") {

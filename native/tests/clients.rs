@@ -13,11 +13,12 @@ use std::{
 
 use lab::Cluster;
 
-/// Pinned so that a client release cannot cause a failure.
+/// The pip requirement for the Python Kafka client used in these tests. The version is pinned, so that a new client
+/// release cannot break them.
 const CONFLUENT_KAFKA: &str = "confluent-kafka==2.16.1";
 
-/// Returns a Python interpreter with the client installed, creating a virtual environment in the target directory on
-/// first use.
+/// Returns the path of a Python interpreter that has the `confluent-kafka` client installed. On first use, creates a
+/// virtual environment for it in Cargo's target directory.
 fn python() -> Result<PathBuf, String> {
     let venv = Path::new(env!("CARGO_TARGET_TMPDIR")).join("venv");
     let python = venv.join("bin/python3");

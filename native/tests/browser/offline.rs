@@ -61,14 +61,15 @@ async fn a_reload_without_a_network_works() {
     page.close().await;
 }
 
-/// The functions for which the page downloaded the second file synchronously, numbered as in `target/wasm-bindgen/later.txt`.
+/// JavaScript that lists the WebAssembly functions whose call forced a synchronous download of the second, deferred
+/// WebAssembly file. Functions are given by their numbers in `target/wasm-bindgen/later.txt`.
 const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
-/// Holds the second file back until `release()` is called.
+/// JavaScript that delays the loading of the page's second, deferred WebAssembly file until the test calls `release()`.
 const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \
     WebAssembly.compileStreaming = response => (window.isHeld = true, released.then(() => compile(response))); }";
 
-/// The WebAssembly module is split into two files. A function that fails this test belongs in `EXCEPTIONS` of
-/// `xtask/src/page/deferred.rs`.
+/// Tests that the page's first screen works with only the first of its two WebAssembly files. If the test fails because
+/// a function is in the deferred file, add that function to `EXCEPTIONS` in `xtask/src/page/deferred.rs`.
 #[tokio::test]
 async fn the_first_screen_needs_the_first_file_only() {
     let Some(server) = Server::serve() else { return };

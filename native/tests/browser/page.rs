@@ -22,7 +22,8 @@ pub use ports::free_ports;
 /// Timeout for an element or a state to appear. Only a failing test waits this long.
 pub const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Returns the default timeout, or `PAGE_PATIENCE` seconds if that is set to see failures sooner.
+/// Returns the time limit for waiting for an element or a state. It is `WAIT_TIMEOUT`, unless the environment variable
+/// `PAGE_PATIENCE` gives another number of seconds to make failing tests end sooner.
 fn wait_timeout() -> Duration {
     let seconds = std::env::var("PAGE_PATIENCE").ok();
     seconds.map_or(WAIT_TIMEOUT, |seconds| Duration::from_secs(seconds.parse().expect("PAGE_PATIENCE is a number")))
@@ -60,7 +61,7 @@ impl Page {
         Self::open_with(url, width, height, json!({})).await
     }
 
-    /// Opens the page in a Chromium with these preferences.
+    /// Starts a headless Chromium with the given browser `preferences` and window size, and opens `url` in it.
     pub async fn open_with(url: &str, width: u32, height: u32, preferences: Value) -> Self {
         let port = free_ports();
         let process = Command::new("chromedriver")
@@ -116,7 +117,8 @@ impl Page {
         self.ready().await;
     }
 
-    /// Runs `there` in a new tab, then returns to the original tab.
+    /// Opens `url` in a new tab and runs the closure `there`. Then closes that tab, switches back to the original one,
+    /// and returns the closure's result.
     pub async fn in_another_tab<T>(&self, url: &str, there: impl AsyncFnOnce() -> T) -> T {
         let first = self.client.window().await.expect("a tab");
         let second = self.client.new_window(true).await.expect("another tab");
@@ -145,7 +147,7 @@ impl Page {
         self.wait_for_render().await;
     }
 
-    /// Waits until the last action has been rendered or has caused a reload.
+    /// Waits until the page has rendered the effect of the most recent input, or has begun to reload.
     async fn wait_for_render(&self) {
         let params = json!({ "expression": "steady.drawn()", "awaitPromise": true });
         let _ = self.client.issue_cmd(Cdp::new("Runtime.evaluate", &params)).await;
@@ -156,7 +158,8 @@ impl Page {
         self.until("the page to rest", "steady.rests()", |rests| rests == true).await;
     }
 
-    /// Runs console commands such as `kill 1; wait 5s`, each to completion.
+    /// Runs the commands in `lines` in the page's console, waiting for each to finish. Commands are separated by a
+    /// semicolon and a space, as in `kill 1; wait 5s`.
     pub async fn act(&self, lines: &str) {
         for line in lines.split("; ") {
             assert_eq!(self.eval(&format!("lab.act({})", json!(line))).await, Value::Null, "{line}");
@@ -164,7 +167,8 @@ impl Page {
         }
     }
 
-    /// Advances simulated time, by at most a minute, until `ready` accepts the value of `expression`.
+    /// Advances simulated time until the JavaScript `expression` has a value for which `ready` is true, and returns
+    /// that value. Panics after one simulated minute. `what` describes the awaited condition in the panic message.
     pub async fn run_until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
         for _ in 0..120 {
             let value = self.eval(expression).await;
@@ -218,8 +222,8 @@ impl Page {
         self.element(nodes.first()?).await
     }
 
-    /// Returns the first element with this role whose name starts with `begin`. A broker's name, for example, is
-    /// followed by its state.
+    /// Returns the first element with this ARIA `role` whose accessible name starts with the prefix `begin`, or `None`.
+    /// Use it where the rest of the name varies, such as the state that follows a broker's name.
     pub async fn try_find_by_prefix(&self, role: &str, begin: &str) -> Option<Element<'_>> {
         let tree = self.cdp("Accessibility.getFullAXTree", json!({})).await;
         let nodes = tree["nodes"].as_array()?;
@@ -236,7 +240,8 @@ impl Page {
         Some(Element { page: self, object, description })
     }
 
-    /// Polls until `ready` accepts the value of `expression`.
+    /// Evaluates the JavaScript `expression` repeatedly until `ready` is true for its value, and returns that value.
+    /// Panics on a timeout. `what` describes the awaited condition in the panic message.
     pub async fn until(&self, what: &str, expression: &str, ready: impl Fn(&Value) -> bool) -> Value {
         let begun = Instant::now();
         loop {
@@ -256,7 +261,8 @@ impl Page {
         self.reload().await;
     }
 
-    /// Evaluates a JavaScript expression.
+    /// Evaluates a JavaScript expression in the page and returns its value, awaiting it if it is a promise. Panics if
+    /// the expression throws.
     pub async fn eval(&self, expression: &str) -> Value {
         let answer = self
             .cdp("Runtime.evaluate", json!({ "expression": expression, "returnByValue": true, "awaitPromise": true }))
@@ -312,8 +318,8 @@ impl Page {
         self.press(" ").await;
     }
 
-    /// Returns the serious and critical axe-core violations on the current page. Empty unless `AXE` is the path of
-    /// axe.min.js.
+    /// Runs the axe-core accessibility checker on the current page, and returns its serious and critical findings.
+    /// Returns nothing unless the environment variable `AXE` holds the path of `axe.min.js`.
     pub async fn axe_violations(&self) -> Vec<String> {
         let Some(axe) = std::env::var_os("AXE").and_then(|path| std::fs::read_to_string(path).ok()) else {
             return Vec::new();
@@ -328,8 +334,8 @@ impl Page {
         found.as_array().into_iter().flatten().map(ToString::to_string).collect()
     }
 
-    /// Returns the serious axe-core violations in the dark and the light theme, without a reload. Leaves the light
-    /// theme on.
+    /// Runs the axe-core accessibility checker in the dark and then the light theme, without reloading, and returns its
+    /// serious and critical findings. Leaves the light theme on.
     pub async fn axe_violations_in_both_themes(&self) -> Vec<String> {
         let mut found = Vec::new();
         for theme in ["dark", "light"] {
@@ -339,14 +345,15 @@ impl Page {
         found
     }
 
-    /// Returns the layout problems on the current page, as defined in `fit.js`.
+    /// Runs the layout checks in the script `fit.js` on the current page, and returns a message for each problem found.
     pub async fn layout_problems(&self) -> Vec<String> {
         self.wait_until_idle().await;
         let found = self.eval(include_str!("fit.js")).await;
         found.as_array().into_iter().flatten().filter_map(|text| text.as_str().map(String::from)).collect()
     }
 
-    /// The animation frames, timers and DOM changes that the page causes during thirty frames. Empty on an idle page.
+    /// Watches the page for thirty frames, and returns a JSON list of the animation frame requests, timers and DOM
+    /// changes that occurred. The list is empty if the page is idle.
     pub async fn activity(&self) -> Value {
         self.wait_until_idle().await;
         self.eval(ACTIVITY).await
@@ -374,14 +381,15 @@ impl Page {
         self.cdp("DOM.setFileInputFiles", json!({ "objectId": object, "files": [file] })).await;
     }
 
-    /// Errors and warnings that reached the console.
+    /// Returns the error messages in the browser's console log.
     pub async fn console_errors(&self) -> Vec<String> {
         let log = self.client.issue_cmd(Log).await.expect("the console log");
         let entries = log.as_array().cloned().unwrap_or_default();
         entries.iter().filter(|e| e["level"] == "SEVERE").map(|e| e["message"].to_string()).collect()
     }
 
-    /// Saves a screenshot for review if `SCREENSHOTS` is set. No test reads it.
+    /// Saves a screenshot under this `name` for a person to review, if the environment variable `SCREENSHOTS` is set.
+    /// No test reads the file.
     pub async fn screenshot(&self, name: &str) {
         if std::env::var_os("SCREENSHOTS").is_some() {
             self.save_screenshot(name).await;
@@ -406,7 +414,8 @@ impl Page {
         let _ = self.client.clone().close().await;
     }
 
-    /// Lists the roles and names of all named elements, for the message of a failed search.
+    /// Returns the ARIA role and accessible name of every named element on the page, one per line. The list is shown
+    /// when a test cannot find an element.
     async fn names(&self) -> String {
         let tree = self.cdp("Accessibility.getFullAXTree", json!({})).await;
         let nodes = tree["nodes"].as_array().cloned().unwrap_or_default();

@@ -6,14 +6,16 @@ use crate::{page::Page, server::Server};
 
 const VERDICT: &str = "document.querySelector('form[aria-label=Question] .result')?.innerText ?? ''";
 
-/// A candidate who computes the correct answer with the same engine.
+/// A scripted interview candidate who answers one question in the browser. The test knows the correct answer by
+/// computing the same question natively.
 struct Candidate<'a> {
     page: &'a Page,
     question: quiz::Question,
 }
 
 impl<'a> Candidate<'a> {
-    /// Opens a question by its URL and also computes it natively.
+    /// Opens the question at `path`, given as `LESSON/NAME`, in the browser. Also computes the same question natively,
+    /// and returns a candidate that knows its answer.
     async fn ask(page: &'a Page, server: &Server, path: &str) -> Self {
         page.goto(&server.url("/#course")).await;
         page.goto(&server.url(&format!("/#question={path}"))).await;
@@ -44,7 +46,8 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// Returns the texts of the correct options, or of the incorrect ones.
+    /// Returns the texts of the question's correct answer options if `right` is true, and of the incorrect ones
+    /// otherwise.
     fn texts(&self, right: bool) -> Vec<String> {
         self.question
             .options

@@ -10,7 +10,7 @@ const BROKERS: &str = "window.lab?.view().nodes.filter(n => n.kind === 'broker')
 /// Script that returns the replicas of orders-1 according to the active controller.
 const REPLICAS: &str = "lab.view().nodes.find(n => n.controller?.active).controller.active.partitions\
     .find(p => p.topic === 'orders' && p.partition === 1).replicas";
-/// Drags the replica of orders-1 from broker 2 onto broker 1.
+/// JavaScript that drags the replica of `orders-1` from broker 2 onto broker 1 in the cluster diagram.
 const DRAG: &str = "(() => { \
     const send = (type, selector) => { const e = document.querySelector(selector), box = e.getBoundingClientRect(); \
         e.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: box.x + 20, clientY: box.y + 10 })); }; \

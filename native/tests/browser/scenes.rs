@@ -14,12 +14,14 @@ use crate::{
 
 const LEADER: &str = "+document.querySelector('[role=group][aria-label=\"Partition orders-0\"]').dataset.leader";
 
-/// One lesson for each scene. The sample walks them at alternating widths.
+/// The lessons that a default test run completes in the browser, one for each kind of lesson diagram. They are divided
+/// between the two tested window widths.
 const LESSONS: [&str; 6] =
     ["keys", "kill-the-leader", "stop-the-world", "kill-the-controller", "last-value", "paid-twice"];
 
-/// Returns the lessons for the first or the second width. The sample adds one lesson chosen by a hash of all lesson
-/// texts.
+/// Returns the names of the lessons to test at one of the two window widths, which `parity` selects. A default run
+/// takes its share of `LESSONS` and one further lesson, chosen by a hash of all lesson texts. The environment variable
+/// `LESSON` or a full run overrides this selection.
 fn lessons(parity: usize) -> Vec<String> {
     let mut all: Vec<&str> = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name).collect();
     match std::env::var("LESSON") {

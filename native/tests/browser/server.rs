@@ -19,7 +19,7 @@ pub struct Server {
     child: Child,
     http: String,
     pub dir: Option<tempfile::TempDir>,
-    /// The address of the cluster's first broker.
+    /// The address of the cluster's first broker, or `None` if the server hosts only the page.
     pub bootstrap: Option<String>,
 }
 
@@ -43,7 +43,7 @@ impl Server {
         Some(Self { child, http, dir: Some(dir), bootstrap: Some(format!("127.0.0.1:{port}")) }.listening())
     }
 
-    /// Waits until the server accepts connections, because the browser may start first.
+    /// Returns this server once it accepts HTTP connections, so that the browser does not request the page too early.
     fn listening(self) -> Self {
         let begun = Instant::now();
         while TcpStream::connect(&self.http).is_err() {
@@ -85,7 +85,8 @@ impl Drop for Server {
     }
 }
 
-/// Returns the release binary if `cargo xtask test` has built it, and Cargo's own build otherwise.
+/// Returns the path of the `kafka-lab` binary under test. That is the release binary if `cargo xtask test` has built
+/// it, and Cargo's own build otherwise.
 pub fn binary() -> PathBuf {
     std::env::var_os("KAFKA_LAB").map_or_else(|| PathBuf::from(env!("CARGO_BIN_EXE_kafka-lab")), PathBuf::from)
 }

@@ -6,7 +6,8 @@ use lab_core::{id::NodeId, seam::Time, sim::Session, view::Action};
 use crate::{page::Page, server::Server};
 
 const BRANCHES: &str = "[...document.querySelectorAll('[aria-label=Branches] [role=radio]')].map(e => e.innerText)";
-/// Script that returns the name of the selected branch, or the page text if there is none.
+/// JavaScript that returns the name of the simulation branch (an alternative run) that is selected on the page. If none
+/// is selected, it returns the page's text.
 const SHOWN: &str = "document.querySelector('[aria-label=Branches] [aria-checked=true]')?.innerText \
                      ?? document.querySelector('.vary')?.innerText ?? document.body.innerText";
 const DIFFERS: &str = "document.querySelector('.versus')?.innerText ?? ''";
@@ -58,7 +59,8 @@ async fn the_same_seed_runs_with_another_setting() {
     page.close().await;
 }
 
-/// The partition has no leader because unclean election is disabled. The Why tab names the command that disabled it.
+/// Tests the page's Why tab for a partition that has no leader because unclean leader election is disabled. The tab
+/// must name the command that disabled it.
 #[tokio::test]
 async fn why_names_who_changed_the_setting() {
     let Some(server) = Server::serve() else { return };

@@ -17,11 +17,13 @@ use lab_core::wire::{
     records::Records,
 };
 
-/// Changes a response frame.
+/// A function with which the proxy alters a broker's response. It receives the request's header and the response frame,
+/// and returns the frame to send to the client.
 pub type Rewrite = fn(&RequestHead, Bytes) -> Bytes;
 
-/// The highest version of each API that the client commands use, as reported by Kafka 2.8.2 (ZooKeeper) and 3.9.1
-/// (KRaft).
+/// The highest version that two older Kafka releases support, for each API that the client commands use. Each row is
+/// (API, version in Kafka 2.8.2 with ZooKeeper, version in Kafka 3.9.1 with KRaft). `None` means that the release lacks
+/// the API.
 const NEWEST: [Row; 21] = [
     (ApiKey::Produce, Some(9), Some(11)),
     (ApiKey::Fetch, Some(12), Some(17)),
@@ -59,7 +61,8 @@ pub fn kafka_3_9(request: &RequestHead, response: Bytes) -> Bytes {
     limit_versions(request, response, |row| row.2)
 }
 
-/// A broker from before idempotent producers (KIP-98).
+/// Rewrites a response so that the broker appears not to support InitProducerId, like a broker from before idempotent
+/// producers (KIP-98).
 pub fn without_init_producer_id(request: &RequestHead, response: Bytes) -> Bytes {
     limit_versions(request, response, |row| row.1.filter(|_| row.0 != ApiKey::InitProducerId))
 }
@@ -72,7 +75,8 @@ pub fn full_disk(request: &RequestHead, response: Bytes) -> Bytes {
     })
 }
 
-/// Starts a proxy for the broker on `broker_port` and returns its address. It ends with the test process.
+/// Starts a proxy for the broker on `broker_port`, and returns the proxy's address. The proxy passes every response
+/// through `rewrite`, and runs until the test process exits.
 pub fn start(broker_port: u16, rewrite: Rewrite) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
@@ -104,7 +108,8 @@ fn relay(client: &TcpStream, broker_port: u16, proxy_port: u16, rewrite: Rewrite
     })
 }
 
-/// Replaces the broker's address with the proxy's. In every response, the port directly follows the host.
+/// Returns `response` with each occurrence of the broker's address replaced by the proxy's, so that clients keep
+/// connecting through the proxy. A byte search is enough, because in every response the port directly follows the host.
 fn advertise(response: &[u8], broker_port: u16, proxy_port: u16) -> Vec<u8> {
     let address = |port: u16| [&b"127.0.0.1"[..], &i32::from(port).to_be_bytes()].concat();
     let (old, new, mut response) = (address(broker_port), address(proxy_port), response.to_vec());
