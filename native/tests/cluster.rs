@@ -165,8 +165,8 @@ fn kcat_lists_produces_and_consumes() {
     assert_eq!(read, expected);
 }
 
-/// The node's file descriptor limit is below its number of logs, and client connections use up the remaining
-/// descriptors.
+/// Tests that a node loses no records when it runs out of file descriptors. Its limit is set below its number of logs,
+/// and client connections use up the remaining descriptors.
 #[test]
 fn the_limit_of_open_files_loses_nothing() {
     let cluster = Cluster::up(&["--brokers", "1", "--combined"]);
@@ -327,7 +327,8 @@ fn recorded_nodes_replay() {
     }
 }
 
-/// Covers the cluster-wide metrics endpoint, the per-node endpoints of `--metrics-port`, and that of a standalone node.
+/// Tests the Prometheus metrics endpoints: the one for the whole cluster, the per-node ones that `--metrics-port`
+/// enables, and that of a standalone node.
 #[test]
 fn figures_for_prometheus() {
     let get = |port: u16, path: &str| {
@@ -390,7 +391,8 @@ fn figures_for_prometheus() {
     assert!(node.wait().unwrap().success());
 }
 
-/// With one request in flight at a time, the latencies add up to the run's duration.
+/// Tests the `kafka-lab perf` benchmarks. With one request in flight at a time, the reported latencies must add up to
+/// the run's duration.
 #[test]
 fn load_is_measured() {
     let cluster = Cluster::up(&["--brokers", "1", "--controllers", "1"]);

@@ -14,7 +14,7 @@ use std::{
 use kafka_lab::admin::Client;
 use lab::{lab, signal, stderr};
 
-/// `dev` with its temporary directory inside `tmp`.
+/// Builds a `kafka-lab dev` command with `args` that creates its temporary cluster directory inside `tmp`.
 fn dev(tmp: &Path, args: &[&str]) -> Command {
     let mut command = lab(&[&["dev"], args].concat());
     let program = command.get_program().to_owned();
@@ -22,7 +22,8 @@ fn dev(tmp: &Path, args: &[&str]) -> Command {
     command
 }
 
-/// Starts `dev`, waits for `lines` lines of output, and returns the process and its bootstrap address.
+/// Starts `kafka-lab dev` with `args`, and waits until it has printed `lines` lines. Returns the process and the
+/// cluster's bootstrap address.
 fn ready(tmp: &Path, args: &[&str], lines: usize) -> (Child, String) {
     let mut child = dev(tmp, args).stdout(Stdio::piped()).spawn().unwrap();
     let printed: Vec<_> = BufReader::new(child.stdout.as_mut().unwrap()).lines().take(lines).collect();

@@ -29,7 +29,8 @@ use rustix::fs::{FlockOperation, fcntl_lock, flock};
 
 const METADATA_LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
 
-/// A running `up` or `node` with its output in a file. Dropping it stops it.
+/// A running `kafka-lab up` or `kafka-lab node` process whose output goes to a temporary file. Dropping this value
+/// stops the process.
 struct Process {
     child: Child,
     output: tempfile::NamedTempFile,
@@ -69,7 +70,8 @@ impl Drop for Process {
     }
 }
 
-/// `up` with one combined node, whose short broker session makes a restart quick.
+/// Builds a `kafka-lab up` command for a cluster in `dir` with one node that is both broker and controller. Its broker
+/// session timeout is short, so that a restart is quick.
 fn up_command(dir: &Path, port: u16, args: &[&str]) -> Command {
     let mut command =
         lab(&["up", "--brokers", "1", "--combined", "--http", "127.0.0.1:0", "--port", &port.to_string()]);
@@ -83,7 +85,7 @@ fn up(dir: &Path, port: u16, args: &[&str]) -> Process {
     Process::started(up_command(dir, port, args), "ready bootstrap=")
 }
 
-/// Asserts that the command fails instead of starting a node, and returns its output.
+/// Runs `command`, and asserts that it fails with `cause` in its output instead of starting a node. Returns the output.
 #[track_caller]
 fn rejected(command: Command, cause: &str) -> String {
     let mut process = Process::spawn(command);
@@ -259,7 +261,8 @@ fn foreign_entries_in_a_data_directory_are_kept() {
     );
 }
 
-/// A formatted combined node.
+/// The temporary directory and port of a test node that is both broker and controller. Its data directory is already
+/// formatted.
 struct Node {
     root: tempfile::TempDir,
     port: u16,
@@ -290,7 +293,8 @@ impl Node {
         self.root.path().join("my däta")
     }
 
-    /// Asserts that the node exits without writing anything, and returns its output.
+    /// Tries to start the node, and asserts that it fails with `cause` in its output and leaves its directory
+    /// unchanged. Returns the output.
     #[track_caller]
     fn rejects(&self, cause: &str) -> String {
         let before = contents(self.root.path());

@@ -18,7 +18,8 @@ use std::{
 use lab::{Cluster, DEADLINE, free_ports, lab, run, signal, stderr, until};
 use serde_json::Value;
 
-/// Returns the status and the body.
+/// Sends an HTTP GET request for `path` to the local `port`, with `host` as the `Host` header. Returns the response's
+/// status code and body.
 fn get(port: u16, host: &str, path: &str) -> (u16, String) {
     let mut stream = until("the HTTP server", || TcpStream::connect(("127.0.0.1", port)).ok());
     write!(stream, "GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n").unwrap();
@@ -32,7 +33,8 @@ fn health(port: u16) -> (u16, String) {
     get(port, "localhost", "/healthz")
 }
 
-/// Waits for a warning that contains all `parts`.
+/// Waits until a node's log has a warning line that contains every string in `parts`. The `log` closure returns the
+/// log's current text.
 fn warning(log: impl Fn() -> String, parts: &[&str]) {
     let matches = |line: &str| line.contains("WARN") && parts.iter().all(|part| line.contains(part));
     until(&format!("a warning with {parts:?}"), || log().lines().any(matches).then_some(()));
@@ -50,7 +52,7 @@ fn records(from: usize, to: usize) -> Vec<String> {
     (from..to).map(|n| format!("{n:05}-{}", "x".repeat(5000))).collect()
 }
 
-/// A small file system. Mounting it requires root.
+/// A 16 MiB tmpfs mount that a test can fill up. Mounting it requires root.
 struct SmallDisk(tempfile::TempDir);
 
 impl SmallDisk {
@@ -122,7 +124,8 @@ fn a_follower_reports_a_corrupt_batch_and_its_lag() {
     assert!(metrics.contains("kafka_server_replicafetchermanager_maxlag{node=\"2\"} 10\n"), "{metrics}");
 }
 
-/// Sends `bytes` and waits until the server closes the connection. Returns the client's address.
+/// Connects to the local `port`, sends `bytes`, and asserts that the server closes the connection without responding.
+/// Returns the connection's client-side address, which the server's log should mention.
 fn send(port: u16, bytes: &[u8]) -> String {
     let mut stream = TcpStream::connect(("127.0.0.1", port)).unwrap();
     stream.set_read_timeout(Some(DEADLINE)).unwrap();
@@ -132,7 +135,7 @@ fn send(port: u16, bytes: &[u8]) -> String {
     address
 }
 
-/// A request with a header and no body.
+/// Encodes a Kafka request, with its length prefix, that has only a header and no body.
 fn request(api_key: i16, version: i16, client_id: &str) -> Vec<u8> {
     let id_length = (client_id.len() as i16).to_be_bytes();
     let frame =

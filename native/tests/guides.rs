@@ -60,7 +60,8 @@ fn a_failure_names_the_page_the_line_and_the_output() {
     assert!(failure.starts_with("page.md:1: the server exited"), "{failure}");
 }
 
-/// Reports a skip if pages cannot be isolated here.
+/// Whether this machine can create the Linux namespaces in which each guide's commands are run. If not, reports the
+/// test as skipped.
 fn has_namespaces() -> bool {
     if !["unshare", "ip"].into_iter().all(has_tool) {
         return false;
@@ -72,7 +73,7 @@ fn has_namespaces() -> bool {
     is_permitted
 }
 
-/// Reports a skip if the tool is not installed.
+/// Whether the program `tool` is installed. If not, reports the test as skipped.
 fn has_tool(tool: &str) -> bool {
     let is_installed = Command::new(tool).arg("-V").output().is_ok();
     if !is_installed {
@@ -81,9 +82,9 @@ fn has_tool(tool: &str) -> bool {
     is_installed
 }
 
-/// A shell block to run.
+/// A fenced shell code block from the README or a guide, which the test runs.
 struct Block {
-    /// The page and the line of the opening fence, as in `README.md:28`.
+    /// The Markdown file and the line number at which the code block starts, such as `README.md:28`.
     location: String,
     script: String,
     is_server: bool,
@@ -108,7 +109,7 @@ fn blocks(name: &str, page: &str) -> Vec<Block> {
     blocks
 }
 
-/// Runs the blocks in order, and describes the first failure.
+/// Runs the shell code blocks of one guide in order, in a new sandbox. The error describes the first block that failed.
 fn run_page(blocks: &[Block]) -> Result<(), String> {
     let mut sandbox = Sandbox::new().expect("the namespaces can be created");
     for block in blocks {
@@ -118,16 +119,19 @@ fn run_page(blocks: &[Block]) -> Result<(), String> {
     sandbox.started.iter_mut().try_for_each(Started::wait)
 }
 
-/// The directories and namespaces of one page. Dropping it ends all processes in them.
+/// The temporary directories and Linux namespaces in which the shell blocks of one guide run. Dropping the sandbox ends
+/// all of its processes.
 struct Sandbox<'a> {
     dir: tempfile::TempDir,
-    /// `unshare`, whose child is process 1 of the namespace and exits when its standard input closes.
+    /// The `unshare` process that keeps the sandbox's namespaces alive. Its child is process 1 of the PID namespace,
+    /// and exits when its standard input is closed.
     holder: Child,
     started: Vec<Started<'a>>,
 }
 
 impl<'a> Sandbox<'a> {
-    /// Returns `None` if this system or user cannot create the namespaces.
+    /// Creates a sandbox with a temporary home directory and new user, network and PID namespaces. Returns `None` if
+    /// this system or user cannot create the namespaces.
     fn new() -> Option<Self> {
         let dir = tempfile::tempdir().unwrap();
         for name in ["bin", "home", "tmp"] {
@@ -179,7 +183,8 @@ impl Drop for Sandbox<'_> {
     }
 }
 
-/// The process of a block, and the file that receives its standard output and standard error.
+/// A guide's shell block that has been started: its process, and the file that receives its standard output and
+/// standard error.
 struct Started<'a> {
     block: &'a Block,
     process: Child,
@@ -187,7 +192,8 @@ struct Started<'a> {
 }
 
 impl Started<'_> {
-    /// Waits until a command has succeeded, or a server is running and ready.
+    /// Waits until the shell block has exited successfully or, if it starts a server, until the server is ready. The
+    /// error describes a failure or a timeout.
     fn wait(&mut self) -> Result<(), String> {
         let began = Instant::now();
         let problem = loop {
@@ -210,7 +216,8 @@ impl Started<'_> {
     }
 }
 
-/// `up`, `dev`, `serve` and `attach` print a `ready` line. `node` logs that its broker accepts connections.
+/// Whether this `line` of a `kafka-lab` command's output says that its server is ready. `up`, `dev`, `serve` and
+/// `attach` print a `ready` line, and `node` logs that its broker accepts connections.
 fn announces_readiness(line: &str) -> bool {
     line.starts_with("ready ") || line.contains("the broker accepts connections")
 }

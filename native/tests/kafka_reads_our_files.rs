@@ -31,8 +31,8 @@ use lab_core::{
 
 const VERSION: &str = "4.3.1";
 
-/// `--offsets-decoder` decodes the group coordinator's keys and values, including the consumer protocol payloads inside
-/// them.
+/// Tests that Kafka's `kafka-dump-log --offsets-decoder` can decode the `__consumer_offsets` records that Kafka Lab
+/// writes, including the consumer protocol payloads inside them.
 #[test]
 fn offsets_of_groups() {
     let Some(kafka) = Kafka::find() else { return };
@@ -203,13 +203,14 @@ fn the_metadata_log() {
     assert!(said.contains("\"type\":\"PARTITION_RECORD\"") && said.contains("\"isr\":[1,2]"), "{said}");
 }
 
-/// Java and Kafka's jars.
+/// A local installation of Apache Kafka's jars, whose tools the tests run with Java.
 struct Kafka {
     class_path: String,
 }
 
 impl Kafka {
-    /// Searches `target/peer/libs` (filled by `cargo xtask`), `$PEER_DIR/libs`, and the local Maven repository.
+    /// Locates Apache Kafka's jars, or returns `None` if they or Java are missing. Searches `target/peer/libs` (filled
+    /// by `cargo xtask`), `$PEER_DIR/libs`, and the local Maven repository.
     fn find() -> Option<Self> {
         if Command::new("java").arg("-version").output().is_err() {
             skip::missing_tool("java");

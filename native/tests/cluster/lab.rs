@@ -14,7 +14,7 @@ mod ports;
 
 pub use ports::free_ports;
 
-/// Offset of the cluster's HTTP port from its first broker port.
+/// The number that is added to a test cluster's first broker port to get the port of its web page.
 const HTTP_AFTER: u16 = 4;
 
 pub const DEADLINE: Duration = Duration::from_secs(90);
@@ -28,7 +28,7 @@ pub fn lab(args: &[&str]) -> Command {
     command
 }
 
-/// Runs the binary to completion.
+/// Runs the `kafka-lab` binary under test with `args` until it exits, and returns its status and output.
 pub fn run(args: &[&str]) -> Output {
     lab(args).output().expect("the binary runs")
 }
@@ -37,7 +37,8 @@ pub fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-/// Polls until `ready` returns a value. Panics after `DEADLINE`.
+/// Calls `ready` repeatedly until it returns `Some`, and returns that value. Panics after `DEADLINE`. `what` describes
+/// the awaited condition in the panic message.
 pub fn until<T>(what: &str, mut ready: impl FnMut() -> Option<T>) -> T {
     let began = Instant::now();
     loop {
@@ -57,7 +58,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Runs `up` with these arguments and waits until the cluster is ready.
+    /// Starts a test cluster by running `kafka-lab up` with these arguments, and waits until it is ready.
     pub fn up(args: &[&str]) -> Self {
         Self::prepared(args, |_, _| {})
     }
@@ -81,7 +82,8 @@ impl Cluster {
         self.port + HTTP_AFTER
     }
 
-    /// Waits for the old processes to exit, then starts the cluster again.
+    /// Starts the cluster again in the same directory, after waiting for its old processes to exit. The caller must
+    /// already have stopped or killed them.
     pub fn restart(&mut self) {
         until("the old nodes to end", || self.pids().iter().all(|pid| !alive(*pid)).then_some(()));
         let _ = self.supervisor.wait();
@@ -96,7 +98,8 @@ impl Cluster {
         self.supervisor.wait().expect("waited once")
     }
 
-    /// Runs `kafka-lab VERB ... --dir DIR` and asserts that it succeeds.
+    /// Runs a `kafka-lab` control command, such as `kill 1`, against this cluster's directory. Asserts that it
+    /// succeeds, and returns its standard output.
     pub fn control(&self, args: &[&str]) -> String {
         let output = self.try_control(args);
         assert!(output.status.success(), "{args:?}: {}", stderr(&output));
@@ -108,7 +111,8 @@ impl Cluster {
         run(&[args, &["--dir", &dir]].concat())
     }
 
-    /// Runs a client command with `--bootstrap` and asserts that it succeeds.
+    /// Runs a `kafka-lab` client command, such as `topics list`, against this cluster's brokers. Asserts that it
+    /// succeeds, and returns its standard output.
     pub fn client(&self, args: &[&str]) -> String {
         let output = self.try_client(args);
         assert!(output.status.success(), "{args:?}: {}", stderr(&output));
@@ -119,7 +123,8 @@ impl Cluster {
         run(&[args, &["--bootstrap", &self.bootstrap()]].concat())
     }
 
-    /// Produces `lines` with core's producer. All records are acknowledged when this returns.
+    /// Writes each of `lines` as a record to `topic` with `kafka-lab produce`, and asserts that all of them were
+    /// acknowledged.
     pub fn produce(&self, topic: &str, lines: &[String]) {
         let output = self.try_produce(topic, lines);
         assert!(output.status.success(), "produce: {}", stderr(&output));
@@ -146,9 +151,10 @@ impl Cluster {
         lines
     }
 
-    /// Polls until the topic has at least `records` records and returns them. A new leader's high watermark advances
-    /// only with its followers' next fetch, and a follower that fetched before the broker became leader retries after
-    /// `replica.fetch.backoff.ms`.
+    /// Consumes `topic` repeatedly until at least `records` records are visible, and returns their values, sorted.
+    ///
+    /// One attempt may not be enough after a leader change. The new leader's high watermark advances only with its
+    /// followers' next fetch, which can be delayed by `replica.fetch.backoff.ms`.
     pub fn consume_all(&self, topic: &str, records: usize) -> Vec<String> {
         until("all records", || Some(self.consume(topic)).filter(|found| found.len() >= records))
     }
@@ -216,8 +222,8 @@ fn start(dir: &Path, port: u16, args: &Vec<String>) -> Child {
     child
 }
 
-/// Whether the `kafka-lab` process `pid` is running and not a zombie. Its ports are in use as long as any of its
-/// threads runs.
+/// Whether the `kafka-lab` process `pid` still has a thread that is not a zombie. Every thread is checked, because the
+/// process's ports stay in use until the last one exits.
 pub fn alive(pid: u32) -> bool {
     let runs = |thread: std::fs::DirEntry| {
         let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
@@ -229,7 +235,7 @@ pub fn alive(pid: u32) -> bool {
     process.contains("kafka-lab") && threads.is_ok_and(|threads| threads.flatten().any(runs))
 }
 
-/// Sends a signal to one of the test's processes, by pid.
+/// Sends the signal `name`, such as `TERM`, to the process `pid`, which the test has started.
 pub fn signal(pid: u32, name: &str) {
     let _ = Command::new("kill").args([format!("-{name}"), pid.to_string()]).stderr(Stdio::null()).status();
 }

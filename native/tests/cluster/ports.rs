@@ -6,12 +6,14 @@ use std::{
     sync::atomic::{AtomicU16, Ordering},
 };
 
-/// Offset of a cluster's controller ports from its broker ports.
+/// The number that is added to a test cluster's first broker port to get its first controller port.
 const CONTROLLERS_AFTER: u16 = 100;
-/// Consecutive ports per cluster: the brokers, the page, and a spare for an added node.
+/// The number of consecutive ports reserved for each test cluster. They are used by its brokers, its web page and one
+/// node that a test may add.
 const CLUSTER: u16 = 5;
 
-/// Returns a base port for a cluster. It is free, as are the next four ports and the five ports 100 higher.
+/// Returns the first broker port for a new test cluster. The five ports starting there are free, and so are the five
+/// ports starting 100 higher, which are for the controllers.
 pub fn free_ports() -> u16 {
     static NEXT: AtomicU16 = AtomicU16::new(0);
     // Concurrent test binaries start at different points in the range 20,000 to 32,000.

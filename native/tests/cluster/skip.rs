@@ -3,13 +3,15 @@
 
 use std::{env, fs::File, io::Write, panic::Location, thread};
 
-/// Names the file that collects the reports (`xtask/src/test/skips.rs`).
+/// The environment variable that holds the path of the file in which skipped tests are recorded.
+/// `xtask/src/test/skips.rs` reads that file.
 const FILE_VARIABLE: &str = "LAB_SKIPPED";
 
-/// Reports that the current test lacks a tool, by its name in `xtask/src/tools.rs`.
+/// Reports that the current test is skipped because `tool` is not installed. Use the tool's name from
+/// `xtask/src/tools.rs`.
 ///
-/// With `CI=true` this is a failure. `cargo xtask test` makes that decision itself, because it knows whether the tool
-/// can be installed.
+/// With `CI=true`, this panics instead, unless the test runs under `cargo xtask test`. That command decides itself
+/// whether a skip is a failure, because it knows whether the tool can be installed.
 #[track_caller]
 pub fn missing_tool(tool: &str) {
     let must_run = env::var("CI").is_ok_and(|ci| ci == "true") && env::var_os(FILE_VARIABLE).is_none();
@@ -17,7 +19,8 @@ pub fn missing_tool(tool: &str) {
     report(tool, "tool");
 }
 
-/// Reports that the current test needs something that cannot be installed, such as root privileges.
+/// Reports that the current test is skipped because it needs something that cannot be installed. `what` names the
+/// requirement, such as root privileges.
 #[track_caller]
 pub fn unavailable(what: &str) {
     report(what, "environment");
