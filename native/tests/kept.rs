@@ -18,10 +18,12 @@ use lab_core::{
 use serde_json::Value;
 
 const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
-/// The broker's port in the archived files. Its controller listens 100 above.
+/// The broker port in the cluster directories archived from earlier releases. The controller's port in those files is
+/// 100 higher.
 const PORT: u16 = 34092;
 
-/// Extracts one top-level entry of a release's archive into `directory`, without its own name.
+/// Extracts `entry`, a top-level file or directory, from the test archive of an earlier `release` into `directory`. For
+/// a directory, only its contents are extracted.
 fn extract(release: &str, entry: &str, directory: &Path) {
     let archive = format!("{}/tests/kept/{release}.tar.gz", env!("CARGO_MANIFEST_DIR"));
     let depth = if entry.contains('.') { "--strip-components=1" } else { "--strip-components=2" };
@@ -30,7 +32,8 @@ fn extract(release: &str, entry: &str, directory: &Path) {
     assert!(status.expect("tar").success());
 }
 
-/// Only the ports are changed. The files keep the absolute paths of the directory in which they were written.
+/// Starts a cluster on a copy of the cluster directory that an earlier `release` wrote. Only the ports in its files are
+/// changed. The files keep the absolute paths of their original location.
 fn start(release: &str) -> Cluster {
     Cluster::prepared(&["--brokers", "1", "--combined"], |directory, port| {
         extract(release, "cluster", directory);
@@ -44,7 +47,8 @@ fn start(release: &str) -> Cluster {
     })
 }
 
-/// Checks records, committed offsets and configurations, then writes one more record. Returns the broker's address.
+/// Asserts that a cluster started from an earlier release's directory still has its records, committed offsets and
+/// configuration, then writes one more record. Returns the broker's address.
 fn assert_data_intact(cluster: &Cluster) -> String {
     let bootstrap = format!("127.0.0.1:{}", cluster.port);
     let client = |args: &[&str]| {
@@ -72,7 +76,8 @@ fn a_directory_of_0_2_0_starts_with_all_its_data() {
     assert_data_intact(&start("0.2.0"));
 }
 
-/// That release had no transactions, so the feature stays at level 0 until `kafka-features upgrade`.
+/// Tests that a cluster directory from release 0.1.0 starts with all its data and can be upgraded. That release had no
+/// transactions, so `transaction.version` stays at level 0 until `kafka-features upgrade` is run.
 #[test]
 fn a_directory_of_0_1_0_starts_with_all_its_data_and_can_be_upgraded() {
     const FEATURE: &str = "transaction.version";

@@ -15,7 +15,8 @@ fn kill_the_leader_is_passed_on_a_real_cluster() {
     assert!(said.contains("ok as an exercise"), "{said}");
 }
 
-/// Real consumers join and leave, and a killed member is removed only when its session expires.
+/// Tests the lesson `groups-share-partitions` on a real cluster. In it, consumers join and leave a group, and a killed
+/// member is removed only when its session expires.
 #[test]
 fn groups_share_partitions_is_passed_on_a_real_cluster() {
     let output = run(&["lesson", "check", "groups-share-partitions", "--native"]);

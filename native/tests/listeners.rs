@@ -16,7 +16,7 @@ use std::{
 
 use lab::{lab, stderr, until};
 
-/// Killed when it is dropped.
+/// A child process that is killed when this value is dropped.
 struct Process(Child);
 
 impl Drop for Process {
@@ -26,11 +26,12 @@ impl Drop for Process {
     }
 }
 
-/// A network namespace, which lasts as long as the process that holds it.
+/// A simulated host: a Linux network namespace, kept alive by the wrapped process.
 struct Host(Process);
 
 impl Host {
-    /// `None` where this user may not create namespaces.
+    /// Creates a network namespace by running the `unshare` command, and brings up its loopback interface. Returns
+    /// `None` if this user may not create namespaces.
     fn new(mut unshare: Command) -> Option<Self> {
         unshare.args(["sh", "-c", "ip link set lo up && echo ready && exec cat"]);
         let mut holder = Process(unshare.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().ok()?);
@@ -65,7 +66,8 @@ impl Host {
     }
 }
 
-/// The variables of a service, with this test's addresses in place of Docker's names and published ports.
+/// Returns the environment variables of the service `kafka-ID` in `examples/compose.yaml`. Docker's host names and
+/// published ports are replaced with this test's addresses.
 fn environment(id: usize) -> Vec<(String, String)> {
     let parts: Vec<&str> = include_str!("../../examples/compose.yaml").split("\n  kafka-").collect();
     let lines = parts[0].lines().chain(parts[id].lines()).filter_map(|line| line.trim().split_once(": "));

@@ -40,12 +40,13 @@ impl Drop for Running {
     }
 }
 
-/// The page's end of the WebSocket.
+/// A test client that plays the web page's role on the cluster's WebSocket, and stores what it receives.
 struct Page {
     stream: BufReader<TcpStream>,
     view: Assembly,
     sent: Vec<(EventId, Option<EventId>, FrameFacts)>,
-    /// All events other than `Sent`.
+    /// The cluster events received so far, except for `Sent` events, which describe network frames and are stored in
+    /// `sent`.
     happened: Vec<EventKind>,
     answers: Vec<ServerMessage>,
     bytes: usize,
@@ -87,7 +88,8 @@ impl Page {
         }
     }
 
-    /// Reads and applies one message (RFC 6455: text, unmasked, unfragmented).
+    /// Reads one WebSocket message from the server, and updates this client's stored state and events with it. The
+    /// message must be an unmasked, unfragmented text frame (RFC 6455).
     fn receive(&mut self) {
         let mut head = [0; 2];
         self.stream.read_exact(&mut head).unwrap();
@@ -139,7 +141,8 @@ impl Page {
         }
     }
 
-    /// Returns the response to request `id` if it has arrived: `Some(None)` on success, otherwise the error message.
+    /// Returns the server's response to the request with this `id`: `None` if it has not arrived, `Some(None)` for
+    /// success, or `Some(Some(message))` for an error.
     fn response(&self, id: u64) -> Option<Option<String>> {
         self.answers.iter().find_map(|answer| match answer {
             ServerMessage::Done { id: answered, error } if *answered == id => Some(error.clone()),
@@ -201,8 +204,8 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     });
 }
 
-/// A node reports a limited number of frames per second and skips the rest, so this produces a record every second
-/// until one is reported.
+/// Asserts that the page is shown a Produce request and its response. A node reports only a sample of its frames, so
+/// this produces a record every second until one is reported.
 fn assert_request_and_response_are_visible(cluster: &Cluster, page: &mut Page) {
     let produce = ApiKey::Produce.code();
     let produced_at: Cell<Option<Instant>> = Cell::new(None);

@@ -24,22 +24,26 @@ use lab_core::{
 const TOPIC: &str = "accounts";
 const ACCOUNTS: u64 = 20;
 const TELLERS: u64 = 4;
-/// Each teller makes at least this many transfers, even in a run without faults (`SECONDS=0`).
+/// The minimum number of money transfers that each teller (a transactional producer) makes, even in a run without
+/// faults (`SECONDS=0`).
 const MIN_TRANSFERS: usize = 15;
 
-/// The outcome of a transfer as reported to the teller.
+/// The outcome of a money transfer's transaction, as its producer saw it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum TransferOutcome {
     Committed,
     Aborted,
-    /// The teller requested the commit but was dropped before the response.
+    /// The outcome is unknown, because the producer requested the commit but was dropped before the response arrived.
     Nothing,
 }
 
 type Transfers = BTreeMap<String, TransferOutcome>;
 
-/// Runs transfers one at a time until `stop` is set. In every second transfer the teller is dropped midway and replaced
-/// by a new producer with the same transactional id. Of the others, every seventh is aborted.
+/// Runs money transfers, one transaction at a time, until `stop` is set, and returns the outcome of each. `teller` is
+/// the number in the producer's transactional ID.
+///
+/// In every second transfer, the producer is dropped midway and replaced by a new one with the same transactional ID.
+/// Of the other transfers, every seventh is aborted.
 async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers {
     let mut random = fastrand::Rng::with_seed(teller);
     let mut transfers = Transfers::new();
@@ -87,7 +91,8 @@ async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers 
     transfers
 }
 
-/// Returns the transfer id and amount of every committed account entry.
+/// Reads the test's topic with `read_committed` isolation, and returns the transfer ID and amount of every debit and
+/// credit.
 fn entries(bootstrap: &str) -> Vec<(String, i64)> {
     let config = ConsumerConfig {
         name: "auditor".into(),
@@ -115,7 +120,8 @@ fn entries(bootstrap: &str) -> Vec<(String, i64)> {
     read.expect("the cluster answers")
 }
 
-/// Kills, pauses or stops one node at a time, restoring each before the next. Returns the count of each kind of fault.
+/// Injects faults into `cluster` for the duration `lasting`. Kills, pauses or stops one random node at a time,
+/// restoring each before the next fault. Returns the numbers of kills, pauses and stops.
 fn inject_faults(cluster: &Cluster, lasting: Duration, seed: u64) -> [u32; 3] {
     let mut random = fastrand::Rng::with_seed(seed);
     let (began, mut counts) = (Instant::now(), [0; 3]);

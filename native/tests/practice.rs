@@ -13,7 +13,8 @@ use std::{
 use lab::{lab, run, stderr, until};
 use tempfile::TempDir;
 
-/// A home directory whose practice cluster is removed when it is dropped.
+/// A temporary home directory for `kafka-lab practice`. Dropping it removes the practice cluster that was started in
+/// it.
 struct Home(TempDir);
 
 impl Home {
@@ -99,7 +100,8 @@ fn a_broken_promise_is_reported_with_its_line_and_leaves_nothing() {
     assert_eq!(fs::read_dir(temporary.path()).unwrap().count(), 0);
 }
 
-/// Without `cargo xtask test --full`, only the two lessons of `lesson.rs` run their exercises.
+/// Runs every lesson's hands-on exercise on a real cluster and checks its output. Does nothing except under `cargo
+/// xtask test --full`; other runs cover only the two exercises that `lesson.rs` tests.
 #[test]
 fn every_exercise_shows_what_it_promises() {
     if std::env::var_os("LAB_FULL").is_some() {

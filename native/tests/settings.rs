@@ -14,7 +14,8 @@ use kafka_lab::admin::Client;
 use lab::{Cluster, DEADLINE, run, stderr, until};
 use lab_core::command::admin::configure_topic;
 
-/// ApiVersions version 0, with its length prefix.
+/// An encoded ApiVersions request of version 0, with its length prefix. The tests send it to see whether a connection
+/// is served.
 const API_VERSIONS: [u8; 14] = [0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 1, 0xff, 0xff];
 
 #[derive(Debug, PartialEq)]

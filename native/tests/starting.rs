@@ -15,11 +15,12 @@ use lab::{free_ports, lab, signal, stderr, until};
 
 const CLUSTER_ID: &str = "-kFGS0EtTEFCLURFTU8tMQ";
 
-/// Stopped cleanly when it is dropped.
+/// A child process that is stopped with SIGTERM, and waited for, when this value is dropped.
 struct Running(Child);
 
 impl Running {
-    /// Returns the process, and the addresses that the broker at `address` advertises.
+    /// Starts `command`, and waits until the broker at `address` responds. Returns the process and the broker addresses
+    /// from its Metadata response.
     fn start(command: &mut Command, address: &str) -> (Self, Vec<String>) {
         let running = Self(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
         (running, advertised(address))
@@ -45,7 +46,8 @@ fn exits(command: &mut Command, status: i32) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned() + &stderr(&output)
 }
 
-/// The settings of Kafka 4.3's `config/server.properties`, with other ports and another directory.
+/// Writes a `server.properties` into `dir` and returns its path. It has the settings of Kafka 4.3's
+/// `config/server.properties`, except for the ports and the data directory.
 fn quick_start(dir: &Path, port: u16) -> String {
     let (file, controller) = (dir.join("server.properties"), port + 1);
     let settings = format!(

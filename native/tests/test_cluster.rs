@@ -14,7 +14,7 @@ fn produce(cluster: &TestCluster, value: &str) {
     admin::perform(cluster.bootstrap_servers(), record).unwrap();
 }
 
-/// The leader of `orders-0`, and its end offset.
+/// Returns the leader's broker ID and the latest offset of partition `orders-0`.
 fn leader_and_end(cluster: &TestCluster) -> (i32, i64) {
     let metadata =
         admin::Client::connect(cluster.bootstrap_servers()).unwrap().metadata(Some(&["orders".into()])).unwrap();

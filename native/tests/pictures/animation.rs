@@ -45,7 +45,8 @@ async fn record_the_home_page() {
     assert!(bytes <= MAX_BYTES, "the animation may have {MAX_BYTES} bytes");
 }
 
-/// Hides the rest of the page, makes the window as high as the hero, and returns that height.
+/// Hides everything except the home page's top section (the hero), and resizes the window to that section's height.
+/// Returns the height in pixels.
 async fn crop_to_hero(page: &Page) -> u32 {
     let style = ".ui-header, .hm-page > .ui-page { display: none !important } html { overflow: hidden }";
     page.eval(&format!("document.head.insertAdjacentHTML('beforeend', '<style>{style}</style>')")).await;
@@ -60,7 +61,7 @@ async fn crop_to_hero(page: &Page) -> u32 {
 struct Film {
     /// For each frame, the positions of the pixels that differ from the previous frame.
     frames: Vec<Vec<usize>>,
-    /// The colours of those pixels, frame after frame.
+    /// The new colour of each changed pixel listed in `frames`, concatenated in frame order.
     colours: Vec<Colour>,
     previous: Vec<u8>,
 }
@@ -72,7 +73,7 @@ impl Film {
         }
     }
 
-    /// Advances the page's clock and adds a frame.
+    /// Advances the page's clock by `ms` milliseconds, and appends a screenshot to the animation as its next frame.
     async fn add(&mut self, page: &Page, ms: u16) {
         page.eval(&format!("clock.step({ms})")).await;
         let Image { samples, bytes } = Image::decode(&page.png().await);

@@ -19,16 +19,19 @@ use page::Page;
 use palette::{Colour, Image, Palette, distance};
 use server::Server;
 
-/// A pixel differs if its red, green or blue value is off by more than this, out of 255.
+/// The largest difference in a red, green or blue value, out of 255, at which a screenshot's pixel still matches the
+/// reference picture.
 const CHANNEL_TOLERANCE: u8 = 16;
-/// A screen differs if more than this many pixels do, which is about one short word.
+/// The maximum number of pixels in which a screenshot may differ from its reference picture. It is about the area of
+/// one short word.
 const MAX_DIFFERING_PIXELS: usize = 100;
 
 const DESK: (u32, u32) = (1440, 900);
 const LIGHT: (&str, &str) = ("prefers-color-scheme", "light");
 const DARK: (&str, &str) = ("prefers-color-scheme", "dark");
 
-/// Name, viewport size, media feature, URL fragment, and the console commands and keys to apply.
+/// A screen to compare with its reference picture: (name, viewport size, emulated CSS media feature, URL fragment,
+/// console commands and key presses to apply first).
 type Screen = (&'static str, (u32, u32), (&'static str, &'static str), &'static str, &'static [&'static str]);
 
 const SCREENS: &[Screen] = &[

@@ -8,13 +8,14 @@ use std::{
 
 pub type Colour = [u8; 3];
 
-/// The index of a pixel that leaves the previous frame of an animation visible.
+/// The palette index of a transparent pixel, through which the animation's previous frame stays visible.
 pub const TRANSPARENT: u8 = 0;
-/// The first colours are kept exactly. A later one is replaced by an entry that is at most `TOLERANCE` away.
+/// The number of palette entries that are filled with exact colours. After that, a new colour reuses an existing entry
+/// if one is within `TOLERANCE` of it.
 const EXACT: usize = 32;
 const TOLERANCE: u8 = 12;
 
-/// The largest difference in red, green or blue.
+/// Returns the distance between two colours: the largest difference between their red, green or blue values.
 pub fn distance(a: Colour, b: Colour) -> u8 {
     a[0].abs_diff(b[0]).max(a[1].abs_diff(b[1])).max(a[2].abs_diff(b[2]))
 }
@@ -40,7 +41,7 @@ impl Image {
     }
 }
 
-/// Up to 255 colours, after the transparent entry.
+/// The colour table of an indexed PNG: a transparent entry, followed by up to 255 colours.
 #[derive(Default)]
 pub struct Palette {
     colours: Vec<Colour>,
@@ -48,7 +49,8 @@ pub struct Palette {
 }
 
 impl Palette {
-    /// The index of each pixel. New colours are added, the most frequent first.
+    /// Returns the palette index of each of `pixels`. Colours that are new to the palette are added first, starting
+    /// with the most frequent.
     pub fn indexes(&mut self, pixels: &[Colour]) -> Vec<u8> {
         let runs = || pixels.chunk_by(|a, b| a == b);
         let mut counts: BTreeMap<Colour, usize> = BTreeMap::new();

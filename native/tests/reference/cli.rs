@@ -38,7 +38,8 @@ fn index(root: &Command) -> String {
     table(["Command", "Purpose"], subcommands(root).map(row))
 }
 
-/// Describes a command under a heading of this level, followed by its subcommands.
+/// Returns the Markdown reference section for a CLI `command`, under a heading of this `level`, followed by the
+/// sections of its subcommands.
 fn section(command: &Command, level: usize) -> String {
     let mut text = format!("{} {}\n\n{}.", "#".repeat(level), full_name(command), about(command));
     for alias in command.get_visible_aliases() {
@@ -89,7 +90,8 @@ fn tool_section(name: &str) -> String {
     text
 }
 
-/// Returns a tool's `--help` as a fenced block. Without a terminal or variables, it has a fixed width and no colours.
+/// Returns the `--help` output of the Kafka tool named by `words`, as a fenced Markdown block. The tool runs without a
+/// terminal or environment variables, so the text has a fixed width and no colours.
 fn tool_help(words: &[&str]) -> String {
     let output = lab::lab(&[&["tool"], words, &["--help"]].concat()).env_clear().output().unwrap();
     assert!(output.status.success(), "{words:?}: {}", lab::stderr(&output));

@@ -58,7 +58,8 @@ fn update_mode(key: &ConfigKey) -> &'static str {
     }
 }
 
-/// Lists the documented keys that have no effect, with one item for each first word, such as `ssl`.
+/// Returns a Markdown list of the documented Kafka config keys in `scopes` that have no effect in Kafka Lab. Keys with
+/// the same first component, such as `ssl`, share one list item.
 fn without_effect(scopes: &[Scope]) -> String {
     let ignored = scopes.iter().flat_map(|scope| keys(*scope)).filter(|key| !key.is_acted_on() && !key.internal);
     let mut names: Vec<&str> = ignored.map(|key| key.name).collect();

@@ -4,7 +4,8 @@ use lab_core::goal::{Expr, Words, vocabulary};
 
 use crate::markdown::{code, code_list, examples, table};
 
-/// The description of a property, function or event.
+/// The documentation of one property, function or event of the expression language for lesson goals, read from
+/// `goal_terms.txt`.
 struct Term {
     section: &'static str,
     usage: &'static str,
@@ -42,7 +43,8 @@ fn the_examples_parse() {
     }
 }
 
-/// Formats an event, which the vocabulary writes as `Name{field, field}`.
+/// Returns the reference table's row for an event of the goal language: its usage, description and fields. `word` is
+/// the event in the form `Name{field, field}`, and `term` is its documentation.
 fn event_row((word, term): (&String, Term)) -> [String; 3] {
     let (_, fields) = word.trim_end_matches('}').split_once('{').expect("an event has braces");
     [code(term.usage), term.description.into(), code_list(fields.split(", "))]
@@ -60,13 +62,15 @@ fn terms() -> Vec<Term> {
     terms
 }
 
-/// Removes and returns the term for a word of the vocabulary.
+/// Removes and returns the entry of `terms` that documents `word`, a name of the goal language, in this `section`.
+/// Panics if the name is undocumented.
 fn take(terms: &mut Vec<Term>, section: &str, word: &str) -> Term {
     let index = terms.iter().position(|term| term.section == section && name(term.usage) == name(word));
     terms.remove(index.unwrap_or_else(|| panic!("describe {word} under \"{section}:\" in goal_terms.txt")))
 }
 
-/// Returns a usage without its arguments or fields. The `(` stays, because `lag` and `lag(...)` are two properties.
+/// Returns the name at the start of `usage`, an example of a goal language term, without its arguments or fields. An
+/// opening `(` is kept, because `lag` and `lag(...)` are different properties.
 fn name(usage: &str) -> &str {
     usage.split_inclusive('(').next().and_then(|name| name.split('{').next()).unwrap_or(usage)
 }

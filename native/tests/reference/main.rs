@@ -24,7 +24,8 @@ fn template(page: &str) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// Fills in the page's template, and compares the result with the saved page.
+/// Generates a reference `page` from its template, replacing each placeholder named in `sections` with its text. Fails
+/// if the result differs from the page saved in `docs/reference`.
 fn check_page(page: &str, sections: &[(&str, String)]) {
     let mut generated = template(page);
     for (name, text) in sections {

@@ -21,7 +21,8 @@ pub fn code_list(items: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     items.into_iter().map(|item| code(item.as_ref())).collect::<Vec<_>>().join(", ")
 }
 
-/// Escapes plain text. Parts in backticks are kept as inline code.
+/// Escapes the characters in `text` that Markdown would interpret. Parts in backticks are left unchanged, as inline
+/// code.
 pub fn escape(text: &str) -> String {
     let escape_part = |(index, part): (usize, &str)| match index % 2 {
         0 => part.replace('*', "\\*").replace('<', "\\<").replace("__", "\\_\\_"),
@@ -30,7 +31,7 @@ pub fn escape(text: &str) -> String {
     text.split('`').enumerate().map(escape_part).collect::<Vec<_>>().join("`")
 }
 
-/// Returns the contents of the fenced blocks of one language.
+/// Returns the contents of each fenced code block in the Markdown `page` that is tagged with `language`.
 pub fn examples(page: &str, language: &str) -> Vec<String> {
     let mut events = Parser::new(page);
     let mut examples = Vec::new();

@@ -7,7 +7,8 @@ use lab_core::{
 
 use crate::markdown::{code, code_list, escape, examples, table};
 
-/// One statement of each kind with as few settings as possible, so that its values are the defaults.
+/// A scenario that has one statement of each kind, with as few settings as possible. The reference page reads each
+/// setting's default value from it.
 const MINIMAL: &str = "topic orders, producer P1, consumer A subscribe=orders, application T1, table rows, traffic orders, \
                        load orders, accident \"kill 1\"";
 
@@ -48,7 +49,8 @@ fn settings<'a>(kind: &str, choices: impl Iterator<Item = &'a Choice>) -> String
     table(["Setting", "Description", "Values", "Default"], choices.into_iter().map(row))
 }
 
-/// Returns the setting's value in [`MINIMAL`], or a description where that value would mislead.
+/// Returns the default value to document for `choice`, a setting of a scenario statement of this `kind`. That is its
+/// value in [`MINIMAL`], or a description if that value would mislead.
 fn default(kind: &str, choice: &Choice) -> String {
     match (kind, choice.key) {
         ("topic", "partitions") => "`num.partitions`".into(),
