@@ -21,7 +21,8 @@ use lab_core::wire::{
     records::Records,
 };
 
-/// A cluster of one broker, and the tools that address it.
+/// A test helper that runs Kafka's command-line tools against a one-broker cluster. It holds the cluster and the
+/// broker's address.
 struct Tools(Cluster, String);
 
 impl Tools {
@@ -37,7 +38,9 @@ impl Tools {
         self.1.clone()
     }
 
-    /// `line` is split at spaces. Files are in the cluster's directory.
+    /// Builds a `kafka-lab tool` command against the test cluster. `line` holds the tool's name and arguments,
+    /// separated by spaces. The command runs in the cluster's directory, so relative file names refer to that
+    /// directory.
     fn command(&self, line: &str) -> Command {
         let mut command = lab(&["tool"]);
         command.args(line.split(' ')).args(["--bootstrap-server", &self.address()]).current_dir(self.0.dir.path());
@@ -77,14 +80,15 @@ impl Tools {
         std::fs::write(self.0.dir.path().join(name), content).unwrap();
     }
 
-    /// Creates a topic of one partition with these lines.
+    /// Creates the topic `name` with one partition, and produces each line of `lines` to it as a record.
     fn topic(&self, name: &str, lines: &[u8]) {
         self.text(&format!("kafka-topics --create --topic {name} --partitions 1"));
         let output = self.feed(&format!("kafka-console-producer --topic {name}"), lines);
         assert!(output.status.success(), "{}", stderr(&output));
     }
 
-    /// The committed offset of a group that reads one partition; 0 if it has none.
+    /// Returns the committed offset of `group`, which must consume a single partition. Returns 0 if the group has not
+    /// committed an offset.
     fn committed(&self, group: &str) -> usize {
         let output = self.command(&format!("kafka-consumer-groups --describe --group {group}")).output().unwrap();
         let table = String::from_utf8(output.stdout).unwrap();
@@ -392,7 +396,8 @@ fn the_formatter_decodes_integers_and_labels_timestamps() {
     tools.text("kafka-topics --delete --topic other --exclude-internal");
 }
 
-/// Limits the APIs for which the tools need a fallback, or have none, to those of Kafka 2.8.
+/// Rewrites an ApiVersions response so that the broker looks like Kafka 2.8 to the tools. It lowers the versions of
+/// some APIs and removes others. Any other response is returned unchanged.
 fn older_versions(request: &RequestHead, response: Bytes) -> Bytes {
     if request.api_key != ApiKey::ApiVersions {
         return response;

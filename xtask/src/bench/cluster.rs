@@ -29,7 +29,8 @@ impl LabCluster {
         Self::up_with(binary, nodes, &[])
     }
 
-    /// Starts a cluster with these `server.properties` overrides.
+    /// Starts a Kafka Lab cluster of `nodes` nodes, each both broker and controller, from the `kafka-lab` executable
+    /// `binary`. `config` holds extra `server.properties` settings for every node.
     pub fn up_with(binary: &Path, nodes: usize, config: &[(&str, &str)]) -> Result<Self> {
         let dir = tempfile::tempdir()?;
         let port = free_range()?;

@@ -19,8 +19,8 @@ use crate::{
 };
 
 const IDS: usize = 10_000;
-/// The number of transactional ids in the baseline run, which the run with `IDS` ids is compared with. This many ids
-/// cover all 50 partitions of `__transaction_state`.
+/// The number of transactional ids in the benchmark's baseline run, whose restart time is compared with that for `IDS`
+/// ids. This many ids are enough to cover all 50 partitions of `__transaction_state`.
 const FEW: usize = 500;
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Broker settings that allow `__transaction_state` to be created and written on a single-node cluster.
@@ -61,7 +61,8 @@ fn measure_restart(cluster: &mut impl Cluster, ids: usize) -> Result<(f64, f64)>
     Ok((begun.elapsed().as_secs_f64(), rss_mib(&cluster.pids()?)))
 }
 
-/// Requests a producer id for each of `ids` transactional ids, retrying until all succeed.
+/// Sends InitProducerId to the broker at `address` for as many transactional ids as `ids` specifies, retrying until all
+/// succeed or the benchmark's timeout expires.
 fn init_all(address: &str, ids: usize) -> Result<()> {
     let mut next = 0;
     let done = lab::poll(TIMEOUT, || {

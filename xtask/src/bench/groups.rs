@@ -25,10 +25,11 @@ use crate::{
 };
 
 const NODES: usize = 3;
-/// Broker settings for both clusters. Kafka Lab disables the initial rebalance delay by default, so Apache Kafka must
-/// too for a fair comparison.
+/// The broker settings for both Kafka Lab and Apache Kafka in this benchmark. Kafka Lab disables the initial rebalance
+/// delay by default, so Apache Kafka must too for a fair comparison.
 const CONFIG: [(&str, &str); 1] = [("group.initial.rebalance.delay.ms", "0")];
-/// Number of groups that lose a member at the same time. The median is reported.
+/// The number of consumer groups in the failover benchmark. Each loses a member at the same moment, and the median of
+/// their failover times is reported.
 const GROUPS: usize = 5;
 const MEMBERS: usize = 100;
 const REBALANCES: usize = 5;
@@ -54,8 +55,9 @@ pub fn groups(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The consumer group benchmark's results in seconds, each `None` if it was skipped. `silence` is how long a crashed
-/// member's partitions go unread. `seconds` and `cpu` are the duration and broker CPU time of one rebalance.
+/// The consumer group benchmark's results in seconds, each `None` if that measurement was skipped. The field `silence`
+/// is how long a crashed member's partitions go unread. The field `seconds` is the duration of one rebalance, and `cpu`
+/// is the broker CPU time that it takes.
 #[derive(Default)]
 struct Metrics {
     silence: Option<f64>,
@@ -72,7 +74,7 @@ fn measure(who: &str, binary: &Path, bootstrap: &str, pids: &[u32]) -> Result<Me
     Ok(figures)
 }
 
-/// A child process that is killed on drop, however the benchmark ends.
+/// A child process that is killed when this value is dropped, so that it does not outlive a failed benchmark.
 struct Process(Child);
 
 impl Drop for Process {
@@ -109,7 +111,8 @@ impl Reader {
         Ok(Self { process: Process(child), read })
     }
 
-    /// Returns the partitions that the member reads from during the next second.
+    /// Watches this group member for one second, and returns the partitions from which it consumed records in that
+    /// time.
     fn partitions(&self) -> BTreeSet<String> {
         self.read.try_iter().for_each(drop);
         thread::sleep(Duration::from_secs(1));
@@ -182,8 +185,8 @@ fn failover_time(who: &str, binary: &Path, bootstrap: &str) -> Result<Option<f64
 /// Measures the rebalance caused by a consumer joining a group of 100. Returns (mean duration, mean extra broker CPU
 /// time) in seconds.
 ///
-/// `members` is the program that runs the consumers, `pids` are the broker processes, and `who` names the cluster in
-/// the output.
+/// The parameter `members` is the path of the program that runs the consumers. `pids` are the brokers' process IDs, and
+/// `who` is the cluster's name in the printed results.
 fn rebalances(who: &str, binary: &Path, members: &Path, bootstrap: &str, pids: &[u32]) -> Result<(f64, f64)> {
     let partitions = MEMBERS + 2 * REBALANCES;
     create_topic(binary, bootstrap, "many", partitions, 3)?;

@@ -28,14 +28,14 @@ const PER_TOPIC: usize = 1000;
 const IDLE: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(900);
 
-/// Runs the benchmark with 1,000 partitions, first on one node and then on three nodes with three replicas per
-/// partition.
+/// Runs the partition count benchmark with 1,000 partitions on Kafka Lab and Apache Kafka. It uses first one node, and
+/// then three nodes with three replicas per partition.
 pub fn partitions(binary: &Path) -> Result<()> {
     compare(binary, 1000)
 }
 
-/// Runs the partition count benchmark with 10,000 partitions on both implementations, and with 50,000 on Kafka Lab
-/// alone. It takes half an hour, mostly for Apache Kafka.
+/// Runs the partition count benchmark with 10,000 partitions on Kafka Lab and Apache Kafka, and with 50,000 on Kafka
+/// Lab alone. It takes half an hour, mostly for Apache Kafka.
 pub fn large(binary: &Path) -> Result<()> {
     measure("kafka-lab", binary, &mut LabCluster::up(binary, 1)?, 1, LAB_ONLY_PARTITIONS)?;
     compare(binary, 10_000)
@@ -127,8 +127,8 @@ fn run_topics_command(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<
     Ok(())
 }
 
-/// Polls the broker at `address` until it reports `factor` brokers and exactly `partitions` non-internal partitions,
-/// each with a leader and all replicas in sync.
+/// Polls the broker at `address` until its metadata has exactly `partitions` non-internal partitions, each with a
+/// leader and all replicas in sync. It also waits until the number of brokers equals `factor`, the replication factor.
 fn wait_for_partitions(address: &str, partitions: usize, factor: usize) -> Result<()> {
     let done = lab::poll(TIMEOUT, || {
         let told = metadata(address).ok()?;
@@ -139,7 +139,7 @@ fn wait_for_partitions(address: &str, partitions: usize, factor: usize) -> Resul
     })
 }
 
-/// Waits until the processes are nearly idle for two seconds, or for at most a minute.
+/// Waits until the processes `pids` have used almost no CPU for two seconds. Stops waiting after a minute.
 fn wait_until_idle(pids: &[u32]) {
     for _ in 0..30 {
         let before = cpu_seconds(pids);
@@ -206,8 +206,8 @@ impl<'a> ResponseReader<'a> {
         Ok(head)
     }
 
-    /// Reads an int32, such as an array length or a broker id. Returns `usize::MAX` for a negative value, such as the
-    /// leader id -1.
+    /// Reads the next int32 of the response, such as an array length or a broker id. Returns `usize::MAX` for a
+    /// negative value, such as the leader id -1.
     fn count(&mut self) -> Result<usize> {
         let number = i32::from_be_bytes(self.skip(4)?.try_into()?);
         Ok(usize::try_from(number).unwrap_or(usize::MAX))

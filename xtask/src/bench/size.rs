@@ -3,7 +3,7 @@
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-/// Prints the size of the WASM module, uncompressed and compressed.
+/// Prints the size of each of the web page's WASM files: uncompressed, with Brotli and with gzip.
 pub fn size() -> Result<()> {
     let page = crate::root().join("target/page");
     for entry in std::fs::read_dir(page)? {

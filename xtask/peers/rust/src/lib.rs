@@ -5,7 +5,7 @@ use std::{fmt::Display, io::BufRead};
 
 use serde_json::{Value, json};
 
-/// The reason a command failed.
+/// The reason that a test client could not carry out a JSON command from the test runner.
 pub enum Failed {
     /// The Kafka client library under test does not support the command. The string says why.
     Lacks(&'static str),
@@ -20,9 +20,9 @@ impl<E: Display> From<E> for Failed {
 
 pub type Answer = Result<Value, Failed>;
 
-/// Runs a test client's command loop: reads one JSON command per line from standard input, and prints one JSON result
-/// per line. The handler `answer` receives each command's name and JSON. The first line printed announces the client
-/// `library` and its `version`.
+/// Runs a test client's command loop. It first prints a line that announces the client `library` and its `version`. It
+/// then reads one JSON command per line from standard input, and prints one JSON result per line. The closure `answer`
+/// computes each result from the command's name and JSON.
 pub async fn serve(library: &str, version: &str, answer: impl AsyncFn(&str, &Value) -> Answer) {
     println!("{}", json!({ "library": library, "version": version }));
     for line in std::io::stdin().lock().lines().map_while(Result::ok) {

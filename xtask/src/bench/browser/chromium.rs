@@ -19,7 +19,8 @@ use crate::{
     peer,
 };
 
-/// The timeout of a script, which may run a whole benchmark.
+/// The time limit in milliseconds for one piece of JavaScript run in the browser. It is long because one script may run
+/// a whole benchmark.
 const SCRIPT_MS: u64 = 300_000;
 
 const FLAGS: [&str; 6] = [
@@ -111,7 +112,8 @@ impl Chromium {
             .block_on(self.client.issue_cmd(DevToolsCommand(json!({ "cmd": command, "params": params }))))?)
     }
 
-    /// Waits up to ten seconds for the browser to become idle, because its start-up continues after it first responds.
+    /// Waits until the browser's processes use almost no CPU, for at most ten seconds. The browser keeps working on its
+    /// start-up after it first responds.
     fn settle(&self) {
         let busy = || usage::cpu_seconds(&self.processes(""));
         for _ in 0..20 {

@@ -62,8 +62,8 @@ pub fn chromium(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Prints the page's memory use and frame time after 1, 10, 25 and 60 simulated minutes of the Sandbox, played at the
-/// highest speed.
+/// Plays the page's Sandbox simulation at the highest speed. Prints the page's memory use and frame time after 1, 10,
+/// 25 and 60 simulated minutes.
 fn measure_long_run(page: &Chromium) -> Result<()> {
     page.eval(FIRST_SCREEN)?;
     for minutes in [1, 10, 25, 60] {
