@@ -27,7 +27,7 @@ pub fn test_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}").envs([PAGE]).quiet()
 }
 
-/// Returns `cargo doc` for the libraries of the workspace.
+/// Returns the `cargo doc` command that builds the documentation of the workspace's libraries.
 pub fn doc(sh: &Shell) -> Cmd<'_> {
     low_priority(sh).args(["doc", "--quiet", "--keep-going", "--no-deps", "--lib"]).args(HOST)
 }

@@ -68,13 +68,14 @@ struct Options {
     start: u64,
     json: bool,
     workers: usize,
-    /// Restricts the run to this API.
+    /// The name of the only API to test, or `None` to test all APIs.
     api: Option<String>,
     binary: Option<PathBuf>,
     /// Whether to test only the APIs that Kafka Lab implements (`--built`), skipping those that only Apache Kafka
     /// supports.
     built: bool,
-    /// Also prints the request count per API and the count of each kind of difference.
+    /// Whether the report also lists the number of requests per API and the number of occurrences of each kind of
+    /// difference.
     verbose: bool,
 }
 

@@ -29,7 +29,7 @@ pub struct Batch {
     pub base_sequence: i32,
     pub count: Option<i32>,
     pub records: Vec<Record>,
-    /// The corruptions to apply to the encoded records before compression. See `packed` for those applied after
+    /// The corruptions to apply to the encoded records before compression. The field `packed` holds those applied after
     /// compression.
     pub plain: Vec<Damage>,
     pub packed: Vec<Damage>,
@@ -48,7 +48,8 @@ pub struct Record {
     pub trailing: usize,
 }
 
-/// A record key or value, or a header key or value.
+/// The content of a test record's key or value, or of a header's key or value. It may be null or deliberately
+/// malformed.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Blob {
     Null,
@@ -69,7 +70,8 @@ pub enum Damage {
     Flip(usize, u8),
 }
 
-/// A fixed timestamp in the past. Retention is disabled on the nodes, so these records never expire.
+/// The default timestamp of test records: a fixed time in the past, in Unix milliseconds. Retention is disabled on the
+/// compared brokers, so these records never expire.
 pub const TIMESTAMP: i64 = 1_700_000_000_000;
 
 impl Default for Batch {
@@ -196,7 +198,8 @@ impl Batch {
         all
     }
 
-    /// Describes the batch, listing only the fields that differ from a normal client's.
+    /// Returns a one-line description of this test batch for reports. It gives the record count, and only those fields
+    /// that differ from what a normal client would send.
     pub fn text(&self) -> String {
         let plain = Self::default();
         let mut words = vec![format!("{} records", self.records.len())];

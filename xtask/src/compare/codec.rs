@@ -33,7 +33,8 @@ impl Codec {
     }
 }
 
-/// Header that Java's snappy library writes: magic, version, and minimum compatible version.
+/// The header with which the Java client's Snappy library (xerial) starts a compressed stream: magic bytes, format
+/// version and minimum compatible version.
 const XERIAL: &[u8] = b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 
 pub fn compress(codec: Codec, plain: &[u8]) -> Vec<u8> {

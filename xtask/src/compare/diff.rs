@@ -9,7 +9,8 @@ use super::{
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// Field path in Kafka's names, such as `topics[~a].partitions[0].errorCode`.
+    /// The path of the response field that differs, using Kafka's field names. Array items are identified in brackets,
+    /// as in `topics[~a].partitions[0].errorCode`, where `~` stands for the test round's name prefix.
     pub path: String,
     pub kafka: String,
     pub lab: String,
@@ -112,8 +113,8 @@ impl Diff<'_> {
     }
 }
 
-/// Returns a key for each of the `items` of a response array, whose type is `element`. The keys match up Apache Kafka's
-/// and Kafka Lab's items regardless of order.
+/// Returns a key for each of the `items` of a response array, so that Apache Kafka's and Kafka Lab's items can be
+/// paired regardless of order. `element` is the items' type.
 ///
 /// A key is normally the item's first identifying field, such as a topic name or partition index. Items that are not
 /// structs get empty keys.

@@ -8,8 +8,8 @@ use super::{
     value::Value,
 };
 
-/// Encodes `request`, header and body, without the length prefix. `names` replaces the request's placeholder names and
-/// ids with the target cluster's real ones.
+/// Encodes the header and body of `request`, without the length prefix. The request contains placeholders for names and
+/// ids, and the mapping `names` supplies the target cluster's real values.
 pub fn frame(api: &Api, request: &Request, correlation_id: i32, names: &Names) -> Vec<u8> {
     let version = request.version;
     let flexible = api.request.flexible.contains(version);
@@ -32,7 +32,8 @@ pub fn frame(api: &Api, request: &Request, correlation_id: i32, names: &Names) -
 struct Writer<'a> {
     version: i16,
     names: &'a Names,
-    /// Whether to add an unknown tagged field to the outermost struct.
+    /// Whether to add a tagged field with an unknown tag to the request body's outermost struct, to test how brokers
+    /// handle it.
     unknown_tag: bool,
 }
 

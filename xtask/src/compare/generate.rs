@@ -12,9 +12,9 @@ use super::{
     value::Value,
 };
 
-/// The topics that each round of differential testing creates, without the round's name prefix. The topic at index `n`
-/// has the placeholder id `names::topic_id(n)`. The name `u` is left out so that requests can use it as an unknown
-/// topic.
+/// The names of the topics that each round of differential testing creates, without the prefix that makes them unique
+/// to the round. The topic at index `n` has the placeholder id `names::topic_id(n)`. The name `u` is deliberately
+/// absent, so that requests can use it as an unknown topic.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 pub struct Generator<'a> {
@@ -292,8 +292,9 @@ impl Generator<'_> {
     }
 }
 
-/// Overwrites the request entry `config` with a random config key, and with a matching value if the entry has one.
-/// `resource_type` is the `ConfigResource.Type` id that the key should belong to, such as 2 for a topic.
+/// Sets the config key of `config`, one entry of a generated request, to a random key. If the entry also has a non-null
+/// value, sets that to a random value for the key. `resource_type` is the `ConfigResource.Type` id that the key should
+/// belong to, such as 2 for a topic.
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {

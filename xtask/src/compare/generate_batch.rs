@@ -41,10 +41,10 @@ pub fn valid(rng: &mut Rng) -> Batch {
     batch
 }
 
-/// A value long enough to shrink under compression.
+/// A record value for generated batches that is long and repetitive enough to shrink under compression.
 const LONG: &str = "the same words again and again, the same words again and again, the same words again and again";
 
-/// Generates a batch with one or two defects.
+/// Generates a random record batch with one or two defects in its header, its records or its compression framing.
 pub fn malformed(rng: &mut Rng) -> Batch {
     let mut batch = valid(rng);
     for _ in 0..rng.u8(1..3) {

@@ -40,10 +40,11 @@ impl Row {
     }
 }
 
-/// Whether the request is known to leave Apache Kafka and Kafka Lab in different states, even if their responses match.
+/// Whether `request` is known to leave Apache Kafka and Kafka Lab in different states, even if their responses match.
 ///
-/// A JoinGroup that lists every protocol more than once leaves Kafka's group rebalancing. A WriteTxnMarkers with a
-/// negative producer id or epoch is rejected by Kafka, but partly applied.
+/// There are two such requests. A JoinGroup in which every protocol is listed more than once leaves the group
+/// rebalancing on Apache Kafka. A WriteTxnMarkers with a negative producer id or epoch is rejected by Apache Kafka, but
+/// is still partly applied.
 pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     match api.name() {
         "JoinGroup" => meets_condition("nothing-once", api, request),
@@ -126,7 +127,7 @@ fn any_of_kind(kind: &Kind, value: &Value, is: &dyn Fn(&Kind, &Value) -> bool) -
         }
 }
 
-/// Matches `text` against a pattern in which `*` matches any substring.
+/// Whether the whole of `text` matches `pattern`, in which `*` stands for any substring.
 pub fn matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,

@@ -11,7 +11,8 @@ use super::{
     value::Value,
 };
 
-/// Mutates one value in the request, or its framing.
+/// Applies one random mutation to `request`. It usually changes one field's value. Otherwise it changes the client id,
+/// adds an unknown tagged field, or truncates or pads the encoded request.
 pub fn mutate(rng: &mut Rng, api: &Api, request: &mut Request) {
     match rng.u8(..40) {
         0 => request.unknown_tag = true,

@@ -9,11 +9,11 @@
 /// length as a real [`prefix`], so it can be overwritten in an encoded request.
 pub const PREFIX: &str = "cmp-000000-";
 
-/// The placeholder for the first producer id assigned in a test round; later ids count up from it. Placeholders are
-/// needed because the two compared clusters assign different ids.
+/// The placeholder for the first producer id that a broker assigns in a test round; later ids count up from it.
+/// Placeholders are needed because Apache Kafka and Kafka Lab assign different ids.
 pub const PRODUCER: i64 = 7_000_000;
-/// The placeholder for the first fetch session id that a broker assigns in a test round. Later sessions count up from
-/// it.
+/// The placeholder for the first fetch session id that a broker assigns in a test round; later ids count up from it.
+/// Placeholders are needed because Apache Kafka and Kafka Lab assign different ids.
 pub const SESSION: i64 = 7_700_000;
 
 /// Returns the prefix, such as `cmp-aaaaab-`, that makes topic names, group ids and transactional ids unique to the
@@ -25,13 +25,13 @@ pub fn prefix(round: u64) -> String {
 }
 
 /// Returns the placeholder UUID for the `n`th group member of a test round. It replaces the random part of a real
-/// member id, so that both clusters' responses can be compared.
+/// member id, so that Apache Kafka's and Kafka Lab's responses can be compared.
 pub fn member(n: usize) -> String {
     format!("00000000-0000-0000-0000-{n:012}")
 }
 
-/// Returns the placeholder for the `n`th topic id of a test round. It replaces the random real id, so that both
-/// clusters' responses can be compared.
+/// Returns the placeholder for the `n`th topic id of a test round. It replaces the random real id, so that Apache
+/// Kafka's and Kafka Lab's responses can be compared.
 pub fn topic_id(n: usize) -> [u8; 16] {
     format!("topic-id-{n:07}").into_bytes().try_into().expect("16 bytes")
 }
@@ -56,16 +56,18 @@ impl Names {
         &self.prefix
     }
 
-    /// Returns how many [topic ids, member ids, producer ids, fetch session ids] have been seen in responses so far.
-    /// Pass the result to [`Self::forget`] to roll back to this point.
+    /// Returns the numbers of topic ids, member ids, producer ids and fetch session ids that this cluster's responses
+    /// have contained so far, in that order. Pass the result to [`Self::forget`] later to discard the ids seen since
+    /// this call.
     pub fn known(&self) -> [usize; 4] {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Rolls the recorded ids back to `known`, an earlier result of [`Self::known`].
+    /// Discards the real ids that were recorded after an earlier call of [`Self::known`]. The parameter `known` is that
+    /// call's result.
     ///
-    /// Placeholders are numbered in order of first appearance. Rolling back keeps both clusters' numbering aligned when
-    /// one response has more new ids than the other.
+    /// Placeholders are numbered in order of first appearance. Discarding ids keeps the numbering for Apache Kafka and
+    /// Kafka Lab aligned when one of their responses has more new ids than the other.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
@@ -158,7 +160,8 @@ fn real(known: &[i64], first: i64, symbol: i64) -> i64 {
     at.and_then(|at| known.get(at)).copied().unwrap_or(symbol)
 }
 
-/// Returns the index of the value `one` in `known`, appending it first if it is absent.
+/// Returns the index of a value in the list `known`, first appending the value if it is absent. The parameter `one` is
+/// the value to look up.
 fn position<T: PartialEq>(known: &mut Vec<T>, one: T) -> usize {
     known.iter().position(|other| *other == one).unwrap_or_else(|| {
         known.push(one);
@@ -166,12 +169,14 @@ fn position<T: PartialEq>(known: &mut Vec<T>, one: T) -> usize {
     })
 }
 
-/// Whether this is the zero id or one of Kafka's reserved ids, which are the same on every cluster.
+/// Whether the topic `id` is the zero UUID or one of Kafka's other reserved UUIDs. These are the same on every cluster,
+/// so they need no placeholder.
 fn is_reserved(id: [u8; 16]) -> bool {
     id[..15] == [0; 15]
 }
 
-/// Returns the position of the UUID in a member id. The UUID may be followed by a suffix.
+/// Returns the byte position of the last UUID in `text`, such as the random part of a member id. Returns `None` if
+/// `text` has no UUID.
 fn uuid_in(text: &[u8]) -> Option<usize> {
     text.windows(36).rposition(is_uuid)
 }
@@ -183,7 +188,8 @@ fn is_uuid(text: &[u8]) -> bool {
     })
 }
 
-/// Replaces `from` with `to` in place. They must have the same length.
+/// Overwrites every occurrence of the byte string `from` in `bytes` with the byte string `to`. The two must have the
+/// same length.
 fn replace(bytes: &mut [u8], from: &[u8], to: &[u8]) {
     let mut at = 0;
     while at + from.len() <= bytes.len() {
