@@ -55,8 +55,9 @@ pub fn check(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Returns the current public names as two pairs of (file that lists the released names, current names). The first pair
-/// is for the CLI commands and flags of `binary`, and the second for the public Rust paths.
+/// Collects the project's current public names, for comparison with those of earlier releases. Returns two entries: the
+/// CLI commands and flags of `binary`, and the public Rust paths. Each entry is (path of the file that lists the
+/// released names, current names).
 fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
     let list = |name: &str| crate::root().join("xtask/compat").join(name);
     Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])

@@ -12,7 +12,7 @@ use crate::{
 };
 
 const NAME: &str = concat!("kafka-lab-", env!("CARGO_PKG_VERSION"));
-/// Each shell, and the file name under which it looks for completions.
+/// The shells for which the release archive includes a completion script, as (shell, file name that the shell expects).
 const COMPLETIONS: [(&str, &str); 3] = [("bash", "kafka-lab.bash"), ("zsh", "_kafka-lab"), ("fish", "kafka-lab.fish")];
 
 pub fn dist(args: &[String]) -> Result<()> {
@@ -38,7 +38,7 @@ fn site(sh: &Shell) -> Result<()> {
     pack(sh, "site", &format!("{NAME}-site")).map(drop)
 }
 
-/// Builds the release archive and the site, and returns the archive's path.
+/// Builds the release archive and the static web site in `target/dist`, and returns the archive's path.
 fn archive(sh: &Shell) -> Result<PathBuf> {
     let binary = lab::build(Build::Dist)?;
     site(sh)?;

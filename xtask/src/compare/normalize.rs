@@ -11,22 +11,26 @@ use super::{
     value::Value,
 };
 
-/// Placeholder for any timestamp within a day of the current time.
+/// The placeholder that replaces any timestamp within a day of the current time in a response. Such timestamps come
+/// from each broker's clock, so they cannot be compared.
 const NOW: i64 = 1_000_000_000_000_000;
 
-/// Internal topics that a cluster creates on the first coordinator lookup.
+/// The names of internal topics that a cluster creates only when the matching coordinator is first looked up. Whether
+/// they exist can therefore differ between the compared clusters.
 const INTERNAL: [&[u8]; 2] = [b"__transaction_state", b"__share_group_state"];
 
 const LIST_OFFSETS: i16 = 2;
 const LIST_GROUPS: i16 = 16;
 const DESCRIBE_USERS: i16 = 50;
 
-/// Configuration keys whose values hold a node's own addresses or directories.
+/// The configuration keys whose values hold a node's own addresses or directories, and so always differ between the
+/// Apache Kafka and Kafka Lab nodes.
 const NODE_SPECIFIC_KEYS: [&[u8]; 4] =
     [b"advertised.listeners", b"controller.quorum.voters", b"listeners", b"log.dirs"];
 
-/// Returns the response `answer` in a form that can be compared between clusters: arrays are sorted, and generated ids,
-/// times and error messages become placeholders. Ids seen for the first time are recorded in `names`.
+/// Returns a copy of the response `answer` that can be compared between Apache Kafka and Kafka Lab. Arrays are sorted,
+/// and generated ids, times and error messages are replaced with placeholders. Ids seen for the first time are recorded
+/// in `names`.
 pub fn normalize(api: &Api, answer: &Value, names: &mut Names) -> Value {
     let fields = &api.response.fields;
     let sorted = Normalizer { key: api.key, names }.sorted_struct(fields, answer);
@@ -50,10 +54,11 @@ struct Normalizer<'a> {
 }
 
 impl Normalizer<'_> {
-    /// Returns a copy of the struct `value`, whose schema is `fields`, with all nested arrays sorted and entries of
-    /// concurrent test rounds removed.
+    /// Returns a copy of the response struct `value` with all nested arrays sorted. Array items that belong to other,
+    /// concurrently running test rounds are removed. `fields` is the struct's schema.
     ///
-    /// Sorting must precede the replacement of ids, because placeholders are numbered in order of appearance.
+    /// Sort a response before replacing its ids with placeholders, because placeholders are numbered in order of
+    /// appearance.
     fn sorted_struct(&self, fields: &[Field], value: &Value) -> Value {
         let Value::Struct(values) = value else { return value.clone() };
         Value::Struct(fields.iter().zip(values).map(|(field, value)| self.sorted(&field.kind, value)).collect())
@@ -90,7 +95,8 @@ impl Normalizer<'_> {
         }
     }
 
-    /// Returns an element's sort key, built from the parts of its content that are the same on both clusters.
+    /// Returns the key by which an `item` of a response array is sorted. The key uses placeholders instead of
+    /// cluster-specific ids, so that Apache Kafka's and Kafka Lab's arrays sort in the same order.
     fn sort_key(&self, item: &Value) -> String {
         match item {
             Value::Array(items) | Value::Struct(items) => items.iter().map(|item| self.sort_key(item) + ",").collect(),

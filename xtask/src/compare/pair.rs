@@ -29,7 +29,7 @@ pub struct Pair<'a> {
     correlation_id: i32,
 }
 
-/// The responses of both clusters to one request.
+/// The responses of Apache Kafka and Kafka Lab to one request, and the differences between them.
 pub struct Outcome {
     pub kafka: Received,
     pub lab: Received,
@@ -62,7 +62,7 @@ impl Received {
     }
 }
 
-/// Timeout for requests that get an immediate response.
+/// The time to wait for the response to a request that brokers do not delay, unlike a Fetch or JoinGroup.
 const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 const API_VERSIONS: i16 = 18;
@@ -72,8 +72,8 @@ impl<'a> Pair<'a> {
         Self { apis, kafka: Side::new(kafka), lab: Side::new(lab), correlation_id: 0 }
     }
 
-    /// Starts test round number `round`: switches both clusters to that round's name prefix, and forgets the ids seen
-    /// in earlier rounds.
+    /// Starts the test round with the number `round`. Requests to Apache Kafka and Kafka Lab then use that round's
+    /// prefix in topic and group names, and the ids seen in earlier rounds are discarded.
     pub fn begin(&mut self, round: u64) {
         (self.kafka.names, self.lab.names) = (Names::new(round), Names::new(round));
     }
@@ -144,7 +144,8 @@ impl<'a> Pair<'a> {
     }
 }
 
-/// Whether the broker may delay the response, until the request's timeout or until other group members arrive.
+/// Whether a broker may delay its response to the API with this `key`, for example until the request's timeout or until
+/// other group members join.
 fn may_be_delayed(key: i16) -> bool {
     matches!(key, 1 | 11 | 14 | 21 | 43 | 78)
 }

@@ -47,8 +47,8 @@ struct Counts {
     spent: BTreeMap<String, (u64, Duration)>,
     /// The number of times that each known difference occurred, by its index in `Report::rows`.
     known: BTreeMap<usize, u64>,
-    /// The number of occurrences of each kind of unexplained difference. Only the first occurrence is minimized and
-    /// reported.
+    /// The number of occurrences of each kind of difference that is not listed as known. The key is the difference's
+    /// signature: its API, field and two values. Only the first occurrence of each kind is minimized and reported.
     kinds: BTreeMap<String, u64>,
     unexplained: u64,
     /// Descriptions of the differences that did not occur again when their requests were replayed on fresh topics and
@@ -72,15 +72,16 @@ impl Report {
         *counts.by_api.entry(api.to_owned()).or_default() += 1;
     }
 
-    /// Adds `took` to the total time of the activity named `on`, such as an API name, for the verbose report.
+    /// Records that the activity named by `on`, such as a request of one API, ran once for the duration `took`. The
+    /// verbose report prints each activity's count and total time.
     pub fn spent(&self, on: &str, took: Duration) {
         let mut counts = self.counts();
         let (times, whole) = counts.spent.entry(on.to_owned()).or_default();
         (*times, *whole) = (*times + 1, *whole + took);
     }
 
-    /// Whether every one of the `differences` is listed in `known_differences.txt` for this `request`. If so, also
-    /// counts them for the final report.
+    /// Whether all the `differences` between the responses to `request` are listed in `known_differences.txt`. If so,
+    /// also counts them for the final report.
     pub fn explained(&self, api: &Api, request: &Request, differences: &[Difference]) -> bool {
         let row = |difference: &Difference| self.rows.iter().position(|row| row.covers(api, request, difference));
         let rows: Option<Vec<usize>> = differences.iter().map(row).collect();
@@ -89,8 +90,7 @@ impl Report {
         rows.is_some()
     }
 
-    /// Returns those of the `differences` between the responses to `request` that no entry of `known_differences.txt`
-    /// covers.
+    /// Returns the `differences` between the responses to `request` that are not listed in `known_differences.txt`.
     pub fn unknown(&self, api: &Api, request: &Request, differences: &[Difference]) -> Vec<Difference> {
         let is_known = |one: &&Difference| self.rows.iter().any(|row| row.covers(api, request, one));
         differences.iter().filter(|one| !is_known(one)).cloned().collect()

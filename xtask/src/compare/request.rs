@@ -94,7 +94,8 @@ fn json_of(kind: &Kind, value: &Value, version: i16) -> Option<Json> {
     })
 }
 
-/// Formats the fields of a struct that exist in the version and differ from their defaults.
+/// Formats the struct `value`, whose schema is `fields`, for a report. Shows only the fields that exist in this API
+/// `version` and differ from their defaults.
 pub fn show(fields: &[Field], value: &Value, version: i16) -> String {
     let Value::Struct(values) = value else { return plain(value) };
     let mut parts = Vec::new();
@@ -124,7 +125,7 @@ fn show_kind(kind: &Kind, value: &Value, version: i16) -> String {
     }
 }
 
-/// Formats a value without its schema.
+/// Formats a request or response `value` for a report when its schema is not at hand, so without field names.
 pub fn plain(value: &Value) -> String {
     match value {
         Value::Null => "null".into(),

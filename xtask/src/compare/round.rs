@@ -100,13 +100,14 @@ fn groups(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
-/// Whether the broker may apply the request's metadata change shortly after it has responded.
+/// Whether `request` can change the cluster metadata. A broker may apply such a change shortly after it has responded,
+/// so the test must wait before sending the next request.
 pub fn propagates_asynchronously(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
 }
 
-/// Waits until the brokers have applied all earlier metadata changes, by changing a dedicated topic's config and
-/// polling for the new value.
+/// A way to wait until the Apache Kafka and Kafka Lab brokers have applied all earlier metadata changes. It changes a
+/// config of its own dedicated topic, and polls until both brokers report the new value.
 pub struct Barrier {
     topic: String,
     count: i64,
@@ -152,7 +153,7 @@ fn value_of(barrier: &Barrier) -> String {
 }
 
 /// Returns the requests that end a test round by reading back its records, offsets, groups and topic metadata, so that
-/// the two clusters' final states can be compared.
+/// Apache Kafka's and Kafka Lab's final states can be compared.
 pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
     let mut all = Vec::new();
     for name in ["a", "b", "c", "t"] {
@@ -178,7 +179,8 @@ pub fn final_state_requests(pair: &Pair) -> Vec<Request> {
     all
 }
 
-/// Deletes the topics and consumer groups of the current test round from both clusters, whatever state they are in.
+/// Deletes the topics and consumer groups of the current test round from the Apache Kafka and Kafka Lab clusters,
+/// whatever state they are in.
 pub fn clean_up(pair: &mut Pair) -> Result<()> {
     let listed = pair.exchange(&pair.request(3, 12, &json!({ "Topics": null, "AllowAutoTopicCreation": false })))?;
     let mut names = Vec::new();

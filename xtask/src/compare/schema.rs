@@ -27,7 +27,8 @@ pub struct Field {
     /// message.
     pub flexible: Option<Versions>,
     pub default: Option<String>,
-    /// The schema's `entityType`, such as `topicName`, `groupId` or `brokerId`.
+    /// The field's `entityType` in Kafka's message schema, which says what the field identifies, such as `topicName`,
+    /// `groupId` or `brokerId`.
     pub entity: String,
 }
 

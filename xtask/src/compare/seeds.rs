@@ -44,8 +44,8 @@ impl RoundKind {
     }
 }
 
-/// Generates the random requests of one test round from `seed`. If `sort` is `Batches`, they are Produce requests,
-/// mostly with malformed batches. Otherwise they use the APIs and version ranges in `served`.
+/// Generates the random requests of one test round from `seed`. The parameter `sort` is the kind of round. A `Batches`
+/// round has Produce requests, mostly with malformed batches. Other rounds use the APIs and version ranges in `served`.
 pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == RoundKind::Batches {
@@ -65,7 +65,8 @@ pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec
     all
 }
 
-/// Generates requests that change the broker or the cluster itself. They need a dedicated pair of clusters.
+/// Generates random requests that change the broker or the whole cluster, such as its configs, quotas, features or
+/// quorum voters. They would disturb other test rounds, so send them only to clusters that nothing else uses.
 pub fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Request> {
     const KEYS: [i16; 8] = [33, 44, 49, 57, 64, 80, 81, 82];
     let mut rng = Rng::with_seed(seed);
@@ -132,8 +133,9 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     request
 }
 
-/// Adds the test round's name prefix to the request's `GroupId` if it is non-empty and lacks it. This hides the group
-/// from concurrent rounds, which would otherwise see it on only one cluster.
+/// Adds the test round's name prefix to the request's `GroupId`, unless the id is empty or already has the prefix.
+/// Concurrent test rounds then ignore the group. Otherwise they would report a difference if the request creates the
+/// group only on Apache Kafka.
 fn keep_groups_in_round(api: &Api, request: &mut Request) {
     let Value::Struct(values) = &mut request.body else { return };
     for (field, value) in api.request.fields.iter().zip(values) {

@@ -15,7 +15,7 @@ pub enum ReadResult {
     Frame(Vec<u8>),
     /// The broker closed the connection without responding.
     Closed,
-    /// No response arrived before the deadline.
+    /// The broker sent no response before the deadline, but kept the connection open.
     Silence,
 }
 
@@ -43,7 +43,8 @@ impl Side {
         Ok(self.stream.as_mut().expect("just connected"))
     }
 
-    /// Sends a frame. A broken connection is detected when the response is read.
+    /// Sends the request `frame` to this cluster's broker with a length prefix, connecting first if necessary. A write
+    /// error is ignored, because reading the response detects a broken connection.
     pub fn send(&mut self, frame: &[u8]) -> Result<()> {
         let mut bytes = (frame.len() as u32).to_be_bytes().to_vec();
         bytes.extend(frame);

@@ -23,7 +23,8 @@ pub enum Value {
     /// instead.
     Batches(Vec<Batch>),
     Array(Vec<Self>),
-    /// One value for each field of the schema, including fields that the version lacks.
+    /// A struct, with one value for each field of its schema, in order. Fields that do not exist in the message's API
+    /// version are included.
     Struct(Vec<Self>),
 }
 
@@ -63,7 +64,8 @@ impl Value {
         Self::Struct(fields.iter().map(Self::default_of).collect())
     }
 
-    /// Builds a struct from JSON. Missing fields keep their defaults.
+    /// Builds a struct value with the schema `fields` from the object `json`, which uses Kafka's field names. Omitted
+    /// fields keep their defaults. Panics on an unknown field name.
     pub fn from_json(fields: &Arc<Vec<Field>>, json: &Json) -> Self {
         let known = |name: &String| fields.iter().any(|field| field.name == *name);
         let names = json.as_object().into_iter().flat_map(|object| object.keys());
@@ -112,7 +114,8 @@ impl Value {
         }
     }
 
-    /// Returns the named field of a struct with the schema `fields`, or null if there is none.
+    /// Returns the value of the field `name` in this struct, whose schema is `fields`. Returns a null value if there is
+    /// no such field.
     pub fn get<'a>(&'a self, fields: &[Field], name: &str) -> &'a Self {
         let at = fields.iter().position(|field| field.name == name);
         match (self, at) {

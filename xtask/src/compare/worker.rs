@@ -26,8 +26,9 @@ pub struct Worker<'a> {
     served: &'a BothServed,
     report: &'a Report,
     barrier: Barrier,
-    /// The current test round's number, from which its topic and group name prefix is derived. Workers start at
-    /// different numbers and step by 64, so their names do not collide.
+    /// The number of this worker's current test round, from which the round's prefix for topic and group names is
+    /// derived. Each worker starts at a different number and adds 64 per round, so that workers never use the same
+    /// names.
     round: u64,
     pub only: Option<String>,
 }
@@ -39,8 +40,9 @@ pub struct BothServed {
     pub unbuilt: Served,
 }
 
-/// The first request of a sequence to which the two clusters responded differently, known differences aside. `at` is
-/// its index, `outcome` holds both responses, and `unknown` lists the unexpected differences.
+/// The first request of a sequence to which Apache Kafka and Kafka Lab responded differently, ignoring known
+/// differences. The field `at` is the request's index, `outcome` holds both responses, and `unknown` lists the
+/// unexpected differences.
 struct Stop {
     at: usize,
     outcome: Outcome,
@@ -104,9 +106,9 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Sends random requests that change the broker or cluster itself, such as broker configs or quorum voters, and
-    /// reports the first unexplained difference without minimizing it. The clusters may break, so nothing else may use
-    /// them.
+    /// Sends random requests that change the broker or the whole cluster, such as its configs or quorum voters. Reports
+    /// the first unexpected difference between the responses, without minimizing it. The requests may break the two
+    /// compared clusters, so nothing else may use them.
     pub fn run_cluster_wide(&mut self, seed: u64) -> Result<()> {
         let requests = seeds::cluster_wide_requests(&self.pair, &self.served.built, seed);
         self.prepare()?;
@@ -142,9 +144,9 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Sends `requests` to both clusters in a fresh test round, and returns the first unexpected difference between
-    /// their responses, if any. Stops early after a request that is known to make the clusters' states diverge. Set
-    /// `counts` to include the requests in the report's statistics.
+    /// Sends `requests` to Apache Kafka and Kafka Lab in a fresh test round, and returns the first unexpected
+    /// difference between their responses, if any. Stops early after a request that is known to leave the two in
+    /// different states. If `counts` is true, the requests are included in the report's statistics.
     fn run(&mut self, requests: &[Request], counts: bool) -> Result<Option<Stop>> {
         self.prepare()?;
         let mut stopped = None;
@@ -172,8 +174,8 @@ impl<'a> Worker<'a> {
         Ok(stopped)
     }
 
-    /// Starts a new test round by creating fresh topics, producers and groups on both clusters. It tries up to three
-    /// times, because a stall of the host can expire a group member during setup.
+    /// Starts a new test round by creating fresh topics, producers and groups on Apache Kafka and Kafka Lab. Tries up
+    /// to three times, because a group member's session can expire during setup if the host machine stalls.
     fn prepare(&mut self) -> Result<()> {
         let began = Instant::now();
         let mut outcome = Ok(());
@@ -213,9 +215,9 @@ impl<'a> Worker<'a> {
         format!("{api} {}: Kafka {}, lab {}", first.kind(), short(&first.kafka), short(&first.lab))
     }
 
-    /// Minimizes a sequence of `requests` whose last one got different responses from the two clusters. `kind` is the
-    /// signature of that difference, which must be preserved. Returns the minimized sequence and its difference, or
-    /// `None` if it does not reproduce.
+    /// Minimizes a sequence of `requests` whose last one got different responses from Apache Kafka and Kafka Lab.
+    /// `kind` is the signature of that difference (its API, field and values), which the minimized sequence must
+    /// reproduce. Returns that sequence and its difference, or `None` if the difference does not occur again.
     fn shrink(&mut self, requests: &[Request], kind: &str) -> Result<Option<(Vec<Request>, Stop)>> {
         let alone = &requests[requests.len() - 1..];
         let mut best = match self.repeats(alone, kind)? {
@@ -248,8 +250,9 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Simplifies the last of `requests` for as long as it still causes the difference with the signature `kind`.
-    /// Returns the whole sequence.
+    /// Repeatedly simplifies the last of `requests`, as long as it still causes the same difference between the
+    /// responses. `kind` is that difference's signature (its API, field and values). Returns the whole sequence, ending
+    /// with the simplified request.
     ///
     /// The attempts share one test round and may affect each other, so the caller must verify the result in a fresh
     /// round.

@@ -11,7 +11,8 @@ use crate::tools;
 
 /// The library crates whose public paths must stay compatible between releases.
 const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
-/// The crates that `lab_core` re-exports.
+/// The workspace crates that `lab_core` re-exports. Their items are part of its public API, so the compatibility check
+/// follows re-exports into them.
 const REEXPORTED: [&str; 7] =
     ["lab_common", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
 
@@ -50,9 +51,9 @@ struct Item<'a> {
     json: &'a Value,
 }
 
-/// The members of a Rust module or type: (name, is in the value namespace) maps to the rustdoc item, or to `None` if it
-/// is defined outside the workspace. The flag is needed because a function, constant, static or macro may share its
-/// name with a type or module.
+/// The members of a Rust module or type. Each key is (member name, whether it is a function, constant, static or
+/// macro), because such a member may share its name with a type or module. Each value is the member's rustdoc item, or
+/// `None` if it is defined outside the workspace.
 type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
 
 struct Workspace<'a> {
@@ -94,7 +95,8 @@ impl<'a> Workspace<'a> {
         }
     }
 
-    /// Returns an item's members. As in Rust, an explicit name shadows a name from a glob import.
+    /// Returns the members of `item`, a module or type in rustdoc's JSON, including those that it re-exports. As in
+    /// Rust, an explicit name shadows a name from a glob import.
     fn members(&self, item: Item<'a>) -> Members<'a> {
         let (mut members, mut explicit) = (Members::new(), Members::new());
         for child in self.children(item) {
