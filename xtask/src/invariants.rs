@@ -11,8 +11,9 @@ use crate::{root, tidy};
 /// architecture rules.
 const CORE: &str = "core";
 
-/// An architecture rule checked by text search: source files under `dir` must not contain any of `words`. `invariant`
-/// is the description printed on a violation, and `allowed` returns whether a file path is exempt.
+/// An architecture rule that is checked by text search: source files under `dir` must not contain any of `words`. The
+/// field `invariant` is the description printed on a violation. The function `allowed` returns whether a file path is
+/// exempt.
 struct ForbiddenWords {
     invariant: &'static str,
     dir: &'static str,
@@ -104,7 +105,8 @@ fn violations(rule: &ForbiddenWords, file: &Path) -> Result<Vec<String>> {
     Ok(found.map(|(number, word)| format!("{}: {name}:{}: `{word}`", rule.invariant, number + 1)).collect())
 }
 
-/// Checks with `cargo tree` that core has no banned dependency.
+/// Checks that the `lab-core` crate does not depend on a crate that provides clocks, sockets, randomness or browser
+/// access, such as `tokio`. Also checks that dependencies do not occur in several versions.
 fn check_dependencies() -> Result<()> {
     let sh = Shell::new()?;
     sh.change_dir(root());

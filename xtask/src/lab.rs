@@ -131,7 +131,8 @@ pub fn check_page(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Starts a server on a free port and waits until it serves the page. Returns the process and its address.
+/// Starts `kafka-lab serve` from `binary` on a free port, and waits until it serves the web page. Returns the process
+/// and its address.
 pub fn serve(binary: &Path) -> Result<(KillOnDrop, String)> {
     let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
     let address = format!("127.0.0.1:{port}");
@@ -176,7 +177,7 @@ pub fn poll<T>(limit: Duration, mut ask: impl FnMut() -> Option<T>) -> Option<T>
     }
 }
 
-/// A child process that is killed on drop, however the check ends.
+/// A child process that is killed when this value is dropped, so that it does not outlive a failed task.
 pub struct KillOnDrop(pub Child);
 
 impl Drop for KillOnDrop {

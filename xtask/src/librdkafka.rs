@@ -94,7 +94,7 @@ fn config(scenario: Scenario) -> Vec<(&'static str, &'static str)> {
 }
 
 /// Runs librdkafka's `tests` against the cluster at `bootstrap`, and returns the outcomes by test name. Prints each
-/// result, and a summary labelled with the cluster name `who`.
+/// result and a summary. The parameter `who` is the cluster's name in that output.
 fn run(who: &str, suite: &Suite, scenario: Scenario, tests: &[suite::Test], bootstrap: &str) -> Result<Outcomes> {
     print_status(&format!("librdkafka's tests on {NODES} nodes of {who}, scenario {}", scenario.name()));
     let mut outcomes = Outcomes::new();

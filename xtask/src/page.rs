@@ -21,16 +21,18 @@ use crate::{
     tools::{self, print_status},
 };
 
-/// The paths that the page is built from.
+/// The files and directories from which the web page is built, relative to the workspace root. The page is rebuilt if
+/// any of them is newer than it.
 const SOURCES: [&str; 9] =
     [".cargo", "Cargo.lock", "Cargo.toml", "Trunk.toml", "core", "lessons", "static", "web", "xtask/src/page"];
 
-/// Builds the page if any source is newer than the existing one.
+/// Builds the web page into `target/page`, unless the page there is already up to date with its sources.
 pub fn build(sh: &Shell, build: Build) -> Result<()> {
     build_in(sh, build, &crate::root().join("target"))
 }
 
-/// Runs `cargo xtask page [--target-dir DIR]`. The native package's build script passes `--target-dir`.
+/// Runs `cargo xtask page [--target-dir DIR]`, which builds the web page. The native package's build script passes
+/// `--target-dir`.
 pub fn page(args: &[String]) -> Result<()> {
     let sh = tools::shell()?;
     match args {
@@ -84,8 +86,8 @@ pub fn check_first_load() -> Result<()> {
     first_load::check(&target.join("page"), build)
 }
 
-/// Writes the page to `folder`. The asset of each `<link data-trunk>` in `index.html` is written under a content-hashed
-/// name. URLs are relative, so that the page works under any path of a static host.
+/// Builds the web page and writes it to `folder`. Each asset that `index.html` names in a `<link data-trunk>` element
+/// is written under a content-hashed name. URLs are relative, so that the page works under any path of a static host.
 fn make(sh: &Shell, folder: &Path, build: Build) -> Result<()> {
     let web = crate::root().join("web");
     let source = std::fs::read_to_string(web.join("index.html"))?;

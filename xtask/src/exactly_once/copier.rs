@@ -11,7 +11,7 @@ use crate::interrupt;
 
 const CLASS: &str = "org.apache.kafka.tools.TransactionalMessageCopier";
 const PARTITIONS: usize = 2;
-/// Number of records to copy, ten per transaction.
+/// The number of input records that the exactly-once copier test copies. The copier puts ten in each transaction.
 const RECORDS: usize = 8_000;
 
 /// Tests exactly-once copying with one `TransactionalMessageCopier` per input partition, using manual partition

@@ -8,10 +8,10 @@ use super::instance::Instance;
 use crate::{peers::cluster::Cluster, tools::print_status};
 
 const NODES: usize = 3;
-/// The times for which a killed node stays down, used in rotation. One exceeds the broker session timeout (9 s), so
-/// that the node's partitions fail over.
+/// The durations for which a killed node stays down, used in rotation. One of them exceeds the broker session timeout
+/// (9 s), so that the node's partitions fail over.
 const DOWN: [Duration; 3] = [Duration::from_secs(2), Duration::from_secs(12), Duration::from_secs(5)];
-/// Time with all nodes up before the next one is killed.
+/// The time for which all nodes are left running before the next node is killed.
 const UP: Duration = Duration::from_secs(6);
 
 pub struct FaultInjector {

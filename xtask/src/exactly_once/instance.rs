@@ -13,7 +13,7 @@ use crate::{peer, tools::which};
 #[derive(Clone)]
 pub struct Java {
     class_path: String,
-    /// Directory for the programs' logs and compiled classes.
+    /// The directory that holds the logs and compiled classes of the Java programs that the exactly-once tests run.
     pub folder: PathBuf,
 }
 
@@ -56,11 +56,12 @@ impl Java {
     }
 }
 
-/// A running program, killed with SIGKILL when dropped.
+/// A running Java application of an exactly-once test, which can be killed and restarted. It is killed with SIGKILL
+/// when dropped.
 pub struct Instance {
     command: Command,
     child: Child,
-    /// Number of times the program exited with an error.
+    /// The number of times that the application exited with an error on its own and was restarted.
     pub given_up: usize,
 }
 

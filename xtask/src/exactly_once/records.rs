@@ -26,7 +26,8 @@ impl Stage<'_> {
     }
 }
 
-/// Describes missing and surplus records. The result is empty if each record occurs exactly as often as expected.
+/// Compares the `found` records with the `wanted` ones, and returns messages that describe any missing or surplus
+/// records. The result is empty if each record occurs exactly as often as expected.
 pub fn compare(wanted: &[Record], found: &[Record]) -> Vec<String> {
     let mut balance: BTreeMap<&Record, i64> = BTreeMap::new();
     wanted.iter().for_each(|record| *balance.entry(record).or_default() += 1);

@@ -26,7 +26,8 @@ const LINES: usize = 10;
 /// input.
 const MIN_LINES: usize = 1000;
 const PAUSE: Duration = Duration::from_millis(100);
-/// Results still missing this long after the last fault count as lost.
+/// The time that the test waits for a Kafka Streams application's output after the last injected fault. Records that
+/// are still missing then count as lost.
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Streams settings that shorten failover after an instance is killed, and make the internal topics as durable as the
 /// others.
@@ -67,8 +68,8 @@ pub fn join(stage: &mut Stage) -> Result<Outcome> {
 
 /// Runs the Kafka Streams `application` under injected faults, and returns the result of checking its `output` topic.
 ///
-/// `inputs` pairs each input topic with a function that generates its nth record as `key:value`. `expected` computes
-/// the correct output from the input records.
+/// `inputs` pairs each input topic with a function that generates its nth record as `key:value`. The closure `expected`
+/// computes the correct output from the input records.
 fn process(
     stage: &mut Stage,
     application: &str,

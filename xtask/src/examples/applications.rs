@@ -12,15 +12,17 @@ use crate::{
     tools::{self, print_status, which},
 };
 
-/// An example that ends by itself and prints its results.
+/// An example application, such as a Spring Kafka project, that runs to completion and prints results that can be
+/// checked.
 pub struct Application {
-    /// The directory under `examples`.
+    /// The name of the application's directory under `examples`.
     pub name: &'static str,
-    /// The programs that must be installed.
+    /// The executables, such as `java` and `mvn`, that must be installed to run this example.
     pub programs: &'static [&'static str],
-    /// The command, as `examples/README.md` gives it.
+    /// The command that runs this example, exactly as `examples/README.md` gives it.
     command: &'static str,
-    /// Sequences of text in the output. The order within a sequence is checked, but sequences may interleave.
+    /// The texts that the example must print, grouped into sequences. The texts of one sequence must appear in order,
+    /// but different sequences may interleave.
     expected: &'static [&'static [&'static str]],
 }
 
@@ -70,7 +72,7 @@ pub const APPLICATIONS: [Application; 3] = [
     },
 ];
 
-/// Runs the application named in `args`, or all of them.
+/// Runs `cargo xtask examples`: runs the example application named in `args`, or all of them, and checks their output.
 pub fn examples(args: &[String]) -> Result<()> {
     let selected = select(args)?;
     for Application { name, programs, .. } in &selected {
@@ -110,7 +112,8 @@ impl Application {
     }
 }
 
-/// Returns the first text of `sequence` that does not follow its predecessor in `output`.
+/// Checks that the texts of `sequence` occur in `output` in order. Returns the first text that is missing or out of
+/// order, or `None` if all are found.
 fn first_missing<'a>(mut output: &str, sequence: &[&'a str]) -> Option<&'a str> {
     for text in sequence {
         let Some((_, rest)) = output.split_once(text) else { return Some(text) };

@@ -12,7 +12,7 @@ use crate::{
     tools::{print_status, which},
 };
 
-/// The npm package that bundles librdkafka 2.15.1.
+/// The npm package from which librdkafka's test suite is taken. It bundles the full source of librdkafka 2.15.1.
 const PACKAGE: &str = "@confluentinc/kafka-javascript@1.10.1";
 
 /// Returns librdkafka's test suite, first downloading and building it under `target/librdkafka` if necessary.

@@ -66,8 +66,9 @@ impl fmt::Display for Outcome {
 }
 
 impl Suite {
-    /// Parses the `_TEST(name, flags, ...)` entries in `test.c`. Skips tests that need no broker, manual tests, and
-    /// share group tests (KIP-932).
+    /// Reads the list of librdkafka's tests from the `_TEST(name, flags, ...)` entries of `test.c` in `folder`. Omits
+    /// tests that need no broker, manual tests, and share group tests (KIP-932). `kafka_path` is the Kafka installation
+    /// that the tests may use, if any.
     pub fn read(folder: &Path, kafka_path: Option<PathBuf>) -> Result<Self> {
         let text = fs::read_to_string(folder.join("test.c"))?;
         let list = text.split_once("struct test tests[] = {").context("test.c has no list of tests")?.1;

@@ -64,7 +64,8 @@ const DEFERRED_CRATES: [&str; 10] =
 /// is not checked, because it depends on the compiler version.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Name fragments that stop a function from being selected by name for the second, later-loaded WASM file.
+/// Fragments of function names that override the rules for deferring code: a function whose name contains one is not
+/// selected for the later-loaded WASM file by its name.
 ///
 /// The compiler merges identical generic and derived functions under one arbitrary name. The home page may therefore
 /// need such a function even if its name suggests otherwise.

@@ -8,10 +8,11 @@ use serde_json::json;
 use super::hashed_name;
 use crate::lab::Build;
 
-/// The download budget in bytes for the first screen of a `Dist` build.
+/// The maximum number of bytes that a browser may download to show the first screen of a `Dist` (release) build of the
+/// page.
 ///
-/// Other builds are about 200 KB larger but get only 150 KB more (`QUICK`). As a result, `cargo xtask test` exceeds its
-/// budget before a release build does.
+/// Other builds are about 200 KB larger, but their budget (`QUICK`) is only 150 KB higher. When the page grows, `cargo
+/// xtask test` therefore fails before a release build does.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_650_000;
 
@@ -49,7 +50,8 @@ pub fn with_lessons(page: &str, folder: &Path) -> Result<String> {
     Ok(format!("{begin}<script type=\"application/json\" id=\"lessons\">{names}</script></body>{end}"))
 }
 
-/// Writes the files of a `directory` of `lessons` to `folder` as one JSON object, and returns its file name.
+/// Combines the files in `lessons/<directory>` into one JSON object that maps file names to their text. Writes it to
+/// `folder` under a content-hashed name, and returns that name.
 fn write_directory(directory: &str, folder: &Path) -> Result<String> {
     let mut files = std::collections::BTreeMap::new();
     for entry in std::fs::read_dir(crate::root().join("lessons").join(directory))? {
