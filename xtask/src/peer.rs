@@ -18,7 +18,8 @@ pub fn jars() -> Result<Option<PathBuf>> {
     fetch("target/peer/libs", VERSION, &["kafka_2.13", "kafka-tools", "kafka-streams"])
 }
 
-/// Returns the directory of the broker jars of another Kafka release, fetching them as [`jars`] does.
+/// Returns the directory of the broker jars of the Apache Kafka release `version`. Like [`jars`], it fetches them with
+/// Maven if needed, and returns `None` without Java or Maven.
 pub fn broker_jars(version: &str) -> Result<Option<PathBuf>> {
     fetch(&format!("target/peer/{version}/libs"), version, &["kafka_2.13"])
 }
@@ -85,7 +86,7 @@ pub fn java(libs: &Path, class: &str) -> Command {
 /// on drop.
 pub struct Peer {
     nodes: Vec<Child>,
-    /// The command that started each node.
+    /// The command that started each node, kept so that the node can be restarted.
     commands: Vec<Command>,
     pub bootstrap: String,
     pub dir: tempfile::TempDir,
@@ -156,7 +157,7 @@ impl Peer {
         Ok(peer)
     }
 
-    /// Kills a node, as `kill -9` does, and restarts it.
+    /// Kills the node at the 0-based `index` with SIGKILL, and starts it again with its data.
     pub fn kill_and_start(&mut self, index: usize) -> Result<()> {
         self.kill(index)?;
         self.start(index)

@@ -53,8 +53,8 @@ fn functions(module: &Module) -> Result<walrus::TableId> {
     module.tables.main_function_table()?.context("the program has no table of functions")
 }
 
-/// Returns the indexes of the functions to move to the later-loaded WASM file: those that `deferred::selector` matches,
-/// and those that only they call.
+/// Returns the indexes of the functions in `module` to move to the later-loaded WASM file. These are the functions that
+/// `deferred::selector` matches, and any function that is called only by moved functions.
 fn moved(module: &Module) -> Result<BTreeSet<usize>> {
     let is_deferred = deferred::selector();
     let is_later = |id: FunctionId| is_deferred(module.funcs.get(id).name.as_deref().unwrap_or_default());
@@ -95,8 +95,8 @@ impl<'a> Visitor<'a> for Calls {
     }
 }
 
-/// A function, table, memory or global that the second WASM file imports from the first. `place` is its index among the
-/// items of the same `kind`.
+/// A function, table, memory or global that the later-loaded WASM file imports from the first WASM file. The field
+/// `place` is its index among the module's items of the same `kind`.
 struct Wanted {
     name: String,
     kind: Kind,
@@ -110,11 +110,11 @@ enum Kind {
     Global,
 }
 
-/// Turns `module`, a copy of the whole program, into the second WASM file. Returns the items that it imports from the
-/// first file.
+/// Turns `module`, a copy of the page's whole WASM program, into the second, later-loaded WASM file. Returns the items
+/// that it must import from the first file.
 ///
-/// Only the functions at the indexes in `moved` remain. They are placed in the function table after its original
-/// `slots` entries.
+/// Only the functions whose indexes are in `moved` remain. They are appended to the function table, whose original size
+/// is `slots`.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -171,11 +171,11 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Turns `module`, a copy of the whole program, into the first WASM file, and exports the `wanted` items for the second
-/// file.
+/// Turns `module`, a copy of the page's whole WASM program, into the first WASM file. The parameter `wanted` lists the
+/// items to export for the second, later-loaded file.
 ///
-/// The functions at the indexes in `moved` become stubs. A stub loads the second file if necessary, then calls the real
-/// function through the function table. `slots` is that table's original size.
+/// The functions whose indexes are in `moved` become stubs. A stub loads the second file if necessary, then calls the
+/// real function through the function table. `slots` is that table's original size.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));

@@ -44,7 +44,7 @@ impl Cluster {
         &self.bootstrap
     }
 
-    /// Returns the first bootstrap address.
+    /// Returns the first `HOST:PORT` of the cluster's bootstrap list.
     pub fn first(&self) -> &str {
         self.bootstrap.split(',').next().unwrap_or_default()
     }
@@ -86,7 +86,8 @@ impl Cluster {
         topics(self.first(), binary)
     }
 
-    /// Produces keyed records, so that every partition gets some.
+    /// Produces the given number of `records` to `topic` with the `kafka-lab` CLI at `binary`. Each record has a
+    /// different key, so that they spread over all partitions.
     pub fn produce(&self, binary: &Path, topic: &str, records: usize) -> Result<()> {
         let mut child = self.lab(binary, &["produce", topic, "--key-separator", ":"]).stdin(Stdio::piped()).spawn()?;
         let mut input = child.stdin.take().context("stdin is piped")?;

@@ -23,8 +23,9 @@ const RECORDS: usize = 1200;
 /// committed. It exceeds every session and rebalance timeout that the members request.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// One client library's results in the consumer group test. `read` counts the records that its member consumed. `join`,
-/// `killed` and `left` are the seconds that the rebalance took after that event, or `None` if it failed.
+/// One client library's results in the consumer group test. The field `read` is the number of records that its member
+/// consumed. The fields `join`, `killed` and `left` hold the seconds that the group took to rebalance after the member
+/// joined, was killed or left. They are `None` if that rebalance failed.
 #[derive(Default)]
 struct Row {
     join: Option<f64>,
@@ -33,8 +34,8 @@ struct Row {
     left: Option<f64>,
 }
 
-/// Runs the consumer group test, with one member per client library, on `cluster`. Prints a table of rebalance times,
-/// labelled with the cluster name `who`, and returns a message for each failure.
+/// Runs the consumer group test on `cluster`, with one member per client library. Prints a table of rebalance times,
+/// and returns a message for each failure. The parameter `who` is the cluster's name in the output.
 pub fn run(who: &str, cluster: &Cluster, libraries: &[Library], binary: &Path) -> Result<Vec<String>> {
     print_status(&format!("{who}: {} libraries in one group", libraries.len()));
     cluster.create_topic(binary, TOPIC, PARTITIONS)?;
@@ -89,8 +90,8 @@ fn no_lag(cluster: &Cluster, binary: &Path) -> Result<i64> {
     })
 }
 
-/// Waits until every partition has exactly one owner and every member that runs has at least one partition. Returns the
-/// seconds since `begun`.
+/// Waits until the group has rebalanced, so that every partition has exactly one owner and every running member has at
+/// least one partition. Returns the seconds elapsed since `begun`.
 fn wait_for_assignment(members: &mut [Member], begun: Instant) -> Result<f64> {
     let done = lab::poll(TIMEOUT, || {
         let mut owners = [0; PARTITIONS];
@@ -108,7 +109,7 @@ fn wait_for_assignment(members: &mut [Member], begun: Instant) -> Result<f64> {
     })
 }
 
-/// Waits until every record has been read by some member.
+/// Waits until the group's `members` have together consumed every record that the test produced. Fails on a timeout.
 fn all_read(members: &mut [Member]) -> Result<()> {
     let mut read = std::collections::BTreeSet::new();
     let done = lab::poll(TIMEOUT, || {

@@ -35,8 +35,9 @@ fn shell() -> Result<Shell> {
     Ok(Shell::new()?)
 }
 
-/// Runs `install` for the component `name`, unless it succeeded before and the `pins` files (such as lock files) are
-/// unchanged. `takes` is the expected duration, shown to the user.
+/// Calls `install` to install the component `name`, unless it is already installed. It counts as installed if an
+/// earlier call succeeded and the files in `pins`, such as lock files, have not changed since. The parameter `takes` is
+/// the expected duration, as text to show to the user.
 fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Result<()>) -> Result<()> {
     let stamp = place().join(format!("{name}.installed"));
     let mut wanted = String::new();
@@ -72,7 +73,8 @@ pub fn kcat() -> Result<PathBuf> {
     which("kcat").context("not found: kcat")
 }
 
-/// Prepares a Python script to run in a virtual environment with the libraries of `requirements.txt`.
+/// Creates a Python virtual environment with the libraries of `requirements.txt` if necessary, and returns how to run
+/// the test client `script` in it.
 pub fn python(script: &str) -> Result<Program> {
     let sh = shell()?;
     let (venv, requirements) = (place().join("venv"), sources().join("python/requirements.txt"));

@@ -41,7 +41,8 @@ fn kcat() -> Result<Program> {
     Ok(Program { path: PathBuf::from("python3"), args: vec![script] })
 }
 
-/// Installs and returns the libraries whose names contain one of `only`, or all of them if it is empty.
+/// Installs the client libraries to test, and returns each with its test program or the reason that it is unavailable.
+/// If the list `only` is not empty, it selects the libraries whose names contain one of its strings.
 pub fn prepare(only: &[String]) -> Vec<(Library, Availability)> {
     let wanted =
         LIBRARIES.into_iter().filter(|library| only.is_empty() || only.iter().any(|o| library.name_contains(o)));

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{lab, tools::print_status};
 
-/// An installed client library.
+/// An installed Kafka client library that can run a member in the consumer group test.
 pub struct Library {
     pub name: &'static str,
     /// The command that starts a group member using this library. The bootstrap servers, topic and group id are

@@ -148,7 +148,7 @@ pub fn run(who: &str, cluster: &Cluster, libraries: &[(Library, Availability)], 
     Ok(rows.into_inner().expect("no thread panics with it"))
 }
 
-/// Runs all steps for one library on one cluster.
+/// The state for running all test steps of one client library on one cluster.
 struct Runner<'a> {
     who: &'a str,
     cluster: &'a Cluster,
@@ -203,11 +203,11 @@ impl Runner<'_> {
     }
 }
 
-/// Prints the client libraries' results on Kafka Lab (`ours`) and, if tested, Apache Kafka (`theirs`) as Markdown
-/// tables.
+/// Prints the client libraries' test results as Markdown tables. `ours` holds the results on Kafka Lab, and `theirs`
+/// those on Apache Kafka, if it was tested.
 ///
-/// Returns a message for each step that differs between the two, or for each failed step if `theirs` is `None`.
-/// Failures listed in `known.txt` get no message.
+/// Returns a message for each step whose result differs between Kafka Lab and Apache Kafka. Without results from Apache
+/// Kafka, returns a message for each failed step. Failures listed in `known.txt` get no message.
 pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (t, table) in tables().iter().enumerate() {

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{interrupt, peers::install::Program};
 
-/// Interval at which a wait checks for an interrupt.
+/// The interval at which SIGINT and SIGTERM are checked for while waiting for a test program's response.
 const INTERRUPT_CHECK_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The response of a client library's test program to one JSON command.
@@ -62,8 +62,8 @@ impl Running {
         Ok(running)
     }
 
-    /// Sends a command and waits for the response. If `Running::is_alive` is false after an error, the caller must
-    /// restart the program.
+    /// Sends the JSON `command` to the test program, and returns its response. Returns a failure if none arrives within
+    /// `limit`. After a failure, check `Running::is_alive`, and restart the program if it is false.
     pub fn request(&mut self, command: &Value, limit: Duration) -> Response {
         if let Err(error) = writeln!(self.input, "{command}").and_then(|()| self.input.flush()) {
             return Response::Failed(format!("the program is gone: {error}"));

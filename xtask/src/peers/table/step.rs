@@ -57,12 +57,13 @@ const PARTITIONS: usize = 3;
 /// producer has finished.
 const UNACKNOWLEDGED: Duration = Duration::from_secs(15);
 
-/// The context in which one client library runs its tests on one cluster. `ask` sends a JSON command to the library's
-/// test program and returns its response.
+/// The context in which one client library runs its tests on one cluster. The closure `ask` sends a JSON command to the
+/// library's test program and returns its response.
 pub struct Stage<'a> {
     pub cluster: &'a Cluster,
     pub binary: &'a Path,
-    /// The prefix of the library's topic and group names.
+    /// The prefix for the names of the topics and groups that this client library's tests create, so that libraries can
+    /// share a cluster.
     pub prefix: String,
     pub ask: &'a mut dyn FnMut(Value) -> Response,
 }
@@ -258,7 +259,8 @@ impl Stage<'_> {
         Ok(answer)
     }
 
-    /// Checks that an invalid topic name is rejected. Kafka allows only ASCII letters, digits and `._-`.
+    /// Tests that creating a topic with an invalid name through the client library fails. Kafka allows only ASCII
+    /// letters, digits and `._-`. A rejection counts as success for this step.
     fn bad_name(&mut self) -> Result<Response> {
         match (self.ask)(json!({ "do": "create", "topic": "ключ", "partitions": 1 })) {
             Response::Failed(why) if why.starts_with("hangs") => Ok(Response::Failed(why)),
@@ -302,7 +304,8 @@ impl Records {
     }
 }
 
-/// Checks that both lists contain the same records, in any order.
+/// Checks that the JSON array `found` has the same records as `wanted`, in any order. Records are compared by key,
+/// value and headers.
 fn same(wanted: &[Value], found: &Value) -> Result<()> {
     let text = |record: &Value| json!([record["key"], record["value"], record["headers"]]).to_string();
     let mut wanted: Vec<String> = wanted.iter().map(text).collect();
