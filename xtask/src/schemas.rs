@@ -25,9 +25,11 @@ use crate::{
 const JARS: [&str; 5] =
     ["kafka-clients", "kafka-metadata", "kafka-raft", "kafka-group-coordinator", "kafka-transaction-coordinator"];
 
-/// Checks that Kafka Lab's message definitions and configuration keys match Apache Kafka's. `args` may hold the
-/// directory of Kafka's jars. Returns `None` if everything was checked, or else names the checks skipped because the
-/// jars or Java are missing.
+/// Checks that Kafka Lab's message definitions and configuration keys match Apache Kafka's, and fails on a mismatch.
+/// `args` may hold the directory of Kafka's jars.
+///
+/// Returns `None` if everything was checked. If the jars or Java are missing, returns a description of the checks that
+/// were skipped.
 pub fn compare(args: &[String]) -> Result<Option<&'static str>> {
     let Some(jars) = find_jars(args.first().map(Path::new))? else {
         return Ok(Some("the schemas and configuration keys"));
@@ -130,7 +132,7 @@ pub fn in_directory(folder: &Path) -> [PathBuf; 5] {
     JARS.map(|jar| folder.join(format!("{jar}-{}.jar", peer::VERSION)))
 }
 
-/// All schemas in the jars, by message name.
+/// Reads Kafka's JSON message schemas from the given `jars`, and returns them by message name.
 pub fn read_jars(jars: &[PathBuf]) -> Result<BTreeMap<String, Value>> {
     let mut schemas = BTreeMap::new();
     for jar in jars {
@@ -234,7 +236,8 @@ fn compare_types(path: &str, ours: &str, kafka: &str, differences: &mut Vec<Stri
     }
 }
 
-/// Checks that every Kafka API is in Kafka Lab's table, with the same name and first flexible version.
+/// Checks that every API in Apache Kafka's schemas (`kafka`) is in Kafka Lab's table of APIs (`ours`), with the same
+/// name and first flexible version. Appends each mismatch to `differences`.
 fn compare_apis(ours: &Value, kafka: &BTreeMap<String, Value>, differences: &mut Vec<String>) {
     let requests: Vec<&Value> =
         kafka.values().filter(|schema| schema["name"].as_str().is_some_and(is_request)).collect();
@@ -254,7 +257,7 @@ fn compare_apis(ours: &Value, kafka: &BTreeMap<String, Value>, differences: &mut
     }
 }
 
-/// Whether the schema is an API request, as opposed to the request header.
+/// Whether `name` is the name of an API's request schema, such as `FetchRequest`. False for `RequestHeader`.
 fn is_request(name: &str) -> bool {
     name.ends_with("Request")
 }

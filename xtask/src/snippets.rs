@@ -91,7 +91,7 @@ abstract class Question {
 ";
 
 struct Snippet {
-    /// The snippet's location, as `LESSON/FILE: NAME`.
+    /// The location of the Java snippet in the form `LESSON/FILE: NAME`, such as `java-clinic/quiz.toml: group-id`.
     name: String,
     /// The name of the Java base class that provides the variables and methods the snippet uses: `Step` or `Question`,
     /// both defined in [`SCOPES`].

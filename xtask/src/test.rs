@@ -18,10 +18,12 @@ use crate::{
     zoo,
 };
 
-/// A stage's name and its function, which returns the checks that it skipped.
+/// One stage of `cargo xtask test`, as (name, function that runs it). The function returns the checks that it had to
+/// skip.
 type Stage = (&'static str, fn(&Shell) -> Result<Vec<Skip>>);
 
-/// The stages that keep all cores busy, ordered so that mistakes are found as cheaply as possible.
+/// The test stages that run first, each of which keeps all CPU cores busy. They are ordered so that mistakes are found
+/// as cheaply as possible.
 const FIRST: &[Stage] = &[
     ("format", stages::format),
     ("tidy", |_| complete(tidy::tidy())),
@@ -38,12 +40,12 @@ const FIRST: &[Stage] = &[
     ("snippets", stages::snippets),
 ];
 
-/// The stages that run real processes. They leave cores idle while they wait for timeouts, and run one at a time so
-/// that they do not compete for ports.
+/// The test stages that run real clusters and wait in real time, which leaves CPU cores idle. They run one at a time,
+/// so that they do not compete for ports.
 const REAL_TIME: &[Stage] = &[("native", stages::native), ("examples", stages::examples), ("browser", stages::browser)];
 
-/// The stages that use those idle cores. They run beside [`REAL_TIME`] at the lowest priority, so they must not depend
-/// on timing.
+/// The test stages that run at the same time as the [`REAL_TIME`] stages, on the CPU cores that those leave idle. They
+/// run at the lowest priority, so they must not depend on timing.
 const BACKGROUND: &[Stage] = &[
     ("docs", stages::docs),
     ("compat", |_| complete(compat::check(&Build::Checked.binary()))),
@@ -51,13 +53,15 @@ const BACKGROUND: &[Stage] = &[
     ("macos", stages::macos),
 ];
 
-/// The stages that run alone at the end. `wasm` needs both free ports and the test runner that `web` installs.
+/// The test stages that run after all others have finished. The `wasm` stage is here because it needs free ports, and
+/// also the test runner that the `web` stage installs.
 const LAST: &[Stage] = &[("wasm", stages::wasm), ("lab", |_| complete(lab::check_page(&Build::Checked.binary())))];
 
-/// Set by `--full`: run every seed, lesson, size and theme instead of a sample. The native tests read it too.
+/// The environment variable that `cargo xtask test --full` sets. It makes the tests cover every seed, lesson, window
+/// size and theme instead of a sample. The tests in `native` read it too.
 const FULL: &str = "LAB_FULL";
 
-/// The result of one stage.
+/// The result of one stage of `cargo xtask test`: its duration, the checks that it skipped, and whether it passed.
 struct Report {
     name: &'static str,
     time: Duration,
@@ -65,15 +69,16 @@ struct Report {
     result: Result<()>,
 }
 
-/// The options and tools of one `cargo xtask test`.
+/// The state of one run of `cargo xtask test`: its command-line options, and which external tools are available.
 struct Run<'a> {
-    /// The selected stages, or none to run all.
+    /// The names of the test stages selected on the command line. If the list is empty, all stages run.
     names: Vec<&'a str>,
     is_full: bool,
     tools: Tools,
 }
 
-/// Runs the stages named in `args`, or all of them. `args` may also contain `--full`.
+/// Runs `cargo xtask test`: the test stages named in `args`, or all stages if it names none. With `--full` in `args`,
+/// the stages test everything instead of a sample.
 pub fn test(args: &[String]) -> Result<()> {
     let names: Vec<&str> = args.iter().map(String::as_str).filter(|arg| *arg != "--full").collect();
     let known: Vec<&str> = [FIRST, REAL_TIME, BACKGROUND, LAST].concat().iter().map(|(name, _)| *name).collect();
@@ -99,7 +104,8 @@ pub fn test(args: &[String]) -> Result<()> {
 }
 
 impl Run<'_> {
-    /// Runs the selected stages of a list, up to the first that fails.
+    /// Runs those of `stages` that the command line selected, in order, stopping after the first failure. Returns a
+    /// report for each stage that ran.
     fn in_order(&self, stages: &[Stage]) -> Vec<Report> {
         let mut reports: Vec<Report> = Vec::new();
         for stage @ (name, _) in stages.iter().filter(|(name, _)| self.names.is_empty() || self.names.contains(name)) {
@@ -115,7 +121,8 @@ impl Run<'_> {
         reports
     }
 
-    /// Runs one stage, and collects the checks that it or its tests skipped.
+    /// Runs one test stage, and appends the checks that the stage or its tests skipped to `skips`. In CI, also fails if
+    /// a check was skipped for lack of a tool that could have been installed.
     fn stage(&self, (_, run): &Stage, skips: &mut Vec<Skip>) -> Result<()> {
         let (sh, file) = (tools::shell()?, tempfile::NamedTempFile::new()?);
         sh.set_var(skips::FILE_VARIABLE, file.path());
@@ -131,12 +138,14 @@ impl Run<'_> {
     }
 }
 
-/// The result of a stage that cannot skip anything.
+/// Converts the `result` of a test stage that never skips a check into the usual stage result, an empty list of skipped
+/// checks.
 fn complete<T>(result: Result<T>) -> Result<Vec<Skip>> {
     result.map(|_| Vec::new())
 }
 
-/// Prints the summary, and fails with the errors of all failed stages.
+/// Prints each test stage's duration and skipped checks. If any stage failed, returns an error that combines their
+/// errors.
 fn summarize(reports: Vec<Report>, total: Duration) -> Result<()> {
     let (mut errors, mut skipped) = (Vec::new(), 0);
     for Report { name, time, skips, result } in reports {
@@ -152,7 +161,8 @@ fn summarize(reports: Vec<Report>, total: Duration) -> Result<()> {
     Ok(())
 }
 
-/// `cargo xtask pictures`: compares or rewrites the screenshots. It is not a test stage because they depend on the
+/// Runs `cargo xtask pictures`, which compares screenshots of the web page with the reference pictures, or replaces
+/// those pictures with `--rewrite`. It is not part of `cargo xtask test`, because the screenshots depend on the
 /// machine's fonts.
 pub fn pictures(args: &[String]) -> Result<()> {
     let mode = match args {
@@ -163,12 +173,13 @@ pub fn pictures(args: &[String]) -> Result<()> {
     take_pictures("screens_match", ("PICTURES", mode))
 }
 
-/// `cargo xtask animation`: records the home page for the README.
+/// Runs `cargo xtask animation`, which records the web page's home screen as the animated picture for the README.
 pub fn animation() -> Result<()> {
     take_pictures("animation::", ("ANIMATION", &crate::root().join("docs/home.png").to_string_lossy()))
 }
 
-/// Runs one function of `native/tests/pictures`. Its own debug binary serves `target/page`, so no release build is needed.
+/// Runs the tests in `native/tests/pictures` whose names match `filter`, with the environment `variable` set to
+/// `value`. They serve `target/page` with a debug binary, so no release build is needed.
 fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     tools::ensure_all()?;
     let sh = tools::shell()?;

@@ -164,7 +164,8 @@ fn cargo_install(sh: &Shell, args: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Returns the directory of this project's tools, shared by all clones.
+/// Returns the directory into which xtask installs the external tools that this project needs. It is under Cargo's home
+/// directory, so all checkouts share it.
 fn home() -> PathBuf {
     cargo_home().join("kafka-lab")
 }

@@ -156,12 +156,12 @@ const SAMPLE: [&str; 8] = [
 /// A bug that mutation testing can inject, as listed by `kafka-lab zoo`: its name, component and description.
 struct Bug {
     name: String,
-    /// The part of Kafka that the bug belongs to.
+    /// The component in which the bug is injected.
     of: String,
     what: String,
 }
 
-/// The check that detected a bug, or `None` if it went undetected.
+/// The result of testing one injected bug: the fuzzer seed or test that detected it, or `None` if it went undetected.
 type Caught = Option<Detector>;
 
 enum Detector {
@@ -255,8 +255,8 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// Enables `bug` in the `kafka-lab` binary `program`, fuzzes with up to `seeds` seeds, and returns the check that
-/// detected it, if any.
+/// Enables the injectable `bug` in the `kafka-lab` binary `program`, and fuzzes it with at most `seeds` seeds. Returns
+/// the seed or test that detected the bug, or `None`.
 ///
 /// A bug listed in `BY_TEST` gets only `SEEDS_BESIDE_TEST` seeds. If those miss it, its dedicated test runs.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
@@ -274,7 +274,8 @@ fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     Ok(has_failing_test(bug, name)?.then_some(Detector::Test { name, why }))
 }
 
-/// Runs the tests whose names contain `filter` with the bug enabled, and returns whether one fails.
+/// Runs the tests whose names contain `filter` with the injectable `bug` enabled, and returns whether any of them
+/// fails. Returns an error if no test matches.
 fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     let sh = shell()?;
     let test = cargo::test_checked(&sh).args(["--lib", "--test=datadriven", "--test=fuzz", filter]);

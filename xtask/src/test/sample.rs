@@ -7,11 +7,14 @@ use xshell::{Shell, cmd};
 
 use crate::examples::applications::Application;
 
-/// Number of recently edited lessons in the sample. `OTHERS` more are added.
+/// The number of most recently edited lessons that `cargo xtask test` checks without `--full`. It also checks as many
+/// further lessons as `OTHERS` specifies.
 const RECENT: usize = 6;
 const OTHERS: usize = 6;
 
-/// The most recently edited lessons, and others that depend on the commit, so that successive commits cover the course.
+/// Returns the names of the lessons that `cargo xtask test` checks without `--full`. These are the most recently edited
+/// lessons, and some others chosen by the hash of the current Git commit, so that successive commits cover the whole
+/// course.
 pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
     let directories = sh.read_dir("lessons")?.into_iter().filter(|path| path.join("lesson.toml").is_file());
     let names: Vec<String> = directories.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();
@@ -24,7 +27,8 @@ pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
     Ok(sample)
 }
 
-/// One of `all`, which depends on the commit, so that successive commits cover every application.
+/// Returns the one example application from `all` that `cargo xtask test` checks without `--full`. It is chosen by the
+/// hash of the current Git commit, so that successive commits cover every application.
 pub(super) fn application<'a>(sh: &Shell, all: &'a [Application]) -> Result<&'a [Application]> {
     let commit = cmd!(sh, "git rev-parse HEAD").quiet().read()?;
     println!("checking 1 of {} example applications; --full checks all", all.len());
@@ -32,14 +36,16 @@ pub(super) fn application<'a>(sh: &Shell, all: &'a [Application]) -> Result<&'a 
     Ok(chosen.map(std::slice::from_ref).unwrap_or_default())
 }
 
-/// Returns a sort key that shuffles names differently for each commit.
+/// Returns a pseudo-random sort key for `name` that depends on the Git `commit` hash. Sorting by it gives a different
+/// order for each commit.
 fn rank(name: &str, commit: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     (name, commit).hash(&mut hasher);
     hasher.finish()
 }
 
-/// Chooses the sample of lessons. `edited` lists paths, newest first.
+/// Returns the lessons to test from `names`: the most recently edited ones, followed by some others chosen by the Git
+/// `commit` hash. `edited` lists the paths of recently edited files, newest first.
 fn choose(mut names: Vec<String>, edited: &str, commit: &str) -> Vec<String> {
     let age = |name: &String| edited.find(&format!("lessons/{name}/")).unwrap_or(usize::MAX);
     names.sort_by_key(age);

@@ -7,14 +7,16 @@ use anyhow::{Context, Result, ensure};
 
 use crate::tools::Tools;
 
-/// Names the file to which tests append their skips (`native/tests/cluster/skip.rs`).
+/// The environment variable that holds the path of the file to which tests append the checks that they skip (see
+/// `native/tests/cluster/skip.rs`).
 pub(super) const FILE_VARIABLE: &str = "LAB_SKIPPED";
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Skip {
     check: String,
     needs: String,
-    /// Whether `needs` is a tool. Otherwise no installation provides it, as with root privileges.
+    /// Whether the skipped check lacked a tool that can be installed. If false, it lacked something that cannot be
+    /// installed, such as root privileges.
     is_tool: bool,
 }
 
@@ -30,7 +32,8 @@ impl fmt::Display for Skip {
     }
 }
 
-/// Reads the skips that tests have reported. Each line has the test, what it needs, and `tool` or `environment`.
+/// Reads the skipped checks that tests have reported in `file`. Each line has three tab-separated fields: the test's
+/// name, what it needs, and whether that is a `tool` or a feature of the `environment`.
 pub(super) fn read(file: &Path) -> Result<Vec<Skip>> {
     let parse = |line: &str| {
         let [check, needs, kind] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
@@ -40,7 +43,8 @@ pub(super) fn read(file: &Path) -> Result<Vec<Skip>> {
     text.lines().map(|line| parse(line).with_context(|| format!("cannot parse the skip report {line:?}"))).collect()
 }
 
-/// Fails if a check lacked a tool, unless the tool's installation was impossible on this machine.
+/// Fails if one of the skipped checks lacked a tool that could have been installed. Tools whose installation failed on
+/// this machine, as recorded in `tools`, are excused.
 pub(super) fn ensure_unavoidable(skips: &[Skip], tools: &Tools) -> Result<()> {
     let avoidable = skips.iter().filter(|skip| skip.is_tool && !tools.is_unavailable(&skip.needs));
     let avoidable: Vec<String> = avoidable.map(Skip::to_string).collect();

@@ -11,7 +11,7 @@ use crate::{
     tools::{self, which},
 };
 
-/// A sample runs this fraction of the fuzz seeds.
+/// The divisor applied to the number of fuzzer seeds when `cargo xtask test` runs without `--full`.
 const FUZZ_DIVISOR: u32 = 8;
 
 pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
@@ -34,7 +34,7 @@ pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
-/// Fuzzes simulations of all kinds, with core's assertions enabled.
+/// Runs the simulation fuzzer on each family of scenarios, using a binary with debug assertions enabled.
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
     let binary = Build::Checked.binary();
     let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
@@ -95,12 +95,14 @@ pub(super) fn snippets(_: &Shell) -> Result<Vec<Skip>> {
     Ok(if snippets::compile()? { Vec::new() } else { missing("the lessons' Java", &["java", "javac", "mvn"]) })
 }
 
-/// Returns a skip of `check` for each of the programs that is not installed.
+/// Returns one `Skip` for each of `programs` that is not installed, saying that the test named `check` needs that
+/// program. The result is empty if the test can run.
 fn missing(check: &str, programs: &[&str]) -> Vec<Skip> {
     programs.iter().filter(|name| which(name).is_none()).map(|name| Skip::missing_tool(check, name)).collect()
 }
 
-/// Runs the tests that start real processes on loopback. They report their own skips.
+/// Runs the integration tests of the `native` package that start real processes on the loopback interface. Returns no
+/// skipped checks, because those tests report theirs through a file.
 pub(super) fn native(sh: &Shell) -> Result<Vec<Skip>> {
     peer::jars()?;
     let mut names = integration_tests(sh, "native".as_ref())?;
@@ -147,7 +149,8 @@ pub(super) fn docs(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(Vec::new())
 }
 
-/// Runs the page's non-rendering tests under Node. The rest is tested in a browser.
+/// Runs the web page's unit tests as WASM under Node. Rendering is not covered here, because the `browser` stage tests
+/// it.
 pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
     let skips = missing("the page's unit tests", &["node"]);
     if skips.is_empty() {
@@ -156,8 +159,8 @@ pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(skips)
 }
 
-/// Checks under Node that WASM behaves like the native build: the same scripted tests, a session that must end with the
-/// native hash, and recordings of real nodes.
+/// Checks under Node that the WASM build behaves like the native build. It runs the same scripted simulations, replays
+/// a saved session that must end with the native build's hash, and replays the recorded inputs of real nodes.
 pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
     let skips = missing("the comparison of WASM and native hashes", &["node"]);
     if !skips.is_empty() {
@@ -175,7 +178,8 @@ pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(skips)
 }
 
-/// Returns a `cargo test` command for the page's crates. It uses the page's profile, so that core is not compiled again.
+/// Returns a `cargo test` command that runs the tests of `lab-web` and `lab-core` as WASM. It uses the same Cargo
+/// profile as the web page's build, so that the core crates are not compiled again.
 fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
     tools::ensure_wasm_test_runner()?;
     let test = cargo::low_priority(sh).args(["test", "--profile", "wasm-quick", "--target", tools::WASM]);
@@ -183,7 +187,8 @@ fn test_wasm(sh: &Shell) -> Result<Cmd<'_>> {
     Ok(test.args(["--package", "lab-web", "--package", "lab-core"]).envs([runner]))
 }
 
-/// Checks that the program, and the tasks that `cargo install` runs, compile for macOS.
+/// Checks that the `kafka-lab` binary compiles for macOS, along with the xtask code that `cargo install` runs to build
+/// the web page.
 pub(super) fn macos(sh: &Shell) -> Result<Vec<Skip>> {
     if !tools::has_target(sh, tools::MACOS)? {
         return Ok(vec![Skip::missing_tool("the macOS build", tools::MACOS)]);
