@@ -16,7 +16,8 @@ use crate::metadata::record::MetadataRecord;
 /// replay of a long log from stalling the node.
 const DELIVER_BYTES: usize = 1 << 20;
 
-/// The quorum state that is shown in a `ControllerView`.
+/// A snapshot of one replica's Raft state, such as its role, epoch and offsets. It is used to build the
+/// `ControllerView` for display.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RaftView {
     pub role: QuorumRole,
@@ -57,13 +58,14 @@ impl Raft {
         }
     }
 
-    /// Reads about `max_bytes` of whole batches, including control batches, starting with the batch that contains
-    /// `offset`.
+    /// Reads about `max_bytes` of whole record batches from the metadata log, starting with the batch that contains
+    /// `offset`. Control batches are included. An `offset` below the log start offset reads from the start of the log.
     pub fn read_batches(&self, disk: &dyn Disk, offset: i64, max_bytes: usize) -> Vec<Batch> {
         self.log.batches(disk, offset.max(self.log.start_offset()), max_bytes)
     }
 
-    /// The offset up to which this replica's log is synced, and so counts towards a majority.
+    /// Returns the offset below which this replica's metadata log is synced to disk. Only those records count toward
+    /// the majority that commits a record.
     pub fn durable_end_offset(&self) -> i64 {
         self.log.durable_end()
     }

@@ -57,7 +57,8 @@ impl AlterPartitionManager {
 }
 
 impl ReplicaManager {
-    /// Proposes adding a follower to the ISR if its fetch shows that it has caught up.
+    /// Queues a proposal to the controller to add `follower` to the ISR of partition `key`. Does nothing unless the
+    /// follower has caught up and is eligible, and no other ISR change is pending.
     pub(super) fn maybe_expand_isr(
         &mut self,
         ctx: &mut Ctx,
@@ -75,7 +76,8 @@ impl ReplicaManager {
         self.alter_partition.waiting.insert(key);
     }
 
-    /// Proposes removing lagging followers from the ISR. Called by the periodic ISR check.
+    /// Queues a proposal to the controller to remove from the ISR of partition `key` the followers that have lagged for
+    /// more than `replica.lag.time.max.ms`. Called by the periodic ISR check.
     pub(super) fn shrink_isr(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         let lag_max_ms = self.config.replica_lag_time_max_ms;
         let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return };
@@ -135,7 +137,9 @@ impl ReplicaManager {
         Some(AlterPartitionRequest { broker_id: self.local.0, broker_epoch: self.broker_epoch, topics })
     }
 
-    /// Handles the controller's AlterPartition response, or the error that prevented one.
+    /// Handles the controller's response to the AlterPartition request in flight, and applies each partition's result.
+    /// `answer` is `Err` if the request failed without a response. A proposal that got no result is retried if it is
+    /// still pending.
     pub fn handle_alter_partition_response(
         &mut self,
         ctx: &mut Ctx,
@@ -171,11 +175,11 @@ impl ReplicaManager {
         })
     }
 
-    /// Handles the controller's result (`answer`) for one partition's proposed ISR change (`asked`), unless the
-    /// proposal is no longer pending (`Partition.handleAlterPartitionUpdate`, `handleAlterPartitionError`).
+    /// Handles the controller's result (`answer`) for one partition's proposed ISR change (`asked`). Does nothing if
+    /// that proposal is no longer pending (`Partition.handleAlterPartitionUpdate`, `handleAlterPartitionError`).
     ///
-    /// On success, adopts the new ISR. On an error, it drops the proposal, waits for newer metadata or retries,
-    /// depending on the error code.
+    /// On success, the leader adopts the new ISR. Otherwise the error code determines whether the leader drops the
+    /// proposal, waits for newer metadata, or retries.
     fn handle_alter_partition_result(
         &mut self,
         ctx: &mut Ctx,

@@ -30,7 +30,8 @@ pub(super) enum ChangeKind {
 }
 
 impl ReplicaManager {
-    /// Queues partitions whose metadata changed, for [`Self::catch_up`].
+    /// Queues the partitions in `keys`, whose metadata has changed. [`Self::catch_up`] later applies the changes to
+    /// this broker's replicas.
     pub fn enqueue_changes(&mut self, ctx: &Ctx, image: &MetadataImage, keys: impl IntoIterator<Item = PartitionKey>) {
         let fate = |key: &PartitionKey| match image.partition_by_id(key.topic_id, key.partition) {
             Some(_) => ChangeKind::There,
@@ -129,7 +130,8 @@ impl ReplicaManager {
         Ok(Partition::new(key, name.clone(), dir, log, 0, settings))
     }
 
-    /// Returns the partition's log from before the restart, if one matches both its directory name and its topic id.
+    /// Returns the log of partition `key` that was found on disk at startup, opening it first if that was deferred.
+    /// Returns `Ok(None)` unless a log matches both the partition's directory name and its topic id.
     fn existing_log(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition) -> DiskResult<Option<Log>> {
         let dir = name.to_string();
         if let Some(Unclaimed { dir: found, mut log }) = self.unclaimed.remove(&key) {
@@ -147,7 +149,7 @@ impl ReplicaManager {
         Ok(Some(log))
     }
 
-    /// Deletes the replica with its files.
+    /// Stops this broker's replica of partition `key`, and deletes its log directory.
     fn remove(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.unfollow(key);
         self.alter_partition.cancel(key);

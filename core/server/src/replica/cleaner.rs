@@ -32,8 +32,8 @@ pub(super) struct LogCleaner {
     /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
-    /// The partition whose compaction is waiting for its log to be synced to disk. When the sync completes, the cleaner
-    /// immediately starts a new scan.
+    /// The partition that the cleaner chose to compact, but whose log must first be synced to disk. When that sync
+    /// completes, the cleaner immediately scans again for a log to compact.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
     /// The pause between the cleaner's scans: the current value of `log.cleaner.backoff.ms`.
@@ -250,8 +250,8 @@ impl ReplicaManager {
         self.cleaner.walk.next = ctx.now.mono;
     }
 
-    /// Aborts a log compaction that failed with `error`, and removes its temporary files. Takes the partition offline
-    /// if that cleanup fails, or if the error is not a transient one such as a full disk.
+    /// Aborts a log compaction that failed with `error`, and removes its temporary files. The partition stays online
+    /// only if that cleanup succeeds and `error` is transient, such as a full disk.
     fn cleaning_failed(&mut self, ctx: &mut Ctx, mut running: Running, error: &DiskError) {
         let partition = self.partitions.get(&running.key);
         let undone = partition.map_or(Ok(()), |partition| running.cleaning.abort(&partition.log, ctx.disk));
@@ -260,7 +260,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Aborts the cleaning of a log that is about to be closed.
+    /// Aborts the compaction of partition `key`, if one is running. Called before the partition's log is closed or
+    /// taken offline.
     pub(super) fn stop_cleaning(&mut self, disk: &mut dyn Disk, key: PartitionKey) {
         if let Some(mut running) = self.cleaner.running.take_if(|running| running.key == key)
             && let Some(partition) = self.partitions.get(&key)
@@ -284,8 +285,9 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), false)
     }
 
-    /// Marks a partition as changed after its log was truncated. For a log that has been compacted, also rewrites
-    /// `cleaner-offset-checkpoint`, because truncation may have lowered its offset there (`maybeTruncateCheckpoint`).
+    /// Handles the truncation of the log of partition `key` by marking the partition as changed. Truncation can lower
+    /// the offset up to which the log has been compacted. If the log has been compacted, this method therefore also
+    /// rewrites `cleaner-offset-checkpoint` (`maybeTruncateCheckpoint`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {

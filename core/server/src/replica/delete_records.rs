@@ -17,11 +17,12 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// The special offset that deletes all records below the high watermark.
+/// The special offset in a DeleteRecords request that deletes all records below the partition's high watermark.
 const HIGH_WATERMARK: i64 = -1;
 const NO_LOW_WATERMARK: i64 = -1;
 
-/// The requested deletions in one topic, or the error for that topic.
+/// One topic of a DeleteRecords request, after lookup and authorization. `partitions` gives the offset below which to
+/// delete in each partition. `topic_id` is the topic's id, or else the error to return for all its partitions.
 #[derive(Clone, Debug)]
 pub struct PlannedDeletion {
     pub name: String,
@@ -105,7 +106,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns the lowest log start offset among the live replicas (`Partition.lowWatermarkIfLeader`).
+    /// Returns the low watermark of partition `key`: the lowest log start offset among the leader and the followers on
+    /// unfenced brokers. Fails if this broker does not lead the partition (`Partition.lowWatermarkIfLeader`).
     fn low_watermark(&self, image: &MetadataImage, key: PartitionKey) -> Result<i64, ErrorCode> {
         let partition = self.find(image, key)?;
         let leadership = partition.check_leader(-1)?;
@@ -113,8 +115,9 @@ impl ReplicaManager {
         Ok(leadership.low_watermark(partition.log.log_start_offset(), is_alive))
     }
 
-    /// Updates the delayed DeleteRecords requests that wait for the replicas of partition `key` to advance their log
-    /// start offsets. Responds to those that have no partition left to wait for.
+    /// Completes the delayed DeleteRecords requests that were waiting only for partition `key`, if its live replicas
+    /// have now advanced their log start offsets far enough. A request that also waits for other partitions records
+    /// this partition's result and keeps waiting.
     pub(super) fn try_complete_deletions(&mut self, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_deletions() {
             return;

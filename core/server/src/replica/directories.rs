@@ -53,7 +53,8 @@ pub(super) fn is_deleted(dir: &str) -> bool {
     partition_of(name).is_some() && (is_hex || Uuid::parse(id).is_some())
 }
 
-/// Deletes a replica directory. The rename comes first, so that the next start finishes an interrupted deletion.
+/// Deletes the directory of the replica of partition `name`. The directory is first renamed to end in `-delete`, so
+/// that the next startup can recognize and finish an interrupted deletion.
 pub(super) fn delete(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) {
     let (dir, renamed) = (name.to_string(), with_suffix(name, u128::from_be_bytes(topic_id.0), DELETE_SUFFIX));
     let path = if disk.rename(&dir, &renamed).is_ok() { renamed } else { dir };

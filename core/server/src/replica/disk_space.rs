@@ -14,8 +14,8 @@ use super::{manager::ReplicaManager, partition::Partition};
 /// The file that is written and removed to test for free space.
 const PROBE_FILE: &str = ".probe";
 const PROBE_INTERVAL_MS: u64 = 1000;
-/// The minimum free space at which the disk no longer counts as full. With less, leadership would move back and forth
-/// with every small write.
+/// The minimum size of the test write that must succeed before a full disk counts as having space again. With a smaller
+/// size, the disk would fill again immediately, and leadership would move back and forth between brokers.
 const PROBE_MIN_BYTES: usize = 1 << 20;
 /// How long a broker with a full disk waits before it asks the controller to move its leaderships. The wait lets
 /// in-sync followers fetch records that were acknowledged with `acks=1`.
@@ -30,8 +30,8 @@ pub(super) struct FullDisk {
     /// the largest failed write.
     needed_bytes: usize,
     pub next_probe: Time,
-    /// Whether this broker is ready to hand over its leaderships: the in-sync followers have fetched all its records,
-    /// or the wait for them has timed out.
+    /// Whether this broker is ready to ask the controller to move its leaderships. It is ready once the in-sync
+    /// followers have fetched all its records, or after waiting `DRAIN_MAX_MS` for them.
     drained: bool,
 }
 
@@ -51,11 +51,11 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// While the disk is full, periodically tries a test write and clears the full state on success. Also marks the
-    /// broker as ready to hand over its leaderships, once its in-sync followers have caught up or the wait has timed
-    /// out.
+    /// Checks whether a full disk has space again, by periodically attempting a test write. If the write succeeds, the
+    /// disk no longer counts as full. While the disk is full, also decides when the broker is ready to hand over its
+    /// leaderships: once its in-sync followers have caught up, or the wait for them has timed out.
     ///
-    /// If `metadata_is_full` is set, the metadata log has run out of space, so the disk counts as full.
+    /// `metadata_is_full` reports that the metadata log has run out of space, which also marks the disk as full.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);
@@ -82,7 +82,8 @@ impl ReplicaManager {
         self.full_disk.as_ref().is_some_and(|full| full.drained)
     }
 
-    /// The reason why some or all replicas cannot be written, if there is one.
+    /// Returns a message that describes a storage problem on this broker: a full disk, an offline replica, or a log
+    /// that could not be opened. Returns `None` if there is no such problem.
     pub(crate) fn storage_error(&self) -> Option<String> {
         if self.full_disk.is_some() {
             return Some(DiskError::Full.to_string());

@@ -13,7 +13,8 @@ use lab_storage::{
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
-/// The partition logs that are being synced to disk, and the partition that each pending sync belongs to.
+/// The log flushes in progress. One flush of a partition's log consists of several disk syncs, so this also maps each
+/// pending sync's token to its partition.
 #[derive(Clone, Debug, Default)]
 pub struct Flushes {
     tokens: BTreeMap<Token, PartitionKey>,
@@ -44,9 +45,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes the checkpoint files for recovery points and log start offsets. Does nothing if no log has changed,
-    /// unless `durable` is set. Recovery points are always written durably, but log start offsets only if `durable` is
-    /// set.
+    /// Writes the two checkpoint files that hold the partitions' recovery points and log start offsets. The recovery
+    /// point file is always written durably, and the log start offset file only if `durable` is set. Does nothing if no
+    /// log has changed and `durable` is not set.
     pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         if !self.logs_changed && !durable {
             return Ok(());
@@ -63,9 +64,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` supplies the offset of
-    /// each hosted partition. `kept` holds the offsets of logs that were found at startup but are not assigned to this
-    /// broker yet.
+    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` returns the offset to
+    /// write for each replica that this broker hosts. `kept` holds the offsets of logs that were found at startup but
+    /// are not assigned to this broker yet, which are written unchanged.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
@@ -92,7 +93,8 @@ impl ReplicaManager {
         keys.into_iter().for_each(|key| self.flush(ctx, key));
     }
 
-    /// Syncs every log before shutdown.
+    /// Starts syncing the log of every online replica to disk, in preparation for shutdown. `is_flushing` returns true
+    /// until the syncs have completed.
     pub fn flush_all(&mut self, ctx: &mut Ctx) {
         let keys: Vec<PartitionKey> = self.partitions.values().filter(|p| p.offline.is_none()).map(|p| p.key).collect();
         keys.into_iter().for_each(|key| self.flush(ctx, key));

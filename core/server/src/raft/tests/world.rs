@@ -29,13 +29,14 @@ pub(super) struct Node {
     pub(super) out: Outbox,
     pub(super) raft: Option<Raft>,
     pub(super) has_exited: bool,
-    /// The incarnation number. Events meant for an earlier incarnation are dropped.
+    /// The number of times that this node has been started. A scheduled event that carries an earlier number belongs to
+    /// a process that has since stopped, and is dropped.
     life: u32,
     pub(super) state: BTreeMap<i64, Bytes>,
     pub(super) leads: Option<i32>,
 }
 
-/// One end of a connection.
+/// One end of a simulated TCP connection: a node, and the id under which that node knows the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct End {
     node: NodeId,
@@ -69,7 +70,8 @@ enum ScheduledEvent {
         from: NodeId,
         to: End,
     },
-    /// A power loss at a critical moment, followed by an immediate restart.
+    /// A power loss of `node`, followed by an immediate restart. It is scheduled just after the node votes, to test
+    /// that a vote that was sent is never lost. `life` is the node's start count when the event was scheduled.
     Ambush {
         node: NodeId,
         life: u32,
@@ -81,19 +83,22 @@ pub(super) struct World {
     pub(super) nodes: BTreeMap<NodeId, Node>,
     queue: BTreeMap<(Time, u64), ScheduledEvent>,
     sequence: u64,
-    /// The peer of each connection end.
+    /// The open connections. Each end of a connection maps to the opposite end, so every connection has two entries.
     links: BTreeMap<End, End>,
     muted: BTreeMap<End, VecDeque<Bytes>>,
-    /// The arrival time of the last frame to each end, to preserve TCP ordering.
+    /// For each connection end, the scheduled arrival time of the last frame sent to it. A later frame never arrives
+    /// earlier, so that frames stay in order, as in TCP.
     arrivals: BTreeMap<End, Time>,
     next_conn: u64,
     pub(super) cut: BTreeSet<(NodeId, NodeId)>,
-    /// The events that cut links hold until they heal.
+    /// The frames and connection closes that cannot be delivered because the network link between their nodes is cut.
+    /// They are delivered, in order, when `heal` restores the links.
     stalled: Vec<ScheduledEvent>,
     pub(super) rng: fastrand::Rng,
     pub(super) latency_us: (u64, u64),
     pub(super) sync_us: (u64, u64),
-    /// Whether to inject power losses while a vote is being synced.
+    /// Whether the simulator randomly cuts a node's power just after the node votes, around the time that the vote is
+    /// synced to disk.
     pub(super) ambushes: bool,
     pub(super) log: Vec<(Time, NodeId, EventKind)>,
     pub(super) checker: Checker,
@@ -184,7 +189,8 @@ impl World {
         self.after(id);
     }
 
-    /// SIGKILL; with `power_loss`, what was not synced may be lost too.
+    /// Kills node `id` without a shutdown, as SIGKILL would, and closes its connections. If `power_loss` is set, data
+    /// that the node has not synced to disk may also be lost.
     pub(super) fn crash(&mut self, id: NodeId, power_loss: bool) {
         let seed = self.rng.u64(..);
         let node = self.nodes.get_mut(&id).unwrap();
@@ -213,7 +219,8 @@ impl World {
         }
     }
 
-    /// Appends a record at `id`. Returns `None` if the node has not been announced as leader or rejects the append.
+    /// Has node `id` append one test record to the metadata log, and returns the record's offset. Returns `None` if the
+    /// node has not reported that it is the leader, or if it rejects the append.
     pub(super) fn append(&mut self, id: NodeId) -> Option<i64> {
         let epoch = self.nodes[&id].leads?;
         self.appended += 1;
@@ -252,7 +259,8 @@ impl World {
         self.run_until(self.now.plus_ms(ms));
     }
 
-    /// Runs until `done` holds, for at most `ms`. Returns whether it holds.
+    /// Runs the simulation until the predicate `done` returns true, for at most `ms` simulated milliseconds. Returns
+    /// false if the time ran out first.
     pub(super) fn run_while(&mut self, ms: u64, mut done: impl FnMut(&Self) -> bool) -> bool {
         let until = self.now.plus_ms(ms);
         while !done(self) {
@@ -361,7 +369,8 @@ impl World {
         result
     }
 
-    /// Executes a node's outputs, drains its events and checks the invariants.
+    /// Finishes a step of node `id`: carries out the node's network and disk outputs, applies its Raft events, and
+    /// schedules its next wakeup. Then checks the quorum's invariants.
     fn after(&mut self, id: NodeId) {
         let node = self.nodes.get_mut(&id).unwrap();
         let (life, outputs) = (node.life, node.out.drain().collect::<Vec<_>>());
@@ -458,7 +467,8 @@ impl World {
         }
     }
 
-    /// Closes both ends of a connection and notifies the peer.
+    /// Closes both ends of the connection that `end` belongs to, and schedules a `Closed` event for the node at the
+    /// other end.
     fn hang_up(&mut self, end: End) {
         self.muted.remove(&end);
         self.checker.on_close(end.node, end.conn);
