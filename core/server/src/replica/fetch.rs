@@ -35,19 +35,22 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// The first Fetch version that carries the consumer's rack (KIP-392).
+/// The first Fetch version that carries the consumer's rack, and so the first in which a consumer may fetch from a
+/// follower (KIP-392).
 const RACK_SINCE: i16 = 11;
 
-/// The maximum delay of a fetch whose offset is beyond the readable part of the log, such as above the high watermark.
-/// Kafka responds immediately instead. On a simulated network without latency, that would make the consumer retry
-/// forever without time advancing.
+/// The longest time that the broker delays a fetch whose offset is beyond the readable part of the log, such as above
+/// the high watermark.
+///
+/// Kafka responds to such a fetch immediately. In a simulation without network latency, an immediate response would
+/// make the consumer retry forever while the clock stands still.
 const AHEAD_WAIT_MS: u64 = 10;
 
 /// A Fetch request that is ready to execute: its topics have been looked up, and its partitions merged with those of
 /// its fetch session.
 #[derive(Clone, Debug)]
 pub struct FetchPlan {
-    /// Set if the request comes from a follower.
+    /// The id and broker epoch of the follower that sent the request, or `None` if a consumer sent it.
     pub replica: Option<Replica>,
     pub min_bytes: usize,
     /// The maximum size of the records in the whole response, in bytes. A negative value makes reading records fail
@@ -78,12 +81,14 @@ pub struct PlannedPartition {
     pub topic: Arc<str>,
     /// The topic id, or zero if the topic is fetched by name.
     pub topic_id: Uuid,
-    /// The resolved partition, or the error if it does not exist.
+    /// The partition's key (topic id and index), or the error to return for it, for example because it does not exist
+    /// or the client may not read it.
     pub key: Result<PartitionKey, ErrorCode>,
     pub index: i32,
     pub current_leader_epoch: i32,
     pub fetch_offset: i64,
-    /// The leader epoch of the last record fetched, or -1 if not sent.
+    /// The leader epoch of the last record that the consumer or follower already has, or -1 if the request did not give
+    /// one. It is used to detect a diverging log.
     pub last_fetched_epoch: i32,
     pub log_start_offset: i64,
     /// The maximum size of the records to return for this partition, in bytes. A negative value makes reading records
@@ -110,11 +115,13 @@ impl FetchPlan {
     }
 }
 
-/// The result of reading one partition.
+/// The result of reading one partition for a Fetch request. `data` is the partition's response entry, and `bytes` is
+/// the size of the records in it.
 struct PartitionRead {
     data: PartitionData,
     bytes: usize,
-    /// Whether to respond immediately, because of an error or a diverging epoch.
+    /// Whether the fetch must be responded to immediately, without waiting for more data, because this partition has an
+    /// error or a diverging epoch.
     urgent: bool,
     /// Whether the consumer or follower has caught up on this partition, so that its fetch session can skip the
     /// partition until it changes.
@@ -144,8 +151,9 @@ impl ReplicaManager {
         self.apply_caught_up_times();
     }
 
-    /// Makes the fetch sessions that were skipping partition `key` as idle read it again, because it may have changed.
-    /// Also adds the partition to each such session's delayed fetch, if there is one.
+    /// Makes fetch sessions read partition `key` again, because it may have changed. This affects the sessions that
+    /// were skipping the partition because their client had caught up on it. If such a session has a delayed fetch, the
+    /// partition is also added to that fetch.
     pub(super) fn wake(&mut self, key: PartitionKey) {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
@@ -161,7 +169,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Responds to a fetch now, or delays it until there is enough data or it times out.
+    /// Executes the Fetch request in `plan`. If the request comes from a follower, also records the follower's
+    /// progress. The response is queued for `take_responses`, either now or once there is enough data or `max_wait_ms`
+    /// has passed.
     pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
         #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.assert_idle_unchanged(ctx.disk, image, &plan));
@@ -212,9 +222,9 @@ impl ReplicaManager {
         planned.fetch_offset < end_for(partition, plan) && (plan.min_bytes <= 1 || self.has_enough(disk, image, plan))
     }
 
-    /// Whether a fetch has `min_bytes` available, and so need not wait (`DelayedFetch.tryComplete`). Each partition
-    /// counts only up to its own size limit. Also true if a partition cannot be read, or if its unread data spans
-    /// segments.
+    /// Whether at least `min_bytes` of records are available for a fetch, so that it need not wait
+    /// (`DelayedFetch.tryComplete`). Each partition contributes at most its own size limit. As in Kafka, also true if a
+    /// partition cannot be read, or if its unread records span more than one segment.
     fn has_enough(&self, disk: &dyn Disk, image: &MetadataImage, plan: &FetchPlan) -> bool {
         let mut accumulated = 0;
         for (at, planned) in plan.partitions.iter().enumerate() {
@@ -333,11 +343,12 @@ impl ReplicaManager {
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Whether a fetch session may skip a fully read partition until it changes. `replica` is the fetching follower, or
-    /// `None` for a consumer.
+    /// Whether a fetch session may skip a fully read partition until the partition changes. `replica` is the fetching
+    /// follower, or `None` for a consumer.
     ///
-    /// Always true for a consumer. A follower must be in the ISR and at the log end, with no DeleteRecords request
-    /// pending. Otherwise the leader needs every fetch to track the follower's progress.
+    /// Always true for a consumer. For a follower, true only if it is in the ISR and at the log end offset, and no
+    /// DeleteRecords request is pending. In any other case the leader must process every fetch, to track the follower's
+    /// progress.
     fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();

@@ -33,19 +33,22 @@ impl Follower {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
 
-    /// Whether the high watermark should wait for this follower before it joins the ISR, because it is caught up. False
-    /// if it was removed from the ISR while its broker was active and has not fetched since.
+    /// Whether this follower is caught up, so that the high watermark should wait for it even though it may not be in
+    /// the ISR yet. Always false for a follower that was removed from the ISR while its broker was active, until that
+    /// follower fetches again.
     pub(super) fn is_close(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
 
-    /// Returns the milliseconds since the follower was last caught up, or since the start of the clock if it never was.
+    /// Returns how long the follower has been behind the leader, in milliseconds. The result is 0 if the follower is at
+    /// `leader_end`, the leader's log end offset. If the follower has never caught up, the time is measured from the
+    /// start of the clock.
     pub fn lag_ms(&self, leader_end: i64, now: Time) -> u64 {
         if self.log_end_offset == Some(leader_end) { 0 } else { now.ms_since(self.last_caught_up.unwrap_or_default()) }
     }
 }
 
-/// The follower state carried by a fetch request.
+/// The information about a follower that the leader takes from one partition entry of the follower's Fetch request.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FollowerFetch {
     pub follower: NodeId,
@@ -68,7 +71,8 @@ pub enum IsrChange {
     Shrink { out: Vec<NodeId>, lag_ms: u64 },
 }
 
-/// The state of a partition's leader in one leader epoch.
+/// The state that a partition's leader keeps during one leader epoch: the ISR, any ISR change that awaits the
+/// controller, and each follower's progress.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leadership {
     /// The log end offset at the start of this epoch. A follower below it may be missing records of an earlier epoch,
@@ -120,7 +124,9 @@ impl Leadership {
         Self { epoch_start_offset: leader_end, isr, pending: None, followers }
     }
 
-    /// Applies the ISR and replica set confirmed by the controller within this leader epoch.
+    /// Adopts the `isr` and `replicas` that the controller has confirmed without changing the leader epoch. Clears the
+    /// pending ISR change, and starts or stops tracking the followers that were added or removed. `local` is this
+    /// leader's broker id.
     pub fn confirm(&mut self, local: NodeId, replicas: &[NodeId], isr: Vec<NodeId>) {
         self.isr = isr;
         self.pending = None;
@@ -191,8 +197,9 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether the follower is in the ISR and has fetched up to the leader's log end offset, `leader_end`. Its recorded
-    /// broker epoch must also equal `broker_epoch`, unless that is -1.
+    /// Whether follower `id` is in the ISR and has fetched up to `leader_end`, the leader's log end offset.
+    /// `broker_epoch` is the epoch in the follower's current request. Unless it is -1, it must equal the broker epoch
+    /// that the leader has recorded for the follower.
     pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -200,8 +207,9 @@ impl Leadership {
             })
     }
 
-    /// Records that the follower was caught up until the time `until`. This credits the fetches in which its session
-    /// skipped this partition for lack of new records.
+    /// Records that follower `id` was caught up with this leader until the time `until`. A fetch session skips a
+    /// partition that has no new records, so those fetches do not update the follower's last caught-up time. This call
+    /// makes up for the skipped updates.
     pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
@@ -239,7 +247,8 @@ impl Leadership {
         Some(end)
     }
 
-    /// Returns the lowest log start offset among the live replicas, or -1 if one has not fetched yet.
+    /// Returns the lowest log start offset among this leader (`own_log_start`) and the followers for which `is_alive`
+    /// returns true. The result is -1 if one of those followers has not fetched yet.
     pub fn low_watermark(&self, own_log_start: i64, is_alive: impl Fn(NodeId) -> bool) -> i64 {
         let alive = self.followers.iter().filter(|(id, _)| is_alive(**id));
         alive.map(|(_, follower)| follower.log_start_offset).fold(own_log_start, i64::min)

@@ -83,7 +83,8 @@ pub struct ReplicaManager {
     dirty: BTreeMap<PartitionKey, Option<EventId>>,
     pub(super) answers: Vec<CompletedResponse>,
 
-    /// Partitions whose log changed since the last log checkpoint.
+    /// The partitions that have changed since the last periodic log checkpoint. At the next checkpoint, only these are
+    /// checked for a rolled segment that must be synced to disk.
     pub(super) changed: BTreeSet<PartitionKey>,
     /// Whether the high watermark checkpoint file is out of date.
     pub(super) high_watermarks_changed: bool,
@@ -110,7 +111,8 @@ pub(super) struct Unclaimed {
     pub log: Log,
 }
 
-/// A response that is ready to be sent.
+/// A Produce, Fetch or DeleteRecords response that the replica manager has completed, with the handle on which the
+/// broker must send it.
 #[derive(Clone, Debug)]
 pub enum CompletedResponse {
     Produce(Reply, ProduceResponse),
@@ -182,7 +184,8 @@ impl ReplicaManager {
         Ok(manager)
     }
 
-    /// Opens the existing log of a partition, and recovers it after an unclean shutdown.
+    /// Opens the existing log of partition `name`, using the checkpointed recovery point and log start offset. If
+    /// `clean_shutdown` is false, also runs log recovery, which truncates any corrupt data.
     pub(super) fn open_log(
         &self,
         ctx: &mut Ctx,
@@ -219,7 +222,8 @@ impl ReplicaManager {
         self.partitions.range(key(i32::MIN)..=key(i32::MAX)).map(|(_, partition)| partition)
     }
 
-    /// Applies a configuration change to one topic, or to all topics if `topic` is `None`.
+    /// Reloads the settings of this broker's replicas of `topic` from the metadata `image`, after a config change. If
+    /// `topic` is `None`, reloads the settings of all replicas.
     pub fn reconfigure(&mut self, ctx: &mut Ctx, image: &MetadataImage, topic: Option<&str>) {
         let keys: Vec<PartitionKey> = match topic {
             Some(name) => image.topic_id(name).into_iter().flat_map(|id| self.of_topic(id)).map(|p| p.key).collect(),
@@ -239,7 +243,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns the local replica, or the error code for its absence (`ReplicaManager.getPartitionOrError`).
+    /// Returns this broker's replica of partition `key` (`ReplicaManager.getPartitionOrError`). Fails with
+    /// KAFKA_STORAGE_ERROR if the replica is offline or could not be opened, NOT_LEADER_OR_FOLLOWER if this broker has
+    /// no replica, and UNKNOWN_TOPIC_OR_PARTITION if the partition does not exist.
     pub fn find(&self, image: &MetadataImage, key: PartitionKey) -> Result<&Partition, ErrorCode> {
         match self.partitions.get(&key) {
             Some(partition) if partition.offline.is_some() => Err(ErrorCode::KafkaStorageError),
@@ -326,12 +332,14 @@ impl ReplicaManager {
         self.logs_changed = true;
     }
 
-    /// Takes the responses that are ready to be sent, in order.
+    /// Removes and returns the completed Produce, Fetch and DeleteRecords responses, oldest first, for the broker to
+    /// send.
     pub fn take_responses(&mut self) -> Vec<CompletedResponse> {
         std::mem::take(&mut self.answers)
     }
 
-    /// Expires delayed requests and runs the periodic tasks that are due.
+    /// Completes the delayed requests that have timed out, and runs the periodic tasks that are due: ISR shrinking,
+    /// checkpoints, retention and log compaction.
     pub fn tick(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         let now = ctx.now.mono;
         while let Some(expired) = self.purgatory.expire(now) {

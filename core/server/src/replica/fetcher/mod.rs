@@ -27,7 +27,8 @@ const RECONNECT_BACKOFF_MS: u64 = 50;
 pub struct Fetcher {
     leader: NodeId,
     pub network: NetworkClient<FetcherRequest>,
-    /// The end of the backoff after an error (`replica.fetch.backoff.ms`).
+    /// The earliest time at which this fetcher may send its next request to the leader, after an error that affected
+    /// the whole connection or response (`replica.fetch.backoff.ms`).
     not_before: Time,
     session: Session,
     followed: BTreeMap<PartitionKey, Followed>,
@@ -42,9 +43,10 @@ pub struct Fetcher {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Followed {
-    /// The end of this partition's backoff after an error.
+    /// The time until which this partition is left out of Fetch requests, after an error.
     delayed_until: Time,
-    /// The current step of an offset reset, if the fetch offset is out of range on the leader.
+    /// The progress of resetting this partition's fetch offset after the leader returned OFFSET_OUT_OF_RANGE. `None` if
+    /// no reset is in progress.
     lost: Option<OffsetResetStep>,
     /// When this partition's fetches began to fail with errors that may be transient, or `None` if they are not
     /// failing.
@@ -67,7 +69,8 @@ pub(crate) enum FetcherRequest {
     Offset { key: PartitionKey, leader_epoch: i32, step: OffsetResetStep },
 }
 
-/// The follower's side of the fetch session (KIP-227, `FetchSessionHandler`).
+/// The follower's state of its fetch session with one leader. The session lets each Fetch request list only the
+/// partitions that changed (KIP-227, `FetchSessionHandler`).
 #[derive(Clone, Debug, Default)]
 struct Session {
     id: i32,
@@ -164,12 +167,14 @@ impl Fetcher {
         }
     }
 
-    /// The earliest time at which the fetcher may send or reconnect.
+    /// Returns the earliest time at which this replica fetcher may send a request or reconnect, once both its error
+    /// backoff and its reconnect backoff have passed.
     fn resumes_at(&self) -> Time {
         self.not_before.max(self.network.retry_at(self.leader))
     }
 
-    /// The time at which the fetcher next needs to run.
+    /// Returns the time at which this replica fetcher must next run, either to send a request or to time one out.
+    /// Returns `None` if it needs no wakeup.
     fn deadline(&self) -> Option<Time> {
         if self.followed.is_empty() || self.network.is_busy(self.leader) {
             return self.network.deadline();
@@ -209,7 +214,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Stops all fetchers.
+    /// Stops replicating from all leaders, by closing every replica fetcher's connection and dropping the fetchers.
+    /// Called at shutdown.
     pub fn stop_following(&mut self, ctx: &mut Ctx) {
         for (leader, mut fetcher) in std::mem::take(&mut self.fetchers) {
             fetcher.network.close(ctx, leader);
@@ -220,7 +226,7 @@ impl ReplicaManager {
         self.fetchers.values().filter(|_| self.full_disk.is_none()).filter_map(Fetcher::deadline).min()
     }
 
-    /// Whether a fetcher opened the connection.
+    /// Whether `conn` is a connection that one of this broker's replica fetchers opened to a leader.
     pub(crate) fn owns(&self, conn: ConnId) -> bool {
         self.fetchers.values().any(|fetcher| fetcher.network.owns(conn))
     }
@@ -267,7 +273,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Opens the fetchers' connections and sends their next requests.
+    /// Runs every replica fetcher: connects it to its leader if needed, and sends its next request if it is ready. Does
+    /// nothing while this broker's disk is full.
     pub fn drive_fetchers(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         // Stop fetching while the disk is full. Otherwise this follower would rejoin the ISR of idle partitions, and
         // could be elected their leader.

@@ -88,11 +88,11 @@ impl ReplicaManager {
         }
     }
 
-    /// Applies the part of a leader's Fetch response that concerns one partition: appends the records in `data`,
-    /// truncates the log, or handles the error (`AbstractFetcherThread.processFetchRequest`).
+    /// Applies one partition's part (`data`) of a leader's Fetch response: appends its records, truncates a diverging
+    /// log, or handles its error (`AbstractFetcherThread.processFetchRequest`).
     ///
-    /// `asked` holds the fetch offset and leader epoch that were sent in the request. The response is ignored if the
-    /// partition's leader, leader epoch or log end offset has changed since.
+    /// `asked` holds the fetch offset and leader epoch that the request sent for this partition. `data` is ignored if
+    /// the partition's leader, leader epoch or log end offset has changed since the request was sent.
     fn process_partition_data(
         &mut self,
         ctx: &mut Ctx,

@@ -8,8 +8,8 @@ use lab_storage::log::AppendError;
 
 use crate::replica::{PartitionKey, manager::ReplicaManager};
 
-/// How long a follower's fetches may fail with errors that are normal during a leader change before the failure is
-/// logged.
+/// How long a follower's fetches of a partition may keep failing before the broker logs the failure. It applies only to
+/// failures that are normally brief, such as NOT_LEADER_OR_FOLLOWER during a leader change.
 const TRANSIENT_MAX_MS: u64 = 5000;
 
 impl ReplicaManager {
@@ -20,7 +20,9 @@ impl ReplicaManager {
         self.delay(ctx, leader, key);
     }
 
-    /// Handles an error that the leader returned for a partition.
+    /// Handles the `error` that `leader` returned for partition `key`, by pausing that partition's fetches for
+    /// `replica.fetch.backoff.ms`. The error is logged, unless it is normal during a leader change and has lasted less
+    /// than `TRANSIENT_MAX_MS`.
     pub(super) fn handle_partition_error(
         &mut self,
         ctx: &mut Ctx,
@@ -51,9 +53,10 @@ impl ReplicaManager {
         }
     }
 
-    /// Checks that a successful fetch from `fetch_offset` made progress. If the log has not grown for
-    /// `TRANSIENT_MAX_MS` while the leader has more records, logs a failure and backs off. A shorter stall is
-    /// tolerated, because the size limit can cut a batch short.
+    /// Checks that a successful fetch of partition `key` from `fetch_offset` added records to the local log. If the log
+    /// has not grown for `TRANSIENT_MAX_MS` although the leader has more records, logs a failure and pauses the
+    /// partition. A shorter stall is tolerated, because the response's size limit can leave a partition without a
+    /// complete batch.
     pub(super) fn check_progress(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, fetch_offset: i64) {
         let is_stuck = self.partitions.get(&key).is_some_and(|p| p.log.log_end_offset() == fetch_offset && p.lag() > 0);
         if !is_stuck {
@@ -87,7 +90,8 @@ pub(super) fn returned(error: ErrorCode) -> String {
     format!("the leader returned {}: {}", error.name(), error.message())
 }
 
-/// Describes why fetched `records` could not be appended, with the offset of the first batch that fails its checksum.
+/// Returns a log message for the `error` that prevented appending the fetched `records`. If a batch fails its checksum,
+/// the message includes the offset of the first such batch.
 pub(super) fn invalid(error: &AppendError, records: &Bytes) -> String {
     match batches(records).map_while(Result::ok).find(|batch| batch.check_crc().is_err()) {
         Some(batch) => format!("{error} (the batch at offset {})", batch.header.base_offset),
