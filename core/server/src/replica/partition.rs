@@ -21,7 +21,8 @@ use super::{
 };
 use crate::metadata::registration::PartitionRegistration;
 
-/// The maximum size of a compacted log that is read in full to find its last records for display.
+/// To display a compacted log's last records, the whole log is read if it is at most this many bytes. For a larger log,
+/// only the end is read.
 const TAIL_BYTES: u64 = 64 << 10;
 
 #[derive(Clone, Debug)]
@@ -39,7 +40,8 @@ pub struct Partition {
     /// The partition's directory, relative to the node's data directory.
     pub dir: String,
     high_watermark: i64,
-    /// On a follower, the high watermark in the current leader's last fetch response; otherwise -1.
+    /// The leader's high watermark, as reported in the last Fetch response that this follower received. It is used to
+    /// compute the follower's lag. The value is -1 on a leader, and until the current leader's first response.
     pub(super) leader_high_watermark: i64,
     cut: VecDeque<RecordView>,
 }
@@ -47,11 +49,12 @@ pub struct Partition {
 #[derive(Clone, Debug)]
 pub enum Role {
     Leader(Leadership),
-    /// The replica follows `registration.leader`, if there is one.
+    /// The replica is not the leader. It fetches from the leader named in the partition's `registration`, if the
+    /// partition has one.
     Follower,
 }
 
-/// The effect of applying a partition registration from the controller.
+/// The change in a replica's role or ISR that results from applying the controller's new state of the partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transition {
     /// Nothing changed, because the replica already has this partition state or a newer one.
@@ -63,8 +66,9 @@ pub enum Transition {
 }
 
 impl Partition {
-    /// Creates a replica. `high_watermark` comes from the checkpoint and may be stale; it is clamped to the log's
-    /// range.
+    /// Creates this broker's replica of a partition from its `log`. The replica starts as a follower with no leader,
+    /// until `apply` is called. `high_watermark` comes from the checkpoint file and may be stale, so it is clamped
+    /// between the log's start and end offsets.
     pub fn new(
         key: PartitionKey,
         name: TopicPartition,
@@ -140,8 +144,9 @@ impl Partition {
         self.settings.effective_min_isr(self.registration.replicas.len())
     }
 
-    /// Validates a request's leader epoch (`Partition.checkCurrentLeaderEpoch`). The value -1, sent by clients that do
-    /// not track epochs, is always accepted.
+    /// Compares the leader epoch in a request with this replica's (`Partition.checkCurrentLeaderEpoch`). Fails with
+    /// FENCED_LEADER_EPOCH if the request's epoch is older, and with UNKNOWN_LEADER_EPOCH if it is newer. The value -1,
+    /// sent by clients that do not track epochs, is always accepted.
     pub fn check_epoch(&self, current_leader_epoch: i32) -> Result<(), ErrorCode> {
         match current_leader_epoch {
             -1 => Ok(()),
@@ -151,8 +156,9 @@ impl Partition {
         }
     }
 
-    /// Returns the leader state if this replica leads in the requested epoch. Errors are checked in Kafka's order
-    /// (`Partition.localLogWithEpochOrThrow`).
+    /// Returns this replica's leader state, for a request that only the leader may serve
+    /// (`Partition.localLogWithEpochOrThrow`). Fails if the replica is offline, if the request's `current_leader_epoch`
+    /// does not match, or if the replica is not the leader. The checks run in that order, as in Kafka.
     pub fn check_leader(&self, current_leader_epoch: i32) -> Result<&Leadership, ErrorCode> {
         self.check_local(current_leader_epoch)?;
         self.leadership().ok_or(ErrorCode::NotLeaderOrFollower)
@@ -282,8 +288,8 @@ impl Partition {
         Ok(())
     }
 
-    /// Empties the log and restarts it at `offset`, for a follower whose leader has already deleted the records that it
-    /// needs next. `why` produces the reason for the logged event.
+    /// Empties the log and restarts it at `offset`. A follower does this when its leader has already deleted the next
+    /// records that the follower needs. The closure `why` returns the reason to show in the logged event.
     pub fn truncate_fully_and_start_at(
         &mut self,
         ctx: &mut Ctx,

@@ -60,7 +60,8 @@ pub struct PlannedAppend {
     pub index: i32,
     pub key: Option<PartitionKey>,
     pub batch: Result<PlannedBatch, Rejection>,
-    /// An error that replaces this partition's result in the response. The batch is still appended if it is valid.
+    /// An error to report for this partition in place of the append's result. It is set when a request lists a
+    /// partition twice and one entry fails the initial checks. A valid `batch` from the other entry is still appended.
     pub answer_instead: Option<Rejection>,
 }
 
@@ -75,15 +76,16 @@ pub struct PlannedBatch {
 }
 
 impl PlannedBatch {
-    /// Wraps a record batch that this broker built itself, such as a transaction marker. It counts as validated, so the
-    /// append checks only the producer state.
+    /// Wraps a record batch that this broker built itself, such as a transaction marker, for appending. The batch skips
+    /// the record validation that client batches get, so the append checks only the producer state.
     pub fn of_own(bytes: &Bytes, origin: Origin) -> Self {
         let checked = Some(ValidBatch::of_own(bytes, origin).map_err(Rejection::from));
         Self { bytes: bytes.clone(), checked, guard: None }
     }
 }
 
-/// The outcome of a produce request.
+/// The outcome of appending a Produce request's batches, which determines when its response is sent. `Answered` holds a
+/// response that can be sent immediately.
 #[derive(Clone, Debug)]
 pub enum ProduceOutcome {
     Answered(Reply, ProduceResponse),
@@ -247,18 +249,20 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether this leader has seen a newer epoch of the producer. Such a write is rejected without a request to the
-    /// transaction coordinator (`UnifiedLog.maybeStartTransactionVerification`).
+    /// Whether the log of partition `key` has seen a newer epoch than `producer_epoch` for this producer. The caller
+    /// can then reject the producer's write without asking the transaction coordinator. Always false if this broker
+    /// does not lead the partition (`UnifiedLog.maybeStartTransactionVerification`).
     pub(crate) fn is_stale_producer_epoch(&self, key: PartitionKey, producer_id: i64, producer_epoch: i16) -> bool {
         let partition = self.partitions.get(&key).filter(|partition| partition.leadership().is_some());
         partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
-    /// Starts verifying that partition `key` is in the producer's transaction. `epoch_bump` is true for transaction
-    /// version 2, which bumps the producer epoch for each transaction.
+    /// Prepares partition `key` for verifying with the transaction coordinator that the partition is in the producer's
+    /// transaction. The caller sends the verification request. `epoch_bump` is true for transaction version 2, which
+    /// bumps the producer epoch for each transaction.
     ///
-    /// Returns the verification guard (a token for the later append) and the partition's name. Returns `None` if the
-    /// transaction is already ongoing in this partition, or this broker is not the leader.
+    /// Returns the verification guard (a token that permits the later append) and the partition's name. Returns `None`
+    /// if the transaction is already ongoing in this partition, or if this broker is not the leader.
     pub fn verify_transaction(
         &mut self,
         key: PartitionKey,
@@ -385,10 +389,11 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
     }
 }
 
-/// Returns the batch if its transaction has been verified (KIP-890, `UnifiedLog.batchMissingRequiredVerification`).
-/// That requires a transaction already ongoing in this partition, or a valid verification token in `guard`.
+/// Checks that a transactional `batch` may be appended, and returns it unchanged if so (KIP-890,
+/// `UnifiedLog.batchMissingRequiredVerification`). Its transaction must already be ongoing in this partition, or
+/// `guard` must be a valid token from transaction verification.
 ///
-/// A stale producer epoch is rejected. Control batches and non-transactional batches always pass.
+/// A batch with a stale producer epoch is rejected. Control batches and non-transactional batches always pass.
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Rejection> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();
@@ -403,7 +408,8 @@ fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) 
     Ok(batch)
 }
 
-/// Rejects an `acks=all` write while the ISR is smaller than min ISR (`Partition.appendRecordsToLeader`).
+/// Fails with NOT_ENOUGH_REPLICAS if the write has `acks=all` and the partition's ISR is smaller than its effective
+/// `min.insync.replicas` (`Partition.appendRecordsToLeader`).
 fn check_in_sync(partition: &Partition, acks: i16) -> Result<(), Rejection> {
     let min_isr = partition.effective_min_isr();
     let in_sync = partition.leadership().map_or(0, |l| l.isr.len());

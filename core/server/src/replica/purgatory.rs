@@ -30,7 +30,8 @@ pub struct ParkedProduce {
     pub waiting: Vec<WaitingPartition>,
 }
 
-/// A partition that a delayed produce waits for, with its position in the response.
+/// A partition whose replication a delayed Produce request is waiting for. `topic_index` and `partition_index` locate
+/// the partition's entry in the response.
 #[derive(Clone, Debug)]
 pub struct WaitingPartition {
     pub key: PartitionKey,
@@ -41,7 +42,7 @@ pub struct WaitingPartition {
     pub partition_index: usize,
 }
 
-/// A fetch that is waiting for more data.
+/// A Fetch request that is delayed until enough records are available or `deadline` passes.
 #[derive(Clone, Debug)]
 pub struct ParkedFetch {
     pub reply: Reply,
@@ -59,7 +60,8 @@ pub struct ParkedDeletion {
     pub waiting: Vec<WaitingDeletion>,
 }
 
-/// A partition that a delayed deletion waits for, with its position in the response.
+/// A partition whose replicas a delayed DeleteRecords request is waiting for. `topic_index` and `partition_index`
+/// locate the partition's entry in the response.
 #[derive(Clone, Debug)]
 pub struct WaitingDeletion {
     pub key: PartitionKey,
@@ -82,17 +84,19 @@ pub struct Purgatory {
     last_id: u64,
     produces: BTreeMap<u64, ParkedProduce>,
     fetches: BTreeMap<u64, ParkedFetch>,
-    /// The delayed deletions. There are few, so they are scanned rather than indexed by partition.
+    /// The delayed DeleteRecords requests, by request id. They are rare, so a partition change scans all of them
+    /// instead of using an index.
     deletions: BTreeMap<u64, ParkedDeletion>,
     deadlines: BTreeSet<(Time, u64)>,
     by_conn: BTreeMap<ConnId, u64>,
     /// The delayed Produce requests, sorted by (partition, required high watermark, request id). The order makes it
     /// cheap to find those that a new high watermark completes.
     until_high_watermark: BTreeSet<(PartitionKey, i64, u64)>,
-    /// An index of the delayed fetches. Maps (partition, request id) to that partition's position in the fetch's
-    /// partition list.
+    /// An index that finds the delayed fetches to check when a partition changes. It maps (partition, request id) to
+    /// that partition's position in the fetch's partition list.
     until_data: BTreeMap<(PartitionKey, u64), usize>,
-    /// The request id of the delayed fetch of each incremental fetch session, by session id.
+    /// The request id of the delayed fetch of each incremental fetch session, by session id. It is used to add a
+    /// partition to that fetch when a partition that the session was skipping changes.
     by_session: BTreeMap<i32, u64>,
 }
 
@@ -157,11 +161,11 @@ impl Purgatory {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
-    /// Ends the wait of the delayed Produce request `id` for partition `key`, if the high watermark that it needs is at
-    /// most `up_to`. The callback `decide` writes the partition's result into the response, and also receives the
-    /// request version.
+    /// Ends the wait of the delayed Produce request `id` for partition `key`, provided that the request's required
+    /// offset in that partition is at most `up_to`. The callback `decide` must then write the partition's result. It
+    /// receives the waiting partition, the request's API version and the response.
     ///
-    /// Removes and returns the request if it waits for no other partition.
+    /// If the request now waits for no partition, removes and returns it. Otherwise returns `None`.
     pub fn decide(
         &mut self,
         id: u64,
@@ -240,7 +244,8 @@ impl Purgatory {
         Some(parked)
     }
 
-    /// Drops the delayed request of a closed connection. Appended records stay in the log.
+    /// Drops the delayed request of the closed connection `conn`, without a response. Records that a delayed Produce
+    /// request has already appended stay in the log.
     pub fn cancel(&mut self, conn: ConnId) {
         if let Some(&id) = self.by_conn.get(&conn) {
             self.take_fetch(id);

@@ -12,9 +12,11 @@ const PAUSE_MS: u64 = 20;
 
 #[derive(Clone, Debug)]
 pub(super) struct Walk {
-    /// The time at which the scan visits its next batch of partitions.
+    /// The time at which a periodic scan over the broker's partitions, such as the retention check, visits its next
+    /// batch of partitions.
     pub next: Time,
-    /// The last partition visited; `None` starts from the beginning.
+    /// The last partition that the current scan has visited. The next batch starts after it. `None` if the next batch
+    /// starts a new scan from the first partition.
     pub after: Option<PartitionKey>,
 }
 

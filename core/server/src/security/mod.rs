@@ -48,7 +48,8 @@ impl SecurityContext<'_> {
     }
 }
 
-/// The APIs that this module handles.
+/// The SASL, ACL and delegation token APIs. Brokers and controllers pass requests for these APIs to `respond`, which
+/// rejects them because security is disabled.
 pub const APIS: [ApiKey; 9] = [
     ApiKey::SaslHandshake,
     ApiKey::SaslAuthenticate,

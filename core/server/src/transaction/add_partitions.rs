@@ -61,7 +61,9 @@ impl Shard {
         if entry.transaction.state.is_prepared() { Err(ErrorCode::ConcurrentTransactions) } else { Ok(entry) }
     }
 
-    /// Returns the entry of a transactional ID, if its producer ID and epoch match `producer`.
+    /// Returns the coordinator's state for `transactional_id`, after checking that `producer` is its current producer.
+    /// Fails with INVALID_PRODUCER_ID_MAPPING if the transactional ID is unknown or the producer ID differs, and with
+    /// PRODUCER_FENCED if the epoch differs.
     fn validated_entry(&self, transactional_id: &str, producer: Producer) -> Result<&Entry, ErrorCode> {
         let entry = self.entries.get(transactional_id).ok_or(ErrorCode::InvalidProducerIdMapping)?;
         match entry.transaction.producer {

@@ -45,7 +45,7 @@ pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 /// highest supported level.
 pub const EPOCH_BUMP: i16 = 2;
 
-/// A producer ID and epoch, as sent by a client.
+/// A producer ID and its producer epoch, which together identify one instance of a producer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Producer {
     pub id: i64,
@@ -60,8 +60,8 @@ impl Producer {
 #[derive(Clone, Debug)]
 pub enum Requester {
     Client(Reply),
-    /// A pending response that collects the results of several transactions. `gather` is the response's id, and
-    /// `transaction` is the index of this result in it.
+    /// An AddPartitionsToTxn request, whose response collects the results of one or more transactions. `gather` is the
+    /// id of the pending response, and `transaction` is this transaction's index in the request.
     Gathered {
         gather: u64,
         transaction: usize,
@@ -70,16 +70,17 @@ pub enum Requester {
     Nobody,
 }
 
-/// An action that the coordinator needs its broker to perform.
+/// An action that the transaction coordinator asks its broker to perform, because the coordinator does no I/O itself.
 #[derive(Clone, Debug)]
 pub enum Effect {
     /// Send the requester the result of its request: the producer ID and epoch to use next, or an error.
     Answer(Requester, Result<Producer, ErrorCode>),
-    /// Send transaction markers to the leaders of these partitions.
+    /// Send a transaction's commit or abort marker to the leader of each partition listed in the `Markers`.
     Mark(Markers),
 }
 
-/// A transaction's outcome, and the partitions that still need its marker.
+/// A transaction that has been decided as committed or aborted, with the partitions to which its commit or abort marker
+/// must still be written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Markers {
     pub transactional_id: String,

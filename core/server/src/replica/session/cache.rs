@@ -136,8 +136,9 @@ impl Session {
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Stores `asker`, the sender and API version of the latest fetch. If either has changed, the client may be able to
-    /// read more, so all idle partitions become active again. Returns the reactivated partitions.
+    /// Records `asker`, the sender and API version of the session's latest Fetch request. If either differs from the
+    /// previous request, the client may now be allowed to read more, so the session stops skipping its idle partitions.
+    /// Returns the partitions that are no longer idle.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();

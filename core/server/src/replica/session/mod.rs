@@ -24,9 +24,10 @@ use super::{
 };
 use crate::metadata::image::MetadataImage;
 
-/// The maximum number of cached sessions (`max.incremental.fetch.session.cache.slots`).
+/// The maximum number of fetch sessions that the broker caches (`max.incremental.fetch.session.cache.slots`).
 const SLOTS: usize = 1000;
-/// The time after which an unused session may be evicted (`min.incremental.fetch.session.eviction.ms`).
+/// How long a fetch session must have been unused before a new session may evict it from a full cache
+/// (`min.incremental.fetch.session.eviction.ms`).
 const EVICTION_MS: u64 = 120_000;
 /// The fetch session epoch with which a client requests a new session.
 const INITIAL_EPOCH: i32 = 0;
@@ -34,8 +35,9 @@ const FINAL_EPOCH: i32 = -1;
 /// The first Fetch version that identifies topics by id.
 const BY_ID_SINCE: i16 = 13;
 
-/// Whether `session_id` falls in the range of one of Kafka's fetch session cache shards. Kafka fails a fetch with any
-/// other id, such as one near `i32::MAX` (`FetchSessionCache.getCacheShard`).
+/// Whether Apache Kafka would accept `session_id`. Kafka divides its fetch session cache into shards, each with a range
+/// of ids, and fails a fetch whose id is in no range, such as one near `i32::MAX`. Kafka Lab has no shards, but rejects
+/// the same ids (`FetchSessionCache.getCacheShard`).
 pub fn has_shard(session_id: i32) -> bool {
     const SHARDS: i32 = 8;
     const RANGE: i32 = i32::MAX / SHARDS;
@@ -47,14 +49,14 @@ pub fn has_shard(session_id: i32) -> bool {
 pub struct SessionContext {
     /// The session id, or 0 if the fetch has no session.
     pub id: i32,
-    /// Whether to omit unchanged partitions.
+    /// Whether the response is incremental, and so omits the partitions that have nothing new to report.
     pub incremental: bool,
 }
 
 /// The sender and API version of a Fetch request. Together they determine which records the request may read.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Requester {
-    /// Set if the request comes from a follower.
+    /// The id and broker epoch of the follower that sent the request, or `None` if a consumer sent it.
     pub replica: Option<Replica>,
     pub version: i16,
 }
@@ -63,8 +65,9 @@ pub struct Requester {
 pub struct Sessions {
     rng: fastrand::Rng,
     sessions: BTreeMap<i32, Session>,
-    /// The idle partitions of all fetch sessions, as (partition, session id). A partition is idle if the fetcher is up
-    /// to date on it. Fetches skip it until it changes.
+    /// The idle partitions of all fetch sessions, as (partition, session id). A partition is idle in a session once the
+    /// session's consumer or follower has caught up on it, and fetches then skip it. When a partition changes, this
+    /// index finds the sessions that must read it again.
     resting: BTreeSet<(PartitionKey, i32)>,
     /// Pending updates to the followers' last caught-up times, drained by `take_caught_up`. An update is queued when a
     /// follower's fetch session stops skipping an idle partition.
@@ -91,8 +94,8 @@ impl Sessions {
     }
 
     /// Creates, updates or closes the fetch session that `request` refers to (Kafka: `FetchManager.newContext`).
-    /// Returns the session for the response and the partitions to read. An incremental fetch leaves out idle
-    /// partitions, on which the fetcher is already up to date.
+    /// Returns the session to report in the response, and the partitions to read. For an incremental fetch, the list
+    /// leaves out the partitions on which the consumer or follower has caught up and that have not changed since.
     pub fn new_context(
         &mut self,
         request: FetchRequest,
@@ -149,11 +152,12 @@ impl Sessions {
         Ok((SessionContext { id: session_id, incremental: true }, erroneous_last(awake, by_follower)))
     }
 
-    /// Returns whether the fetch response must include the partition `planned`. A full response always does, and an
-    /// incremental one only if there is something new to report.
+    /// Returns whether the Fetch response must include the partition `planned`. A full response includes every
+    /// partition. An incremental response includes only those with records, an error, a diverging epoch or changed
+    /// offsets.
     ///
-    /// `answer` identifies the fetch session, which remembers the offsets in `data` as sent. `bytes` is the size of the
-    /// records read.
+    /// `answer` identifies the fetch session, `data` is the partition's response entry, and `bytes` is the size of its
+    /// records. The session records the offsets in `data` as sent to the client.
     pub fn must_respond(
         &mut self,
         answer: &SessionContext,
@@ -165,8 +169,9 @@ impl Sessions {
         session.maybe_update_response_data(planned, data, bytes) || !answer.incremental
     }
 
-    /// Marks the partition `planned` as idle in the fetch session `answer`, because the fetcher is up to date on it.
-    /// Later fetches skip the partition until [`Self::wake`] is called.
+    /// Marks the partition `planned` as idle in the fetch session that `answer` identifies, because the session's
+    /// consumer or follower has caught up on it. Later fetches in the session skip the partition until [`Self::wake`]
+    /// is called for it.
     pub fn mark_idle(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
             && session.mark_idle(planned, key)
@@ -224,8 +229,9 @@ impl Sessions {
         self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
     }
 
-    /// Creates a fetch session for `partitions` and returns its id. If the cache is full, evicts the least recently
-    /// used session first. Returns 0 if that session was used too recently to be evicted.
+    /// Creates a fetch session for `partitions` and returns its id. If the cache is full, first evicts the least
+    /// recently used session. If even that session was used within `EVICTION_MS`, creates nothing and returns 0, which
+    /// means no session.
     fn create(&mut self, partitions: &[PlannedPartition], asker: Requester, by_id: bool, now: Time) -> i32 {
         if self.sessions.len() >= SLOTS {
             let oldest = self.sessions.iter().min_by_key(|(_, s)| s.last_used).map(|(&id, s)| (id, s.last_used));
