@@ -15,7 +15,8 @@ use super::{
     protocol::{MAX_TEXT_BYTES, Response},
 };
 
-/// The number of writes after which a table is full. It bounds the memory of the simulator's snapshots.
+/// The maximum number of writes that one table accepts. The limit bounds the memory that snapshots of the simulation
+/// use.
 const MAX_CHANGES: usize = 10_000;
 const CHANGES_PER_RESPONSE: usize = 100;
 const ROWS_IN_VIEW: usize = 100;
@@ -50,7 +51,7 @@ impl Unique {
         }
     }
 
-    /// Whether a table with this constraint cannot hold both rows.
+    /// Whether the rows `a` and `b` would violate this unique constraint if they were in the same table.
     pub fn conflicts(self, a: &Row, b: &Row) -> bool {
         match self {
             Self::Off => false,
@@ -107,12 +108,15 @@ impl Database {
         self.table(table).into_iter().flat_map(|table| &table.rows).map(|row| &**row)
     }
 
-    /// Returns the number that the table's next change will get, or 0 if there is no such table.
+    /// Returns the index that the next write to `table` will have in the table's change log, or 0 if there is no such
+    /// table.
     pub(super) fn next_change(&self, table: &str) -> i64 {
         self.table(table).map_or(0, |table| table.changes.len() as i64)
     }
 
-    /// Writes `row` to all the named tables, or to none of them if any write fails.
+    /// Writes `row` atomically to all the tables in `names`, and records the trace events in `effects`. With `upsert`,
+    /// the row replaces any row with the same key. Returns `Response::Done`, or `Response::Duplicate` if a unique
+    /// constraint is violated, or `Response::Error` for any other failure.
     pub(super) fn write(&mut self, names: &[String], row: Row, upsert: bool, effects: &mut Effects) -> Response {
         if row.key.len().max(row.value.len()).max(row.id.len()) > MAX_TEXT_BYTES {
             return Response::Error(format!("SQLDataException: a column is longer than {MAX_TEXT_BYTES} bytes"));

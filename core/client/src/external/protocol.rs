@@ -11,13 +11,15 @@ pub(crate) const MAX_TEXT_BYTES: usize = 1000;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Request {
-    /// Writes the row to all the tables in one local transaction. With `upsert`, it replaces a row with the same key.
+    /// Writes `row` to each of the `tables` in one database transaction. With `upsert`, the row replaces an existing
+    /// row with the same key.
     Write {
         tables: Vec<String>,
         row: Row,
         upsert: bool,
     },
-    /// Reads a table's committed changes, starting with change number `from`.
+    /// Reads the rows committed to `table`, for change data capture. `from` is the index, in the table's change log, of
+    /// the first row to return.
     Changes {
         table: String,
         from: i64,
@@ -74,8 +76,9 @@ pub(crate) fn encode(message: &impl Serialize) -> Bytes {
     serde_json::to_vec(message).expect("the messages contain no maps").into()
 }
 
-/// Summarizes a frame between an application and a system outside Kafka. Returns its label, and whether it is routine
-/// traffic that the page hides by default.
+/// Describes a message that an application exchanged with the database, the queue broker or the schema registry.
+/// Returns (a short label for display, whether the message is routine). Routine messages are reads of a table's changes
+/// and their empty responses; the web page hides them by default.
 pub fn describe(frame: &[u8], is_response: bool) -> (String, bool) {
     if is_response {
         return match serde_json::from_slice(frame) {

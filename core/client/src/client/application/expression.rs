@@ -2,7 +2,8 @@
 
 use std::cmp::Ordering;
 
-/// The longest text that a template may produce, in bytes. It is twice the default of `max.request.size`.
+/// The maximum length, in bytes, of the text that a `Template` may produce, such as a record's new value. It is twice
+/// the default of `max.request.size`.
 const MAX_TEXT_BYTES: usize = 2 << 20;
 
 /// A property of the record that is being processed.
@@ -16,7 +17,7 @@ pub(super) enum Field {
     Id,
     Attempt,
     Joined,
-    /// One word of the value, counted from 1.
+    /// The Nth whitespace-separated word of the record's value, where the first word is number 1.
     Word(usize),
 }
 
@@ -43,7 +44,8 @@ impl Field {
     }
 }
 
-/// Text in which each `{field}` stands for a property of the record.
+/// A text with placeholders, such as `paid {value}`, from which a processor builds a record's new key, value or
+/// timestamp. Each `{field}` placeholder stands for a property of the record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Template {
     /// The template's `{field}` placeholders in order, each paired with the literal text that precedes it.
@@ -77,7 +79,8 @@ impl Template {
     }
 }
 
-/// Comparisons that must all be true. A condition without any is always true.
+/// A test on a record's fields, such as `value>0 and key=ana`, stored as a list of (field, operator, literal)
+/// comparisons. The condition is true if all of its comparisons are true, or if the list is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Condition(Vec<(Field, &'static str, String)>);
 
@@ -86,7 +89,8 @@ pub(super) struct Condition(Vec<(Field, &'static str, String)>);
 const OPERATORS: [&str; 8] = ["!=", "!~", "<=", ">=", "=", "~", "<", ">"];
 
 impl Condition {
-    /// Parses comparisons such as `value>0`, with the word `and` between them.
+    /// Parses a condition from the `words` of its text. Each comparison, such as `value>0`, is one word, and the word
+    /// `and` separates the comparisons.
     pub(super) fn parse(words: &[&str]) -> Result<Self, String> {
         let comparison = |words: &[&str]| {
             let usage =
@@ -134,7 +138,8 @@ fn compare(text: &str, operator: &str, literal: &str) -> bool {
     }
 }
 
-/// Parses a number such as `-12.50` into thousandths, ignoring further digits.
+/// Parses a decimal number and returns it multiplied by 1000, so `-12.50` gives -12500. Digits after the third decimal
+/// place are ignored. Returns `None` if `text` is not a number or is out of range.
 pub(super) fn decimal(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let is_number = whole.parse::<i64>().is_ok() && fraction.bytes().all(|byte| byte.is_ascii_digit());

@@ -16,12 +16,14 @@ use crate::external::{
 /// The time after which a request without a response fails, and its connection is closed.
 const TIMEOUT_MS: u64 = 5000;
 
-/// A connection that opens when it is first needed, and has at most one request waiting for a response.
+/// An application's connection to one simulated external system: the database, the queue broker or the schema registry.
+/// The connection opens on first use, and has at most one request waiting for a response.
 #[derive(Clone, Debug)]
 pub(super) struct Link {
     kind: ExternalKind,
     conn: Option<ConnId>,
-    /// The requests to send once the connection is established. `None` unless it is being established.
+    /// The requests that are waiting for the connection to be established. `Some` only while the connection is being
+    /// established.
     unsent: Option<Vec<Request>>,
     /// The time at which the pending request times out.
     pub(super) deadline_ms: Option<u64>,
@@ -39,7 +41,8 @@ impl Link {
         Self { kind, conn: None, unsent: None, deadline_ms: None, response: None, deliveries, is_subscribed: false }
     }
 
-    /// Sends a request. Its response, or an error, appears in `self.response`.
+    /// Sends `request` to the external system without blocking. The response is stored in `self.response` when it
+    /// arrives. After a timeout or a disconnect, an error is stored there instead.
     pub(super) fn call(&mut self, ctx: &mut Ctx<'_>, request: Request) {
         if self.deadline_ms.is_some() {
             // The response to an abandoned request must not be taken for this one's.
@@ -84,7 +87,8 @@ impl Link {
         }
     }
 
-    /// Drops the connection and its undelivered messages, and fails the pending request.
+    /// Closes the connection, and discards the queue messages that the application has not read yet. A pending request
+    /// gets a `ConnectException` as its response.
     fn close(&mut self, ctx: &mut Ctx<'_>) {
         if let Some(conn) = self.conn {
             ctx.out.push(Output::Close { conn });

@@ -19,7 +19,8 @@ use super::{
 };
 use crate::client::{FetchedRecord, Record};
 
-/// The header that counts the attempts made before a record was forwarded or requeued.
+/// The name of the record header that counts the earlier attempts to process a record. The header is set on a record
+/// that is forwarded to a retry or dead-letter topic, and on a message read from a queue.
 pub(super) const ATTEMPTS: &str = "attempts";
 /// The header with the Unix time, in milliseconds, before which a record in a retry topic must not be processed.
 const RETRY_AT: &str = "retry-at";
@@ -46,8 +47,9 @@ impl Application {
         self.failures.get(&(record.partition.clone(), record.offset))?.rolled_back.clone()
     }
 
-    /// Returns the number of the next attempt to process `record`, from 1. If the record comes from one of this
-    /// application's retry topics or from its source queue, the attempts in its `attempts` header are included.
+    /// Returns the number of the next attempt to process `record`, where the first attempt is number 1. For a record
+    /// from one of this application's retry topics or from its source queue, numbering continues from the count in the
+    /// record's `attempts` header.
     pub(super) fn next_attempt(&self, record: &FetchedRecord) -> u32 {
         let config = &self.topology.config;
         let is_own = config.retry_topics.contains(&record.partition.topic) || matches!(config.source, Source::Queue(_));
@@ -106,7 +108,9 @@ impl Application {
         }
     }
 
-    /// Builds the copy of a failed record for a retry or dead-letter topic, with headers for its origin and its error.
+    /// Returns a copy of the input record that failed in `run`, addressed to the retry or dead-letter `topic`. The
+    /// copy's headers give the original topic, partition and offset, the attempt count and the exception. For a retry
+    /// topic, they also give the time of the retry.
     fn forwarded(&self, ctx: &Ctx<'_>, run: &Run, topic: &str) -> Record {
         let (input, retry_topics) = (&run.input, &self.topology.config.retry_topics);
         let is_retry = retry_topics.contains(&input.partition.topic);
@@ -126,9 +130,11 @@ impl Application {
         Record { topic: topic.into(), key: input.key.clone(), value: input.value.clone(), headers, ..Record::default() }
     }
 
-    /// Schedules another attempt to process the input record of `run`, after the back-off. If the source is topics, the
-    /// consumer seeks back to that record (`SeekUtils.seekOrRecover`). The application then commits the earlier
-    /// records, unless the failed attempt's output requires a transaction abort.
+    /// Schedules another attempt, after the back-off, to process the record that failed in `run`.
+    ///
+    /// If the application reads topics, its consumer seeks back to the failed record (`SeekUtils.seekOrRecover`), and
+    /// the application commits the offsets of the earlier records. If the failed attempt has already written output,
+    /// the application does not commit, and aborts any open transaction.
     fn retry(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let retry_at = ctx.ms() + self.topology.config.backoff_ms;
         if self.topology.config.source != Source::Topics && self.closing {
@@ -175,7 +181,7 @@ impl Application {
         });
     }
 
-    /// Resumes the partitions of retry topics whose first record has become due.
+    /// Resumes each paused retry-topic partition once the retry delay of its next record has elapsed.
     pub(super) fn resume_retries(&mut self, ctx: &mut Ctx<'_>) {
         let now_ms = ctx.ms();
         for (name, _) in self.paused_until.extract_if(.., |_, at| *at <= now_ms) {

@@ -24,18 +24,19 @@ use crate::{
     },
 };
 
-/// The header that identifies an event. It stays the same in every topic and table that the event reaches.
+/// The name of the record header that holds the event ID. The ID identifies one business event, such as an order, and
+/// stays the same in every topic and table that the event is written to.
 pub(super) const ID: &str = "id";
 /// The maximum number of words in a value that the `split` processor accepts. Each word becomes a record.
 const MAX_WORDS: usize = 100;
 const TOO_LARGE: &str = "RecordTooLargeException";
 const NOT_A_NUMBER: &str = "NumberFormatException";
 
-/// One attempt to process an input record.
+/// The state of one attempt by an application to pass an input record through its processors.
 #[derive(Clone, Debug)]
 pub(super) struct Run {
     pub(super) input: FetchedRecord,
-    /// The number of this attempt, from 1.
+    /// The number of this attempt to process the input record, where the first attempt is number 1.
     pub(super) attempt: u32,
     /// The records that are still passing through the processors. There are several only after a `split`.
     pub(super) items: VecDeque<Item>,
@@ -44,10 +45,11 @@ pub(super) struct Run {
     pub(super) exception: Option<String>,
 }
 
-/// A record on its way through the processors.
+/// A record that is passing through the application's processors, with its current key and value and its position in
+/// the processor chain.
 #[derive(Clone, Debug)]
 pub(super) struct Item {
-    /// The index of the next processor.
+    /// The index, in `Topology::steps`, of the next processor to apply to this record.
     pub(super) step: usize,
     key: Option<Bytes>,
     value: Option<Bytes>,
@@ -69,7 +71,7 @@ pub(super) enum Interruption {
 /// The fate of a record after one processor has run: it goes to the next processor, is finished, or is dropped.
 enum Flow {
     Next,
-    /// The item is finished, and skips the remaining processors.
+    /// The record has been processed successfully, and skips any remaining processors.
     End,
     Drop(DropReason),
 }
@@ -88,7 +90,8 @@ pub(super) fn header(record: &FetchedRecord, name: &str) -> Option<String> {
     record.headers.iter().rfind(|(key, _)| key == name).map(|(_, value)| text(value.as_ref()))
 }
 
-/// Returns the id of the event that a record stands for: its `id` header, or else its partition and offset.
+/// Returns the ID that identifies the business event in `record` across topics and tables. This is the record's `id`
+/// header or, without that header, `TOPIC-PARTITION@OFFSET`.
 pub fn event_id(record: &FetchedRecord) -> String {
     header(record, ID).unwrap_or_else(|| format!("{}@{}", record.partition, record.offset))
 }
@@ -241,9 +244,10 @@ impl Application {
         Ok(())
     }
 
-    /// Calls the external system of the given `kind`, in two steps. The first call sends `request` and returns
-    /// `Interruption::Call`. When the attempt resumes, the second call returns the response, or an exception if the
-    /// response is an error.
+    /// Sends `request` to the external system of the given `kind`, and must be called twice for each request. The first
+    /// call sends the request and returns `Interruption::Call`, which suspends the record's processing. The second
+    /// call, after the response has arrived, returns that response. An error response is returned as
+    /// `Interruption::Exception`.
     fn call(&mut self, ctx: &mut Ctx<'_>, kind: ExternalKind, request: Request) -> Result<Response, Interruption> {
         match self.reply.take() {
             Some(Response::Error(error)) => Err(exception(error)),
@@ -333,7 +337,8 @@ impl Application {
         Ok(())
     }
 
-    /// Deserializes the value, after fetching the writer's schema unless it is cached.
+    /// Deserializes the current record's value with `schema` as the reader schema, and replaces the value with the
+    /// decoded text. First fetches the writer's schema from the schema registry, unless that schema is cached.
     fn decode(&mut self, ctx: &mut Ctx<'_>, run: &mut Run, schema: &Schema) -> Result<(), Interruption> {
         let Some(value) = run.items[0].value.clone() else { return Ok(()) };
         let id = id_of(&value).ok_or_else(|| serialization("unknown magic byte".into()))?;

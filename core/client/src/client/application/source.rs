@@ -18,7 +18,8 @@ use crate::{
 
 /// The time between reads of a table that has no new changes, and between attempts to subscribe to a queue.
 const POLL_INTERVAL_MS: u64 = 250;
-/// The number of waiting requests above which an application drops new ones.
+/// The maximum number of direct requests from a user or a scenario that may wait for processing. The application drops
+/// further requests.
 const MAX_REQUESTS: usize = 1000;
 
 /// Converts a table row, queue message or direct request to a consumer record, so that the processors can handle it.
@@ -40,8 +41,9 @@ impl Application {
         if let Source::Table(table) = &self.topology.config.source { Some(table) } else { None }
     }
 
-    /// Returns the number of the next change to read from the source table. Only one instance of the application reads
-    /// the table; all other instances get `None`.
+    /// For an application that reads a database table, returns the read position: the index of the next entry to read
+    /// from the table's change log. Only one instance of the application reads the table. Other instances, and
+    /// applications with other sources, get `None`.
     pub(super) fn table_position(&self) -> Option<i64> {
         let (table, (_, entries)) = self.source_table().zip(self.stores().next())?;
         Some(entries.get(table).and_then(|position| position.parse().ok()).unwrap_or(0))
@@ -62,7 +64,8 @@ impl Application {
         }
     }
 
-    /// Returns the next message that the queue broker has pushed, after subscribing if necessary.
+    /// Returns the next message that the queue broker has delivered from `queue`, converted to a consumer record, or
+    /// `None` if no message is waiting. First subscribes to the queue if the application is not subscribed yet.
     pub(super) fn poll_queue(&mut self, ctx: &mut Ctx<'_>, queue: &str) -> Option<FetchedRecord> {
         if !self.link(ExternalKind::QueueBroker).is_subscribed && ctx.ms() >= self.read_at_ms {
             self.read_at_ms = ctx.ms() + POLL_INTERVAL_MS;
@@ -123,9 +126,11 @@ impl Application {
         }
     }
 
-    /// Reports the outcome of the polled records to a table or queue source. `is_done` means that the records were
-    /// processed and their output was acknowledged. If so, a table's read position advances. A queue's message is
-    /// acknowledged or requeued.
+    /// Completes the polled records of an application that reads a table or a queue. `is_done` means that the records
+    /// were processed and their output was acknowledged.
+    ///
+    /// For a table, the read position advances if `is_done` is set. For a queue, the message is acknowledged, unless
+    /// `is_done` is false or the error handler chose to requeue the message.
     pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>, is_done: bool) {
         self.failures.clear();
         let requeue = std::mem::take(&mut self.requeues) || !is_done;

@@ -5,10 +5,11 @@ use crate::external::schema::Schema;
 
 const MAX_STEPS: usize = 16;
 const MAX_TEXT_BYTES: usize = 2000;
-/// The longest delay, window or grace period: one day.
+/// The maximum duration that a processor or an application setting may specify, such as a delay, a window size or a
+/// grace period. It is one day.
 pub(super) const MAX_DURATION_MS: u64 = 86_400_000;
 
-/// Each processor's usage, which starts with its name.
+/// The syntax of each processor, shown in parse errors. The first word of each entry is the processor's name.
 const USAGES: [&str; 20] = [
     "filter CONDITION",
     "map TEMPLATE",
@@ -32,7 +33,8 @@ const USAGES: [&str; 20] = [
     "publish QUEUE",
 ];
 
-/// A processor, and the condition under which it applies. Other records pass by unchanged.
+/// One step in an application's processor chain: a processor and its optional `if` condition. Records that do not meet
+/// the condition go to the next step unchanged.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Step {
     pub(super) text: String,
@@ -57,7 +59,8 @@ pub(super) enum Processor {
     /// Sets the record's timestamp, in milliseconds (`TimestampExtractor`).
     EventTime(Template),
     Aggregate(Fold, Option<Window>),
-    /// Looks up the record's key in the table that this topic holds (`KStream.join` with a `KTable`).
+    /// Joins the record with this topic, which is read as a table (`KStream.join` with a `KTable`). The table's value
+    /// for the record's key becomes the record's `joined` field. A record without a match is dropped.
     Join(String),
     Encode(Schema),
     Decode(Schema),
@@ -150,7 +153,8 @@ impl Processor {
     }
 }
 
-/// Parses processors that are separated by `|`. The error names the one that is wrong.
+/// Parses an application's processor chain, such as `filter value>0 | to totals`, into its steps. Fails if a processor
+/// is invalid, if the chain is too long, or if it has more than one stateful processor or more than one `split`.
 pub(super) fn parse_steps(text: &str) -> Result<Vec<Step>, String> {
     if text.trim().is_empty() {
         return Ok(Vec::new());

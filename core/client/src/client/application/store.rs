@@ -11,9 +11,10 @@ use lab_runtime::{command::OffsetReset, seam::Ctx, trace::PipelineEvent};
 use super::{Application, run::text, work::State};
 use crate::client::{Consumer, ConsumerConfig, FetchedRecord, Record};
 
-/// The number of entries at which a store is full. It bounds the memory of the simulator's snapshots.
+/// The maximum number of entries in one state store. The limit bounds the memory that snapshots of the simulation use.
 pub(super) const MAX_ENTRIES: usize = 10_000;
-/// The header in which a changelog record carries the task's stream time.
+/// The name of the changelog record header that holds the state store's stream time (the largest record timestamp
+/// seen), so that the stream time is restored with the store.
 const STREAM_TIME: &str = "stream-time";
 
 #[derive(Clone, Debug, Default)]
@@ -21,12 +22,13 @@ pub(super) struct Store {
     pub(super) entries: BTreeMap<String, String>,
     /// The largest record timestamp that a windowed aggregation has seen.
     pub(super) stream_time: Option<i64>,
-    /// The latest group generation in which this instance owned the task.
+    /// The latest consumer group generation in which this application instance was assigned the store's partition. If a
+    /// generation was missed, another instance may have changed the state, so this store is discarded.
     generation: i32,
 }
 
 impl Store {
-    /// Sets an entry, or deletes it if `value` is `None`.
+    /// Sets `key` to `value` in this state store, or deletes `key` if `value` is `None`.
     pub(super) fn put(&mut self, key: String, value: Option<String>) {
         match value {
             Some(value) => self.entries.insert(key, value),
@@ -34,7 +36,8 @@ impl Store {
         };
     }
 
-    /// Builds the changelog record for a change of this store, which belongs to `task`.
+    /// Returns the record that backs up a write of `key` to this store. The record is addressed to partition `task` of
+    /// the `changelog` topic, and is a tombstone if `value` is `None`.
     pub(super) fn change(&self, changelog: &str, task: i32, key: &str, value: Option<&str>) -> Record {
         let bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
         Record {
@@ -56,7 +59,8 @@ impl Store {
 /// The progress of rebuilding newly assigned state stores from the changelog topic.
 #[derive(Clone, Debug)]
 pub(super) struct Restoration {
-    /// The end offset of each changelog partition, and the number of records read from it so far.
+    /// For each changelog partition that is being restored: (the end offset to read up to, the number of records read
+    /// so far).
     partitions: BTreeMap<TopicPartition, (i64, u64)>,
     /// Whether the changelog's end offsets have been looked up, and the restore consumer has begun to read the
     /// changelog's records.
@@ -135,7 +139,8 @@ impl Application {
         true
     }
 
-    /// Returns the entries of each state store that this instance holds, by task.
+    /// Returns (task number, store entries) for each state store of a task that is currently assigned to this
+    /// application instance. Task N processes input partition N.
     pub fn stores(&self) -> impl Iterator<Item = (i32, &BTreeMap<String, String>)> {
         let tasks = self.tasks();
         self.stores.iter().filter(move |(task, _)| tasks.contains(task)).map(|(task, store)| (*task, &store.entries))

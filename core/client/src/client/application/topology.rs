@@ -57,8 +57,10 @@ impl Topology {
         topology
     }
 
-    /// Returns the topics to which the application's consumer subscribes. A table source subscribes to its changelog,
-    /// because the member that is assigned its first partition runs the source task.
+    /// Returns the topics to which the application's consumer subscribes.
+    ///
+    /// An application that reads a database table subscribes to its changelog topic, in order to choose one instance as
+    /// the reader. The instance that is assigned partition 0 of that topic reads the table.
     pub(super) fn subscription(&self) -> Vec<String> {
         match self.config.source {
             Source::Topics => distinct(self.inputs.iter().chain(&self.config.retry_topics).cloned()),
@@ -88,7 +90,9 @@ impl Topology {
         })
     }
 
-    /// Returns the topics whose partitions have a state store: partition N of each of them belongs to task N.
+    /// Returns the subscribed topics whose records read or update a state store. Partition N of each of these topics is
+    /// processed by task N, which has its own store. For an application that reads a database table, returns the
+    /// changelog topic.
     pub fn stateful_topics(&self) -> Vec<String> {
         let is_stateful = |topic: &String| {
             matches!(self.config.source, Source::Table(_))

@@ -116,7 +116,8 @@ impl TopologyConfig {
         }
     }
 
-    /// Changes one of [`TOPOLOGY_SETTINGS`]. The error lists the valid values.
+    /// Parses `value` and assigns it to the setting `name`, which must be one of [`TOPOLOGY_SETTINGS`]. If the value is
+    /// invalid, the error says what was expected.
     pub(super) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let expected = |what: &str| format!("{name}={value}: expected {what}");
         let ms = || duration(value).map_err(|why| format!("{name}: {why}"));
