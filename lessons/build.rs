@@ -65,7 +65,8 @@ fn main() {
     fs::write(out.join("library.rs"), code).expect("OUT_DIR is writable");
 }
 
-/// The source of `EXERCISES`.
+/// Returns Rust code that defines the constant `EXERCISES`: (lesson name, content of its `exercise.toml`) for each
+/// lesson with a hands-on exercise. The list is empty unless `with_files` is set.
 fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
     let mut rows = String::new();
     for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
@@ -77,7 +78,7 @@ fn exercises(root: &Path, course: &Table, with_files: bool) -> String {
     format!("pub(crate) const EXERCISES: &[(&str, &str)] = &[\n{rows}];\n")
 }
 
-/// The source of `HANDBOOK`: the name and text of each file in `handbook/`.
+/// Returns Rust code that defines the constant `HANDBOOK`: (file name, content) for each file in `handbook/`.
 fn handbook(root: &Path) -> String {
     let entries = fs::read_dir(root.join("handbook")).into_iter().flatten().flatten();
     let paths = entries.map(|entry| (entry.file_name(), entry.path()));
@@ -85,7 +86,8 @@ fn handbook(root: &Path) -> String {
     format!("pub(crate) const HANDBOOK: &[(&str, &str)] = &[{}];\n", String::from_iter(rows))
 }
 
-/// The source of `DESIGNS`: the system-design exercises without their content, which the page downloads separately.
+/// Returns Rust code that defines the constant `DESIGNS`: the name, title, summary and search terms of each
+/// system-design exercise in `designs/`. The web page downloads the rest of an exercise separately.
 fn designs(root: &Path) -> String {
     let row = |path: PathBuf| {
         let (name, file) = (path.file_stem()?.to_str()?, Value::Table(read(&path)));
@@ -99,7 +101,8 @@ fn designs(root: &Path) -> String {
     format!("pub(crate) const DESIGNS: &[crate::design::Listing] = &[{rows}];\n")
 }
 
-/// The source of `PATHS`.
+/// Returns Rust code that defines the constant `PATHS`: the learning paths (suggested sequences of lessons) that
+/// `course.toml` lists.
 fn paths(course: &Table) -> String {
     let mut rows = String::new();
     for path in items(course.get("path")) {
@@ -115,7 +118,8 @@ fn paths(course: &Table) -> String {
     format!("pub(crate) const PATHS: &[crate::course::LearningPath] = &[\n{rows}];\n")
 }
 
-/// The source of `ASKED`: the interview questions without their answers, which the page downloads separately.
+/// Returns Rust code that defines the constant `ASKED`: (ID, difficulty level, text) for each interview question in
+/// `asked.md`. The web page downloads the answers separately.
 fn interview_questions(root: &Path) -> String {
     let file = fs::read_to_string(root.join("asked.md")).unwrap_or_default();
     let sections = file.split("\n## ").skip(1).filter_map(|section| {
@@ -125,7 +129,9 @@ fn interview_questions(root: &Path) -> String {
     format!("pub(crate) const ASKED: &[(&str, &str, &str)] = &{:?};\n", Vec::from_iter(sections))
 }
 
-/// The source of `KEYWORDS` and `COVERED`, which let the page search lessons whose files it has not fetched.
+/// Returns Rust code that defines two constants, which let the web page search lessons that it has not downloaded.
+/// `KEYWORDS` holds each lesson's search keywords. `COVERED` maps an interview question's ID to the first quiz question
+/// that covers it.
 fn search_data(root: &Path, course: &Table) -> String {
     let (mut keywords, mut covered) = (Vec::new(), Vec::new());
     for name in items(course.get("module")).flat_map(|module| strings(module, "lessons")) {
@@ -155,7 +161,9 @@ fn search_data(root: &Path, course: &Table) -> String {
     )
 }
 
-/// The settings, error codes and exceptions that a lesson's steps and questions name. Options are skipped: most are wrong.
+/// Returns the Kafka setting names, error codes and exception names in a lesson's steps and quiz questions, for use as
+/// search keywords. `words` is the content of the lesson's `en.md`. The questions' answer options are skipped, because
+/// most of them are wrong answers.
 fn identifiers(words: &str) -> BTreeSet<&str> {
     let texts = words.split("\n## ").filter_map(|section| match section.split_once('.')?.0 {
         "step" => Some(section.split_once('\n')?.1),
@@ -181,7 +189,8 @@ fn text<'a>(table: &'a Value, key: &str) -> &'a str {
     table.get(key).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// Returns the terms that a lesson's steps set in `**bold**` or tie to the scene with `[term](part)`.
+/// Returns the terms that a lesson's steps introduce. `words` is the content of the lesson's `en.md`. A step introduces
+/// a term by writing it in `**bold**`, or by linking it to a part of the lesson's diagram with `[term](part)`.
 fn strong_in_steps(words: &str) -> Vec<&str> {
     let steps = words.split("\n## ").filter(|section| section.starts_with("step."));
     let tied = steps.clone().flat_map(|step| step.split('[').skip(1)).filter_map(|rest| Some(rest.split_once("](")?.0));

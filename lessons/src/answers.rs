@@ -30,7 +30,7 @@ pub struct Answer {
     pub link: Link,
 }
 
-/// The kind of task that a question sets the candidate.
+/// The kind of answer that an interview question requires: an explanation, a comparison or a design.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     Explain,
@@ -48,7 +48,7 @@ impl Kind {
     }
 }
 
-/// A point that an interviewer expects the answer to make.
+/// A point that an interviewer expects to hear in the answer to an interview question.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct KeyPoint {
     pub text: String,
@@ -56,7 +56,7 @@ pub struct KeyPoint {
     pub evidence: Option<Evidence>,
 }
 
-/// The place in a lesson that teaches a key point.
+/// The lesson step or quiz question that teaches one key point of an interview question's answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Evidence {
     pub kind: EvidenceKind,
@@ -69,22 +69,23 @@ pub struct Evidence {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EvidenceKind {
-    /// A step demonstrates the point on the running cluster.
+    /// A lesson step demonstrates the key point on the simulated cluster.
     Simulated,
-    /// The lesson states the point in the text of a step or an aside, without demonstrating it.
+    /// The lesson states the key point in the text of a step or a side note, without demonstrating it on the simulated
+    /// cluster.
     Text,
-    /// The lesson states the point in one of its quiz questions.
+    /// The lesson states the key point in one of its quiz questions.
     Question,
 }
 
-/// The question that an interviewer is likely to ask next.
+/// The question that an interviewer is likely to ask after the main interview question, with its model answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FollowUp {
     pub question: String,
     pub answer: String,
 }
 
-/// A common wrong answer.
+/// A wrong claim that is common in answers to an interview question, with its correction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mistake {
     pub claim: String,
@@ -96,7 +97,7 @@ pub struct Mistake {
 pub struct Link {
     pub lesson: String,
     pub step: String,
-    /// A description of what the learner does or sees in that step.
+    /// A description of what the learner does or sees in the linked lesson step.
     pub caption: String,
 }
 

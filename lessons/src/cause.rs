@@ -82,11 +82,12 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Runs the quiz question's script on a copy of the simulation, to find when the correct answer stops changing.
+    /// Finds the point at which the outcome of a quiz question is decided. Runs the question's script (its actions and
+    /// waits) on a copy of the simulation, and re-evaluates the correct answer as events occur.
     ///
     /// Returns `(count, events)`, where `events` holds all events of the run. The answer is final after the first
-    /// `count` events. Returns `None` if the script fails, the answer never changes, or a script action decides the
-    /// answer directly.
+    /// `count` events. Returns `None` if the script fails, the answer never changes, or one of the script's own actions
+    /// decides the answer directly.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();

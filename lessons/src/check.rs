@@ -52,21 +52,23 @@ pub struct Report {
 pub struct Effort {
     /// The number of seeds to run, starting at 1.
     pub seeds: u64,
-    /// The number of simulation states to sample at random from each script run. The lesson's quiz questions are tested
-    /// in the sampled states.
+    /// The number of simulation states in which to test the lesson's quiz questions, sampled at random from each
+    /// scripted run through the lesson.
     ///
     /// Questions are always tested at the lesson's start or end. Unless this value is 0, the state after each completed
-    /// step is collected too.
+    /// lesson step is collected too.
     pub moments: usize,
 }
 
-/// Validates the lesson whose files are in `folder`, by running its scripts and questions in the simulator. `effort`
-/// sets the number of seeds and samples, and the report lists every problem found.
+/// Validates the lesson whose files are in `folder`, by running its scripted solutions and its quiz questions in the
+/// simulator. `effort` sets the number of random seeds and of sampled simulation states. Returns a report that lists
+/// every problem found.
 pub fn check(folder: &LessonFiles, effort: Effort) -> Report {
     check_in(folder, effort, |_| {})
 }
 
-/// Like [`check`], but applies `tamper` to the scenario first, to test that the check detects the change.
+/// Like [`check`], but first calls `tamper` to modify the lesson's scenario (its cluster definition). Tests use this to
+/// verify that the checker detects a broken lesson.
 pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scenario)) -> Report {
     let Effort { seeds, moments } = effort;
     let mut report = Report { lesson: folder.name.into(), seeds, ..Report::default() };
@@ -115,8 +117,9 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     report
 }
 
-/// The minimum number of seeds on which the lesson checker looks for a question's pinned case: the cluster state for
-/// which Apache Kafka's answer was recorded. The value matches the default of `lesson check --seeds`.
+/// The minimum number of random seeds that the lesson checker tries in order to reproduce a quiz question's pinned
+/// case. The pinned case is the cluster state for which Apache Kafka's answer to the question was recorded. The value
+/// matches the default of `lesson check --seeds`.
 const PINNED_SEEDS: u64 = 20;
 
 /// The state of validating one lesson: the problems and statistics found on one seed, or merged over all seeds.
@@ -130,8 +133,9 @@ struct Check<'a> {
     /// cluster state in which the simulator's answer can be compared with Apache Kafka's recorded answer.
     pinned: Vec<u64>,
     asked: usize,
-    /// The names of the quiz questions that have a useful follow-up. A follow-up repeats the question with one setting
-    /// changed. It is useful if that changed the text, options or answer on at least one seed.
+    /// The names of the quiz questions whose follow-up has differed from the original question on at least one seed. A
+    /// follow-up repeats the question with one cluster setting changed. The checker reports a follow-up whose text,
+    /// options and answer never differ.
     anew: BTreeSet<String>,
     unsaid: UnshownSentences,
 }
@@ -154,9 +158,9 @@ impl<'a> Check<'a> {
         self.unsaid.intersect(&other.unsaid);
     }
 
-    /// Records a problem in the lesson, unless the same one was already recorded there. `of` is the key of the lesson
-    /// section at fault, such as `quiz.NAME`, and `cure` is a hint for fixing it. `when` says on which seed and at what
-    /// point it occurred, and may be empty.
+    /// Records `problem` in the lesson's report, unless the same problem was already recorded for the same section. The
+    /// argument `of` is the key of the lesson section at fault, such as `quiz.NAME`. `cure` is a hint for fixing the
+    /// problem. `when` describes the seed and the point in the run at which the problem occurred, and may be empty.
     fn report(&mut self, of: &str, when: &str, problem: impl Into<String>, cure: impl Into<String>) {
         let problem = problem.into();
         let kind = problem.chars().filter(|c| !c.is_ascii_digit()).collect();

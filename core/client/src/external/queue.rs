@@ -14,7 +14,8 @@ use super::{
     protocol::{MAX_TEXT_BYTES, Response},
 };
 
-/// The number of messages at which a queue rejects new ones, like `x-max-length` with `reject-publish`.
+/// The maximum number of messages in one queue. A full queue rejects new messages, like a RabbitMQ queue with
+/// `x-max-length` and `reject-publish`.
 const MAX_MESSAGES: usize = 10_000;
 const MESSAGES_IN_VIEW: usize = 64;
 
@@ -94,7 +95,8 @@ impl QueueBroker {
         self.queues.iter_mut().find(|queue| queue.name == name)
     }
 
-    /// Returns the number that the queue's next message will get, or 0 if there is no such queue.
+    /// Returns the sequence number that the next message published to `queue` will get, counting from 0. Returns 0 if
+    /// there is no such queue.
     pub(super) fn next_number(&mut self, queue: &str) -> i64 {
         self.queue(queue).map_or(0, |queue| queue.published)
     }

@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 const MAGIC: u8 = 0;
 const MAX_FIELDS: usize = 16;
 
-/// A record schema, written as fields such as `amount:int currency:string=EUR`.
+/// The schema of a flat Avro record: a list of fields, each with a name, a type and an optional default. Its text form
+/// is, for example, `amount:int currency:string=EUR`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Schema(Vec<Field>);
 
@@ -55,7 +56,8 @@ impl Type {
         Some(())
     }
 
-    /// Removes one value of this type from the front of `bytes`, and returns it as text.
+    /// Decodes one Avro value of this type from the front of `bytes`, and advances `bytes` past it. Returns the value
+    /// as text, or `None` if the bytes are malformed or incomplete.
     fn read(self, bytes: &mut &[u8]) -> Option<String> {
         let length = bytes.iter().take(10).position(|byte| *byte < 0x80)? + 1;
         let groups = bytes.split_off(..length)?.iter().rev();
@@ -103,7 +105,8 @@ impl Schema {
         Ok(out)
     }
 
-    /// Deserializes a value that was written with the schema `writer`. Returns this schema's fields, separated by spaces.
+    /// Deserializes `value`, which was serialized with the schema `writer`, using this schema as the reader schema.
+    /// Returns the values of this schema's fields as text, separated by spaces.
     pub(crate) fn decode(&self, writer: &Self, value: &[u8]) -> Result<String, String> {
         self.can_read(writer)?;
         let mut rest = value.get(5..).unwrap_or_default();
@@ -131,7 +134,8 @@ impl Schema {
     }
 }
 
-/// Returns the schema id at the start of a serialized value, or `None` if the value does not have the wire format.
+/// Returns the schema ID from the header of a serialized record value. Returns `None` if `value` does not start with
+/// the magic byte and a four-byte ID.
 pub(crate) fn id_of(value: &[u8]) -> Option<u32> {
     Some(u32::from_be_bytes(*value.strip_prefix(&[MAGIC])?.first_chunk()?))
 }
@@ -159,7 +163,8 @@ pub enum Compatibility {
 }
 
 impl Compatibility {
-    /// Parses a mode's name in any letter case. The error lists the names.
+    /// Parses the name of a compatibility mode, such as `backward`, ignoring letter case. The error lists the valid
+    /// names.
     pub fn parse(text: &str) -> Result<Self, String> {
         let mut all = [Self::None, Self::Backward, Self::Forward, Self::Full].into_iter();
         let found = all.find(|mode| mode.name().eq_ignore_ascii_case(text));

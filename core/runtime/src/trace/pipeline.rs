@@ -4,7 +4,8 @@ use lab_common::id::TopicPartition;
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
 
-/// An event of an application's processors, the database, the queue broker or the schema registry.
+/// A trace event from a simulated data pipeline. It is emitted by an application that processes records, or by the
+/// database, the queue broker or the schema registry.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "what", rename_all = "snake_case")]
 pub enum PipelineEvent {
@@ -37,7 +38,8 @@ pub enum PipelineEvent {
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum Recovery {
-    /// Waits, and processes the same record again. Later records wait too.
+    /// The application processes the failed record again after a back-off. This is a blocking retry: later records wait
+    /// too.
     Retry,
     /// The application returns the failed message to its source queue, so that the queue broker delivers the message
     /// again.

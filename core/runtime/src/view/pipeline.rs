@@ -63,7 +63,7 @@ pub struct RecordInProgress {
     pub partition: TopicPartition,
     pub offset: i64,
     pub key: Option<String>,
-    /// The start of the value as text. If the value is binary, its first bytes in hexadecimal.
+    /// A prefix of the record's value, for display. A text value is shown as text, and a binary value in hexadecimal.
     pub value: String,
     pub headers: Vec<(String, String)>,
     /// The number of this attempt to process the record, starting at 1. The count continues when the record moves to a
@@ -93,7 +93,7 @@ pub struct StoreView {
     /// The store's first entries in key order, as (key, value). In a windowed store, a key is written `KEY@START`,
     /// where `START` is the window's start time in milliseconds.
     pub entries: Vec<(String, String)>,
-    /// The total number of entries.
+    /// The number of entries in the state store, including those omitted from `entries`.
     pub size: usize,
     /// The largest record timestamp that a windowed aggregation has seen, in milliseconds.
     pub stream_time: Option<i64>,
@@ -142,7 +142,7 @@ pub struct ExternalView {
     pub compatibility: String,
 }
 
-/// A database table.
+/// The displayed state of one table in the simulated database.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TableView {
     pub name: String,
@@ -151,9 +151,10 @@ pub struct TableView {
     pub unique: String,
     /// The rows most recently added to the table, listed in insertion order.
     pub tail: Vec<Row>,
-    /// The total number of rows.
+    /// The number of rows in the table, including those omitted from `tail`.
     pub rows: usize,
-    /// The number of rows that have the same id as an earlier row.
+    /// The number of rows that were written while the table already had a row with the same event ID. Each such row
+    /// shows that an event was processed more than once.
     pub duplicates: usize,
     /// The number of inserts that the unique constraint has rejected since the database started.
     pub rejected: u64,

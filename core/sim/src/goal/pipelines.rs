@@ -6,8 +6,8 @@ use lab_runtime::view::{
 
 use super::Value;
 
-/// Returns `text` as a number if it parses as an integer, and otherwise as a string. Goal expressions can then compare
-/// and add numeric record values.
+/// Converts `text`, such as a record's value, to a value of the expression language in which lessons write their goals.
+/// Returns an integer if `text` parses as one, so that expressions can compare and add it. Otherwise returns a string.
 pub(super) fn number_or_text(text: &str) -> Value {
     text.parse::<i64>().map_or_else(|_| text.into(), Value::Int)
 }

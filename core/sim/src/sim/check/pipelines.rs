@@ -93,9 +93,9 @@ impl World {
         }
     }
 
-    /// Returns the offset in the partition `input` below which the application in `config` is exempt from the pipeline
-    /// checks, or 0 if it has no exemption. Below that offset, an unclean election may have lost the application's
-    /// records, committed offsets or transactions.
+    /// Returns the offset in the partition `input` below which records are excluded from the application's end-to-end
+    /// checks, or 0 if no records are excluded. `config` identifies the application. Records are excluded if an unclean
+    /// leader election may have lost the application's records, committed offsets or transactions.
     fn exempt_end(&self, config: &ApplicationConfig, input: &TopicPartition) -> i64 {
         let Some(losses) = self.checks.as_ref().map(|checks| &checks.losses) else { return 0 };
         let (view, consumer) = (config.topology().view(), config.main_consumer());

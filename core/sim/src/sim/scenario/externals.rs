@@ -29,9 +29,9 @@ impl Scenario {
         ExternalConfig { kind, tables, queues, compatibility: self.compatibility }
     }
 
-    /// Returns the node that receives generated records addressed to `name` directly, without a Kafka producer. This is
-    /// the database if the name is a table's, or the queue broker if it is a queue's. If it is the name of an
-    /// application that serves requests, that application is returned. Returns `None` for any other name, such as a
+    /// Returns the node to send the scenario's generated records to, if their destination `name` is outside Kafka. The
+    /// node is the database for a table's name, and the queue broker for a queue's name. For the name of an application
+    /// that accepts direct requests, the node is that application. Returns `None` for any other name, such as a
     /// topic's.
     pub(in crate::sim) fn direct_receiver(&self, name: &str) -> Option<NodeId> {
         let serves = |client: &&ClientConfig| {
@@ -74,7 +74,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Returns one entry of the cluster builder's form for each database table and each queue in the scenario.
+    /// Returns the declaration of each database table and each queue in the scenario, as shown in the web page's form
+    /// for building a cluster.
     pub(super) fn external_lines(&self) -> impl Iterator<Item = Line> {
         let table = |it: &TableSpec| Line {
             kind: "table",

@@ -44,8 +44,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Returns the first error in a topology, at the line of `text` that last mentions the application. `text` is this
-    /// scenario's source.
+    /// Validates the applications' topologies, and returns the first error, if any. `text` is the source text of this
+    /// scenario. The error points to the last line of `text` that declares or configures the invalid application.
     pub(super) fn topology_error(&self, text: &str) -> Option<ScenarioError> {
         let (name, why) = self.check_topologies().err()?;
         let (said, declaration, setting) = (statements(text), ["application", &name], format!("{name}."));
