@@ -1,6 +1,6 @@
 //! The page's routes: maps the URL fragment to the page that it opens.
 
-/// The URL fragment that opens the Sandbox.
+/// The URL fragment that opens the Sandbox, the page for experimenting with a cluster outside a lesson.
 pub(crate) const SANDBOX: &str = "sandbox";
 
 /// An entry of the main navigation.
@@ -28,7 +28,8 @@ impl Section {
     }
 }
 
-/// A page that shows no cluster. Each variant holds the text after `=` in the page's URL fragment.
+/// A page without a running cluster: the list of lessons, a system design exercise or the handbook. Each variant holds
+/// the text after `=` in the URL fragment, which selects the content to show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Document {
     Course(String),

@@ -42,12 +42,13 @@ pub(super) fn Waiting(props: &WaitingProps) -> Html {
 #[derive(Properties, PartialEq)]
 pub struct QuestionsProps {
     pub questions: Vec<Offered>,
-    /// The name of the question on screen.
+    /// The name of the quiz question that is being shown to the learner, or `None` if there is none.
     pub asked: Option<String>,
 }
 
-/// Renders the lesson's optional quiz questions, with one button per concept. Each press generates a question from the
-/// cluster's current state. Questions that cannot be asked yet are listed with their preconditions.
+/// Renders one button for each Kafka concept that the lesson has optional quiz questions about. Pressing a button asks
+/// the next question on that concept, generated from the cluster's current state. If a question needs a different
+/// cluster state, its concept is listed with that precondition instead.
 #[component]
 pub fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();

@@ -54,9 +54,9 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     }
 }
 
-/// Renders the button that moves an option of an ordering question: down if `later` is true, and up otherwise. `can` is
-/// whether the move is possible. If not, the button is marked `aria-disabled` rather than `disabled`, so that it keeps
-/// the focus.
+/// Renders an up or down button for `option`, one item of a quiz question that asks the learner to put events in order.
+/// The button points down if `later` is true. `can` is whether the item can move that way. If it cannot, the button is
+/// marked `aria-disabled` rather than `disabled`, so that it keeps the focus.
 fn arrow(option: &AnswerOption, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
     let way = way(later);
     html! {

@@ -20,12 +20,14 @@ pub(super) struct Canvas {
     wires: Vec<Html>,
     marks: Vec<Html>,
     flying: Vec<Html>,
-    /// The nodes that have been drawn as a box in the diagram.
+    /// The ids of the nodes, such as brokers, that have a box in the diagram. Brokers that are not in this list are
+    /// described to screen readers in hidden text instead.
     pub nodes: Vec<NodeId>,
     /// A sentence for the status line that describes what the diagram is animating, such as "A record is on the way to
     /// orders-0."
     pub note: Option<String>,
-    /// The width of the diagram in CSS pixels, if it can exceed the available width.
+    /// The diagram's width in CSS pixels. It is set only by a diagram that can be wider than the available space.
+    /// `None` means that the diagram takes the available width.
     pub width: Option<f64>,
 }
 
@@ -61,7 +63,7 @@ pub(super) enum Line {
     Idle,
     /// A connection that is currently carrying traffic.
     Flowing,
-    /// A connection that carries the records that an application failed to process.
+    /// A line that leads failed records from an application to a retry topic or a dead-letter topic.
     Failure,
     Broken,
 }
@@ -120,9 +122,9 @@ impl Canvas {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// Draws the connecting line `wire`, and animates `content` along it according to the progress of `flight`. The
-    /// animation starts with the points in `before` and, if `end` is given, continues past the line to that point. If
-    /// animation is off, only the line is drawn.
+    /// Draws the connecting line `wire`, and draws `content` at the position that the message `flight` has reached. The
+    /// message passes through the points in `before`, then follows the line, and then moves to the point `end` if there
+    /// is one. If animation is off, only the line is drawn.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,
@@ -144,7 +146,8 @@ impl Canvas {
         self.fly_bare(cx, flight, &route, content);
     }
 
-    /// Draws `content` as a message at its current position along `route`, without drawing the route itself.
+    /// Draws `content` at the position along `route` that the message `flight` has reached. The route itself is not
+    /// drawn.
     pub(super) fn fly_bare(&mut self, cx: &Cx<'_>, flight: &Flight, route: &Wire, content: Html) {
         let t = eased(flight);
         let ((x, y), tilt) = (route.at(t), (-24.0 * t * (1.0 - t)) as i32);
@@ -179,8 +182,9 @@ fn eased(flight: &Flight) -> f64 {
     t * t * (3.0 - 2.0 * t)
 }
 
-/// Renders the records that a message in flight carries. `count` is their number, and `chips` holds the tiles of those
-/// whose contents are known. A single record is drawn at the given size, and a batch as several small tiles.
+/// Renders the records that an animated message carries. `count` is the number of records, and `chips` holds a tile (a
+/// small box with key and value) for each record whose contents are known. A single record is drawn at the size
+/// (`width`, `height`), and a batch as several small tiles.
 pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> Html {
     if let ([chip], ..=1) = (chips, count) {
         let style = format!("width:{}px;height:{}px", width as i32, height as i32);
@@ -189,8 +193,8 @@ pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> 
     html! { <div class="sc-batch">{ letters(chips, count, BATCH_CHIPS) }</div> }
 }
 
-/// Renders a batch of `count` records as a row of small tiles, each showing the letter of its key. At most `limit`
-/// tiles are taken from `chips`, and `+N` stands for the remaining records.
+/// Renders a batch of `count` records as a row of small tiles, each showing the initial of its record's key. At most
+/// `limit` tiles are taken from `chips`, and the text `+N` stands for the remaining records.
 pub(super) fn letters(chips: &[Chip], count: u32, limit: usize) -> Html {
     let more = (count as usize).saturating_sub(chips.len().min(limit));
     html! { <>{ for chips.iter().take(limit).map(|chip| chip.inline(Shape::Letter)) }if more > 0 { <small>{ format!("+{more}") }</small> }</> }

@@ -35,17 +35,18 @@ pub(super) struct Cx<'a> {
     pub height: f64,
     pub highlights: &'a [Part],
     pub pointed: Option<&'a Part>,
-    /// The commands, such as `kill` and `start`, that get a button in the diagram.
+    /// The names of the actions, such as `kill` and `start`, that the learner can trigger with buttons in the diagram.
     pub verbs: &'a [&'static str],
     /// The nodes that the lesson step asks the learner to act on. If this list is not empty, only nodes of a listed
     /// node's kind (broker, consumer and so on) get buttons such as Kill.
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
-    /// The records that a consumer group skipped or processed twice, which the diagram marks.
+    /// The records that a consumer group skipped or processed twice. The consumer group diagram labels them `lost` or
+    /// `twice`.
     pub mishaps: &'a [ProcessingAnomaly],
     pub has_motion: bool,
     pub lab: &'a Lab,
-    /// The lesson step's Java code.
+    /// The Java code sample to show in the diagram for the current lesson step, if any.
     pub code: Option<&'a Snippet>,
     pub history: &'a RefCell<History>,
     pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
@@ -59,7 +60,8 @@ impl<'a> Cx<'a> {
         self.width < NARROW
     }
 
-    /// Returns `narrow` if the scene uses the narrow layout, and `wide` otherwise.
+    /// Selects a value by the diagram's width. Returns `narrow` if the diagram uses its layout for narrow screens, and
+    /// `wide` otherwise.
     pub(super) fn pick<T>(&self, wide: T, narrow: T) -> T {
         if self.is_narrow() { narrow } else { wide }
     }
@@ -82,8 +84,9 @@ impl<'a> Cx<'a> {
         self.is_lit(part).then_some("is-lit")
     }
 
-    /// Returns the record tile `chip` with key highlighting applied. The tile is emphasized while the user hovers over
-    /// its key, and faded if the lesson step highlights only other keys.
+    /// Returns `chip`, the small box that represents a record, styled according to the record's key. The box is
+    /// emphasized while the user hovers over that key anywhere. It is faded if the lesson step highlights only other
+    /// keys.
     pub(super) fn styled(&self, chip: Chip) -> Chip {
         let key = chip.key.as_deref().map(|key| split_window(key).0);
         let is_its = |part: &Part| part.kind == "key" && key.is_some() && part.name.as_deref() == key;
@@ -182,9 +185,9 @@ impl<'a> Cx<'a> {
             && self.flights.iter().any(|flight| flight.is_past && flight.payload.name == *name && carries(flight))
     }
 
-    /// Finds the consumer that receives the Fetch response `flight`, and returns its index in `among`, or `None` if it
-    /// is not there. On a live cluster the recipient's id can be unknown; the first consumer that reads the partition
-    /// is then chosen.
+    /// Returns the index in `among` of the consumer that receives the Fetch response `flight`, or `None` if that
+    /// consumer is not in `among`. On a live cluster, the recipient's id may match no known consumer. In that case, the
+    /// first consumer in `among` that reads the partition is chosen.
     pub(super) fn receiver(&self, flight: &Flight, among: &[&ConsumerView]) -> Option<usize> {
         let reads = |consumer: &&ConsumerView| consumer.positions.iter().any(|it| it.name == flight.payload.name);
         let is_known = self.view.consumers().any(|consumer| consumer.id == flight.frame.to);
@@ -230,8 +233,8 @@ fn is_preview_of(preview: &RecordPreview, record: &RecordView) -> bool {
     starts(record.key.as_deref().unwrap_or_default(), &preview.key) && starts(&record.value, &preview.value)
 }
 
-/// Returns the produced records by partition and offset. The offsets come from pairing each Produce request with its
-/// response.
+/// Returns the key and value of each successfully produced record in `events`, by partition and offset. The offsets
+/// come from pairing each Produce request with its response.
 fn produced(events: &[Event]) -> BTreeMap<(&TopicPartition, i64), &RecordPreview> {
     let (mut requests, mut records) = (BTreeMap::new(), BTreeMap::new());
     for event in events {

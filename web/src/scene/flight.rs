@@ -20,8 +20,8 @@ const METADATA_TOPIC: &str = "__cluster_metadata";
 const MAX_FLIGHTS: usize = 24;
 /// The fraction of its path that an animated message travels before it stops, if the network link is cut.
 const BEFORE_CUT: f64 = 0.35;
-/// The maximum number of consecutive animations for one record, such as produce, replicate and acknowledge. A message
-/// is no longer drawn once it is older than this many animation durations.
+/// The age at which a sent message is no longer considered for animation, as a multiple of one message's animation
+/// time. It allows for three animations in a row, such as produce, replicate and acknowledge.
 const MAX_HOPS: f64 = 3.0;
 
 /// The kind of a protocol message that a lesson diagram animates, such as a Produce request or a Fetch response to a
@@ -36,7 +36,7 @@ pub(super) enum Hop {
     Election,
     Membership,
     Commit,
-    /// A message between an application and a system outside Kafka.
+    /// A message between a simulated application and a system outside Kafka, such as a database.
     External,
 }
 
@@ -61,8 +61,8 @@ impl Hop {
 }
 
 impl Subject {
-    /// Returns the message kinds that this diagram animates, grouped into consecutive stages, such as produce, then
-    /// replicate, then acknowledge. Each inner slice is one stage.
+    /// Returns the kinds of message that this diagram animates, in the order in which their animations play, such as
+    /// produce, then replicate, then acknowledge. Kinds in the same inner slice play at the same time.
     fn hops(&self) -> &'static [&'static [Hop]] {
         match self.scene {
             Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
@@ -84,8 +84,9 @@ impl Subject {
         }
     }
 
-    /// Returns (message kind, index of its animation stage in `hops`) for `frame`, or `None` if this diagram does not
-    /// animate that message. The ids in `brokers` distinguish follower fetches from consumer fetches.
+    /// Classifies the message `frame` for animation. Returns its kind and that kind's position in the animation order
+    /// that `hops` returns, or `None` if this diagram does not animate the message. `brokers` holds the broker ids,
+    /// which distinguish follower fetches from consumer fetches.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
@@ -97,8 +98,9 @@ impl Subject {
         (self.scene, hop) != (Scene::Group, Hop::Consume)
     }
 
-    /// Whether playback slows down while the message `frame` is in flight, so that this diagram can animate it.
-    /// `brokers` distinguishes follower fetches from consumer fetches.
+    /// Whether playback of the simulation must slow down while the message `frame` is in flight, so that this diagram
+    /// can animate the message. `brokers` holds the broker ids, which distinguish follower fetches from consumer
+    /// fetches.
     pub(crate) fn slows_for(&self, frame: &FrameFacts, brokers: &[NodeId]) -> bool {
         self.drawn(frame, brokers).is_some_and(|(hop, _)| self.is_slowed(hop))
     }
@@ -137,10 +139,12 @@ impl Flight {
     }
 }
 
-/// Returns the messages that the diagram `subject` is animating now, each with its progress. `events` is the event
-/// history so far, and `speed` is the playback speed (cluster time per real time) between messages.
+/// Returns the messages to animate now in the diagram that `subject` specifies, each with its progress. `events` is the
+/// event history so far. `speed` is the playback speed while no message slows it down, as cluster time per wall-clock
+/// time.
 ///
-/// Set `is_live` for a real cluster. It cannot be slowed down, so its messages are animated after they arrive.
+/// Set `is_live` for a real cluster. A real cluster cannot be slowed down, so its messages are animated after they
+/// arrive.
 pub(super) fn flights(
     subject: &Subject,
     view: &ClusterView,

@@ -23,7 +23,8 @@ use crate::{
     model::health::{count, runs},
 };
 
-/// The number of a consumer's older, off-screen records that are searched for duplicate deliveries.
+/// How far back to look for duplicate deliveries, in records. A record shown in a consumer's box is labelled `again` if
+/// it repeats another shown record, or one of this many records received before those.
 const REPEATS_WITHIN: usize = 200;
 
 /// The layout of one partition in the diagram that follows records from producer to consumer. It holds the partition's
@@ -42,7 +43,8 @@ struct Lane {
 struct Layout<'a> {
     height: f64,
     producer: Rect,
-    /// The partitioner's box, or `None` if the topic has only one partition.
+    /// The box that shows how the producer's partitioner chooses a partition, or `None` if the topic has only one
+    /// partition.
     partitioner: Option<Rect>,
     topic: Rect,
     lanes: Vec<Lane>,

@@ -127,7 +127,7 @@ impl Wire {
         self.0.windows(2).map(|pair| distance(pair[0], pair[1])).sum()
     }
 
-    /// Splits the wire at distance `length` from its start, and returns the parts before and after that point.
+    /// Splits this line at the distance `length` from its start. Returns the parts before and after that point.
     pub(super) fn split(&self, length: f64) -> (Self, Self) {
         let mut left = length.max(0.0);
         for (index, pair) in self.0.windows(2).enumerate() {
@@ -161,7 +161,7 @@ impl Wire {
         data
     }
 
-    /// Returns an arrowhead for the end of the wire.
+    /// Returns a short V-shaped line that forms an arrowhead at the end of this line.
     pub(super) fn arrowhead(&self) -> Self {
         let (tip, length) = (self.at(1.0), self.length());
         let back = self.split(length - 7.0).1.start();

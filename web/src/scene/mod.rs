@@ -54,9 +54,10 @@ const MARGIN: f64 = 8.0;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Subject {
     pub scene: Scene,
-    /// The partition to draw. A scene that shows a whole topic draws this partition's topic.
+    /// The partition that the diagram shows. A diagram of a whole topic shows this partition's topic.
     pub partition: TopicPartition,
-    /// Whether to draw the home page's variant: a simplified replication scene with a consumer.
+    /// Whether to draw the home page's simplified replication diagram, which shows a producer, the replicas and a
+    /// consumer.
     pub is_overview: bool,
 }
 
@@ -76,15 +77,16 @@ pub(crate) struct SceneViewProps {
     /// the lesson text.
     #[prop_or_default]
     pub pointed: Option<Part>,
-    /// The commands, such as `kill` and `start`, that get a button in the diagram. A subset of
-    /// [`lab_lessons::SCENE_VERBS`].
+    /// The names of the actions, such as `kill` and `start`, that the learner can trigger with buttons in the diagram.
+    /// A subset of [`lab_lessons::SCENE_VERBS`].
     #[prop_or_default]
     pub verbs: Vec<&'static str>,
     /// The nodes on which the lesson step expects the learner to act. If not empty, only nodes of the same kinds, such
     /// as brokers, get buttons.
     #[prop_or_default]
     pub targets: Vec<NodeId>,
-    /// The lesson step's Java code, which the pipeline scene draws if it has room.
+    /// The Java code sample of the current lesson step, if any. Only the diagram of stream-processing applications
+    /// shows it, and only if it fits.
     #[prop_or_default]
     pub code: Option<Snippet>,
     /// Whether the one-line summary of the cluster's health is shown above the diagram.
@@ -169,7 +171,8 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     }
 }
 
-/// Draws a placeholder that explains why the scene is empty, and returns its height.
+/// Draws a box with the explanation `why` in place of a diagram that has nothing to show. Returns the box's height in
+/// CSS pixels.
 fn empty(cx: &Cx<'_>, canvas: &mut Canvas, why: &'static str) -> f64 {
     let card = canvas::Card::new("empty", geometry::rect(0.0, 0.0, cx.width, 120.0), "sc-card sc-empty is-absent");
     canvas.card(cx, card, html! { { why } });
