@@ -12,16 +12,21 @@ use super::record::FAILED;
 
 #[derive(Default)]
 pub(super) struct History {
-    /// The number of events that have been read, and the last of them.
+    /// The number of events that `update` has processed, and a copy of the last one. The copy is used to detect that
+    /// the simulation has been rewound or replaced.
     read: Option<(usize, Event)>,
-    /// The label, such as `late`, of each record that failed or was dropped, by partition and offset.
+    /// The labels to draw on records that an application failed to process or dropped, by partition and offset. A label
+    /// is `failed`, `late` or `dropped`.
     tags: BTreeMap<TopicPartition, BTreeMap<i64, &'static str>>,
-    /// The client that most recently processed a record or failed to.
+    /// The client that most recently processed, dropped or failed on a record. When no application is highlighted or
+    /// busy, the diagram shows the details of this client's last record.
     pub last_active: Option<NodeId>,
 }
 
 impl History {
-    /// Reads the events that are new since the last call. Starts again if the run was rewound or replaced.
+    /// Updates the record labels and the last active client from `events`, the whole event history so far. Only events
+    /// added since the last call are processed. If the simulation was rewound or replaced, the state is rebuilt from
+    /// the first event.
     pub(super) fn update(&mut self, events: &[Event]) {
         let read = self.read.as_ref().filter(|(count, last)| {
             events.get(count - 1).is_some_and(|it| (it.id, it.at, it.node) == (last.id, last.at, last.node))
@@ -53,7 +58,9 @@ impl History {
         }
     }
 
-    /// Returns the label of a record that an application failed to process or dropped.
+    /// Returns the label to draw on the record at `offset` in `partition`: `failed`, `late` or `dropped`. Returns
+    /// `None` unless an application failed to process the record or dropped it. Records dropped by a filter have no
+    /// label.
     pub(super) fn tag(&self, partition: &TopicPartition, offset: i64) -> Option<&'static str> {
         self.tags.get(partition)?.get(&offset).copied()
     }

@@ -26,8 +26,8 @@ const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
 const GAP: f64 = 5.0;
-/// The maximum number of a consumer's most recently received records that are used to build its table of the latest
-/// value per key.
+/// The diagram shows each consumer's table of the latest value per key. The table is built from at most this many of
+/// the records that the consumer received last.
 const TABLE_RECORDS: usize = 500;
 
 /// The box drawn for a log segment. A segment that wraps over several rows of the diagram has one box per row.
@@ -249,8 +249,9 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segment
     committed(cx, canvas, log, shelf, frame);
 }
 
-/// Draws markers for the last stable offset and the high watermark of `log`, each only while it holds back records from
-/// consumers. `shelf` gives the records' positions, and `frame` is the log's box.
+/// Draws markers for the last stable offset and the high watermark of `log`. The last stable offset is marked only
+/// while it is below the high watermark, and the high watermark only while it is below the log end offset. `shelf`
+/// gives the records' positions, and `frame` is the log's box.
 fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let stable = ("last-stable-offset", "Last stable offset", log.last_stable_offset, log.high_watermark, false);
     for (part, name, offset, next_limit, is_below) in

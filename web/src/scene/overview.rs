@@ -54,7 +54,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     height
 }
 
-/// Draws the producer with its latest records: hollow until acknowledged, faded afterwards.
+/// Draws the producer's box at `card`, with a list of its latest records. Unacknowledged records are drawn as outlines,
+/// and acknowledged records are faded.
 fn draw_producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rect) {
     let name = &replicas.partition.name;
     let producers: Vec<&ProducerView> = cx.view.writers().collect();

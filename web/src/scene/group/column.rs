@@ -23,7 +23,7 @@ pub(super) struct GroupBox<'a> {
     /// The coordinator's view of the group, or `None` while the group has no coordinator.
     pub view: Option<&'a GroupView>,
     pub members: Vec<Member<'a>>,
-    /// The action of the group's Add button, if it has one.
+    /// The action that the group's "Add consumer" button performs, or `None` if the button is not shown.
     pub add: Option<Action>,
     pub area: Rect,
 }
@@ -73,8 +73,8 @@ impl<'a> GroupBox<'a> {
     }
 }
 
-/// Returns the index in `boxes` of the consumer group whose progress the diagram shows. The order of preference is: the
-/// group that the lesson step highlights, the group of a highlighted consumer, the first group.
+/// Returns the index in `boxes` of the one consumer group whose offsets and lag are marked on the partitions. This is
+/// the group that the lesson step highlights, or else the group of a highlighted consumer, or else the first group.
 pub(super) fn focus(cx: &Cx<'_>, boxes: &[GroupBox<'_>]) -> usize {
     let name = |kind| cx.highlight(kind).and_then(|part| part.name.as_ref());
     let of_consumer = || cx.view.consumers().find(|it| Some(&it.name) == name("consumer"))?.group_id.as_ref();
@@ -86,7 +86,8 @@ fn coordinator_height(cx: &Cx<'_>) -> f64 {
     cx.highlight("coordinator").map_or(0.0, |_| cx.pick(84.0, 58.0))
 }
 
-/// Lays out the groups and their members in `area`. Returns `area`, made taller if they do not fit.
+/// Positions the consumer groups in `boxes`, and their members' boxes, one below the other in `area`. Returns `area`,
+/// made taller if the groups do not fit.
 pub(super) fn arrange(cx: &Cx<'_>, boxes: &mut [GroupBox<'_>], area: Rect) -> Rect {
     let (inset, header, gap, least) = cx.pick((12.0, 42.0, 10.0, 64.0), (5.0, 30.0, 5.0, 52.0));
     let frame = |group: &GroupBox<'_>| header + inset + if group.add.is_some() { ADD_HEIGHT } else { 0.0 };

@@ -22,7 +22,8 @@ use crate::{
     },
 };
 
-/// A consumer of the group that is running, or that the coordinator still counts as a member.
+/// A consumer that is drawn inside its group's box. It is either running, or down or paused but still a member
+/// according to the coordinator.
 pub(super) struct Member<'a> {
     pub consumer: &'a ConsumerView,
     /// The partitions that the consumer reads. If it is down, paused or an external client, these are the partitions
@@ -49,8 +50,9 @@ pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>
 }
 
 impl Member<'_> {
-    /// Returns the rectangle of the first row in the list of assigned partitions, relative to the member's box. Returns
-    /// `None` if the list does not fit.
+    /// Returns the rectangle of the first row of the partition list drawn inside this member's box, relative to that
+    /// box. The list has one row per assigned partition. Returns `None` if the list does not fit or the diagram uses
+    /// its narrow layout.
     fn lines(&self, cx: &Cx<'_>) -> Option<Rect> {
         let height = ((self.card.h - HEADER - STATUS - 4.0) / self.partitions.len().max(1) as f64).min(42.0);
         (height >= 24.0 && !cx.is_narrow()).then(|| rect(14.0, HEADER + 4.0, self.card.w - 28.0, height))

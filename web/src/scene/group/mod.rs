@@ -27,16 +27,18 @@ use crate::{icon::Glyph, model::health::runs, pace};
 
 const MAX_PARTITIONS: usize = 12;
 
-/// The group's progress in one partition.
+/// A consumer group's progress in reading one partition, as shown in the consumer group diagram.
 struct Progress<'a> {
     log: &'a ReplicaView,
     group: String,
     committed: Option<i64>,
     /// The offset of the record that the partition's assigned consumer is processing, if any.
     working_on: Option<i64>,
-    /// The worker pool of the partition's assigned consumer, if it has one.
+    /// The state of the worker pool in which the partition's consumer processes polled records in parallel. `None` if
+    /// that consumer has no pool, or if no running consumer owns the partition.
     pool: Option<PoolView>,
-    /// The next offset that the partition's owner reads, or `None` if no running consumer owns it.
+    /// The next offset that the partition's assigned consumer will read, or -1 if that consumer has no position yet.
+    /// `None` if no running consumer owns the partition.
     position: Option<i64>,
     /// How long no running consumer has been reading the partition, in milliseconds. `None` if one is reading it, or if
     /// the duration is unknown.
@@ -226,9 +228,11 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-/// Draws the line from the box `card` of partition `name` to its owner in `group`, with any records in flight. Set
-/// `is_focus` for the group whose progress the diagram shows. Only that group gets a broken line when the partition has
-/// no running owner.
+/// Draws the line from partition `name` to the member of `group` that owns it, and animates fetched records along the
+/// line. `card` is the partition's box.
+///
+/// Set `is_focus` if the diagram shows this group's offsets. When the partition has no running owner, such a group gets
+/// a broken line, and other groups get no line.
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);

@@ -3,7 +3,8 @@
 use lab_core::view::{ApplicationPhase, ApplicationView, ProcessState};
 use yew::prelude::*;
 
-/// One line of displayed Java code: its text, and the application state in which it is highlighted (`None` if never).
+/// One line of the Java code shown for a simulated application, as (text, position). The line is highlighted while the
+/// application is at that position in its processing loop. A line with `None` is never highlighted.
 type Line = (&'static str, Option<CodePosition>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]

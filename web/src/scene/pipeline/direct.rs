@@ -20,7 +20,8 @@ use crate::{
     },
 };
 
-/// Maximum number of producers, topics or consumers in a row.
+/// The maximum number of boxes in each of the diagram's three rows: producers, topics and consumers. Further ones are
+/// not drawn.
 const PER_ROW: usize = 3;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
@@ -91,8 +92,9 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect) {
     );
 }
 
-/// Draws the line from the producer `view`, whose box is `card`, to `topic`, and animates the producer's records along
-/// it. If `has_commits` is set, commit requests such as EndTxn also travel along this line.
+/// Draws the line from a producer to `topic`, and animates the producer's records along it. `view` is the producer's
+/// state and `card` is its box. If `has_commits` is set, the producer's commit requests, such as EndTxn, also travel
+/// along this line.
 fn write(cx: &Cx<'_>, canvas: &mut Canvas, view: &ProducerView, card: Rect, topic: &Topic, has_commits: bool) {
     let wire = between(card, topic.card);
     if view.acked_offsets.iter().any(|(name, _)| name.topic == topic.name) {

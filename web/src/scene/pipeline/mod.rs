@@ -61,8 +61,9 @@ fn layout(cx: &Cx<'_>) -> Layout {
     }
 }
 
-/// Returns the topic that an application reads. An application that has just started has no partitions yet, so the
-/// topic is then taken from its group's committed offsets.
+/// Returns the name of the topic that `application` reads, or `None` if none is found. An application that has just
+/// started has no partitions yet. The topic is then taken from its group's committed offsets, or else is the first
+/// non-internal topic other than its output topic.
 fn input(cx: &Cx<'_>, application: &ApplicationView) -> Option<String> {
     let committed = || {
         let group =

@@ -60,7 +60,9 @@ impl Topic {
         self.logs.iter().for_each(|(name, axis)| self.last_stable_offset(cx, canvas, name, axis));
     }
 
-    /// Marks the last stable offset, where an open transaction holds back `read_committed` consumers.
+    /// Draws a marker at the last stable offset of partition `name`, where an open transaction holds back
+    /// `read_committed` consumers. Does nothing unless that offset is below the high watermark. `axis` gives the
+    /// records' positions.
     fn last_stable_offset(&self, cx: &Cx<'_>, canvas: &mut Canvas, name: &TopicPartition, axis: &Axis) {
         let Some(log) = cx.log(name).filter(|log| (0..log.high_watermark).contains(&log.last_stable_offset)) else {
             return;

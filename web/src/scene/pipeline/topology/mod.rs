@@ -21,10 +21,13 @@ use lab_core::{
 use self::{layout::Layout, plan::Plan, topic::Topic};
 use crate::scene::{canvas::Canvas, context::Cx};
 
-/// The time for which the status line reports an event, in simulated milliseconds.
+/// How long the status line above the diagram keeps describing an event of an application or an external system, in
+/// simulated milliseconds.
 const NOTE_MS: u64 = 4000;
 
-/// Whether the cluster has an application with processors or a system outside Kafka, and so needs this scene.
+/// Whether to draw the topology diagram, which shows applications with their topics, tables and queues. It is needed if
+/// an application is defined as a chain of processing steps, or if the simulation includes a system outside Kafka, such
+/// as a database.
 pub(in crate::scene) fn applies(view: &ClusterView) -> bool {
     !view.externals.is_empty() || view.applications().any(|it| it.topology.is_some())
 }
@@ -53,7 +56,9 @@ pub(in crate::scene) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     layout.height
 }
 
-/// Describes the latest recent event of an application or an external system, for the status line.
+/// Returns a sentence for the status line about the newest notable event of an application or an external system.
+/// Returns `None` if there was no such event in the last `NOTE_MS`, or if the sentence is too long for the diagram's
+/// width.
 fn note(cx: &Cx<'_>) -> Option<String> {
     let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < NOTE_MS);
     let event = recent.find(|event| match &event.kind {
