@@ -46,10 +46,12 @@ pub struct Settings {
     pub theme: Theme,
     /// Whether single-key shortcuts are enabled. WCAG 2.1.4 requires a way to turn them off.
     pub shortcuts: bool,
-    /// Whether to disable message animations, regardless of the system preference.
+    /// Whether to turn off the animation of messages in the diagrams, even if the operating system does not request
+    /// reduced motion.
     pub less_motion: bool,
     pub tour_step: usize,
-    /// Whether the user has closed the Sandbox's side column that holds the guided tour.
+    /// Whether the user has closed the guided tour, a side column on the Sandbox page (where users experiment outside a
+    /// lesson).
     pub tour_closed: bool,
 }
 
@@ -64,7 +66,8 @@ impl Settings {
         Storage::Local.get(KEY).and_then(|text| salvage(&text, |_| true)).unwrap_or_default()
     }
 
-    /// Writes the changed fields to local storage. Stored fields that are unknown or unreadable are preserved.
+    /// Saves these settings to the browser's local storage. Only fields that differ from the saved settings are
+    /// written, so saved fields that this version does not know or cannot parse are preserved.
     pub fn store(&self) {
         let fields = |settings: &Self| parse::<Object>(&to_json(settings)).unwrap_or_default();
         let (before, mut changed) = (fields(&Self::load()), fields(self));
@@ -94,7 +97,8 @@ impl Settings {
     }
 }
 
-/// Whether motion is reduced, so that messages jump instead of travelling.
+/// Whether animations are turned off, by either the page's settings or the operating system's reduced-motion
+/// preference. Reads the `data-motion` attribute that `Settings::apply` sets.
 pub fn less_motion() -> bool {
     let root = web_sys::window().and_then(|window| window.document()).and_then(|document| document.document_element());
     root.and_then(|root| root.get_attribute("data-motion")).as_deref() == Some("less")

@@ -159,8 +159,9 @@ impl<'a> Replicas<'a> {
         );
     }
 
-    /// Renders a status note for the replica on `node`, if one applies. An eligible leader replica (KIP-966) is
-    /// labelled as such. An in-sync follower shows its lag time once that reaches `NOTABLE_LAG_MS`.
+    /// Renders an extra status label in the row of the replica on `node`. The label marks an eligible leader replica
+    /// (KIP-966), or shows the lag time of an in-sync follower that has lagged for at least `NOTABLE_LAG_MS`. Renders
+    /// nothing for other replicas.
     fn detail(&self, cx: &Cx<'_>, node: &NodeView) -> Html {
         let leader = self.leader().filter(|(leader, _)| runs(leader)).and(cx.log(&self.partition.name));
         let behind_ms = leader.and_then(|log| {

@@ -17,7 +17,8 @@ use super::{
 };
 use crate::{icon::Glyph, model::RecordId, pace};
 
-/// How long truncated records stay on screen, in simulated milliseconds.
+/// How long the diagram keeps showing records after a replica has truncated them from its log, in simulated
+/// milliseconds.
 const TRUNCATED_MS: u64 = 3000;
 
 pub(super) fn title(glyph: &'static str, text: impl Into<AttrValue>, aside: Html) -> Html {
@@ -33,8 +34,9 @@ pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     }
 }
 
-/// Renders the log of `replica` on broker `node` as record tiles along `axis`, including recently truncated records.
-/// The `style` callback can restyle the tile of each record that is still in the log.
+/// Renders the log of `replica` on broker `node`, with a small box (tile) for each record at the position that `axis`
+/// gives. Recently truncated records are included. The `style` callback can restyle the tile of each record that is
+/// still in the log.
 pub(super) fn log(
     cx: &Cx<'_>,
     node: NodeId,
@@ -56,8 +58,8 @@ pub(super) fn log(
     html! { <><div>{ for cut }</div>{ placed(cx, &replica.name, records.collect()) }</> }
 }
 
-/// Renders a partition's records as tiles. Each entry of `records` holds a record, its position and its tile. Clicking
-/// a tile opens the record in the inspector, except on the home page.
+/// Renders a partition's records as small boxes (tiles). Each entry of `records` holds a record, its position and its
+/// tile. Clicking a tile shows the record's details in the inspector panel, except on the home page.
 pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&RecordView, Rect, Chip)>) -> Html {
     let last = records.last().map(|(record, ..)| record.offset);
     let chip = |(record, rect, chip): (&RecordView, Rect, Chip)| {
@@ -132,8 +134,8 @@ pub(super) fn pending<'a>(
     batches
 }
 
-/// Returns an outlined tile for each previewed record in a producer's unacknowledged `batches`. The cluster view may
-/// preview only some of a batch's records.
+/// Returns a tile for each record in the producers' unacknowledged `batches`, drawn as an outline to show that it is
+/// pending. Records are omitted if the cluster view does not include their key and value.
 pub(super) fn pending_chips(cx: &Cx<'_>, batches: &[&PendingBatch]) -> Vec<Chip> {
     batches
         .iter()
@@ -166,7 +168,8 @@ pub(super) fn producers_title(producers: &[&ProducerView]) -> &'static str {
     if producers.len() > 1 { "Producers" } else { "Producer" }
 }
 
-/// Renders the `acks` setting if all producers have the same value.
+/// Renders the producers' `acks` setting as a label, such as `acks=all`. Renders nothing if their settings differ or
+/// are unknown.
 pub(super) fn acks(producers: &[&ProducerView]) -> Html {
     let shared = producers
         .first()
@@ -175,7 +178,7 @@ pub(super) fn acks(producers: &[&ProducerView]) -> Html {
     html! { if let Some(acks) = shared { <code>{ format!("acks={acks}") }</code> } }
 }
 
-/// Renders a Produce response in flight: an acknowledgement or an error.
+/// Renders the label of an animated Produce response: `ack` on success, and otherwise the name of the error code.
 pub(super) fn ack(flight: &Flight) -> Html {
     match flight.payload.error {
         0 => message("check", "ack", "is-ok"),

@@ -80,7 +80,8 @@ pub fn Dialogs(props: &DialogsProps) -> Html {
     }
 }
 
-/// Traps the Tab key's focus inside the dialog.
+/// Keeps the keyboard focus inside the dialog `panel`. Tab on the last control moves the focus to the first control,
+/// and Shift+Tab on the first moves it to the last. Other key events are ignored.
 fn trap_focus(event: &KeyboardEvent, panel: &NodeRef) {
     let stops = panel
         .cast::<HtmlElement>()

@@ -6,7 +6,8 @@ use yew::prelude::*;
 
 use crate::memory::{Memory, use_memory};
 
-/// Maximum size of an imported file. No browser stores more than this.
+/// The maximum size, in bytes, of a file of saved course progress that can be imported. A browser's local storage holds
+/// no more than this.
 const MAX_BYTES: f64 = 5e6;
 const NAME: &str = "kafka-lab-progress.json";
 

@@ -17,11 +17,12 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub struct TopBarProps {
     pub snapshot: Rc<Snapshot>,
-    /// Whether to use the phone layout, in which only the title, Build and Share stay outside the menu.
+    /// Whether to use the phone layout of the top bar. Only the title and the Build and Share buttons stay visible, and
+    /// the other controls move into a menu.
     #[prop_or_default]
     pub is_phone: bool,
-    /// The state of the Sandbox's side column with the guided tour, as (is open, callback that opens or closes it).
-    /// `None` if the column cannot be closed.
+    /// The state for the Guide button, which shows or hides the guided tour beside the cluster diagram, as (whether the
+    /// tour is open, callback that opens or closes it). If `None`, there is no button.
     #[prop_or_default]
     pub guide: Option<(bool, Callback<bool>)>,
 }
@@ -88,7 +89,8 @@ fn lessons_nav(snapshot: &Snapshot) -> Html {
     }
 }
 
-/// Copies to the clipboard a link that reproduces the current run at the current simulated time.
+/// Copies a link to the clipboard that replays the current simulation up to the current simulated time. If the
+/// clipboard is unavailable, the link is displayed instead.
 pub(crate) fn share(lab: &Lab) {
     let fragment = match lab.share() {
         Ok(fragment) => fragment,

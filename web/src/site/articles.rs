@@ -15,10 +15,11 @@ pub(crate) struct ArticleListProps {
     /// The name of the reference entry (a glossary term, setting or error) to scroll to and highlight.
     #[prop_or_default]
     pub target: Option<&'static str>,
-    /// Limits the list to the articles with these names.
+    /// If set, only the reference entries (glossary terms, settings or errors) with these names are listed.
     #[prop_or_default]
     pub only: Option<Vec<&'static str>>,
-    /// Called when a link to a lesson is followed.
+    /// Called when the user clicks a link from a reference entry to a lesson. The glossary dialog uses it to close
+    /// itself.
     #[prop_or_default]
     pub on_follow: Callback<MouseEvent>,
 }

@@ -14,7 +14,7 @@ use crate::{
 
 #[derive(Properties, PartialEq)]
 pub(super) struct CourseProps {
-    /// The name of the learning path to show, or empty for the whole course.
+    /// The name of the learning path (a selection of lessons for one goal) to show, or empty for the whole course.
     pub path: String,
 }
 

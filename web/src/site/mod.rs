@@ -38,7 +38,7 @@ fn lesson_address(lesson: &Entry) -> String {
     format!("#lesson={}", lesson.name)
 }
 
-/// A count with its noun: "1 lesson", "2 lessons".
+/// Formats `count` followed by `noun`, adding a plural `s` unless the count is 1: "1 lesson", "2 lessons".
 fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

@@ -18,7 +18,7 @@ use sheet::Sheet;
 #[derive(Clone, Debug, PartialEq)]
 enum Place {
     Overview,
-    /// The revision page of a course module. Holds the module's name.
+    /// The handbook page that summarizes one module (group of lessons) of the course. Holds the module's name.
     Module(String),
     Answers,
     Reference(Chapter),

@@ -66,8 +66,8 @@ pub(super) fn ModulePage(props: &ModulePageProps) -> Html {
     }
 }
 
-/// Renders a page's SVG diagram inline, so that it takes the theme's colours. The unescaped markup comes from
-/// `lessons/handbook`, never from a user.
+/// Renders the SVG diagram of a handbook page. The SVG is inlined, so that it takes the theme's colours. Its markup is
+/// not escaped, which is safe because it comes from `lessons/handbook` and never from a user.
 pub(super) fn diagram(page: &Page) -> Html {
     let svg = Html::from_html_unchecked(page.diagram.clone().into());
     html! { <div class="hb-diagram" role="img" aria-label={page.diagram_text.clone()}>{ svg }</div> }

@@ -13,13 +13,14 @@ const FILE: &str = "handbook/";
 
 static PAGES: OnceLock<Vec<Page>> = OnceLock::new();
 
-/// Returns the handbook's module pages in course order, or an empty slice until they have been downloaded.
+/// Returns the handbook's summary pages, one per course module, in course order. Returns an empty slice until they have
+/// been downloaded.
 pub(in crate::site) fn loaded_pages() -> &'static [Page] {
     PAGES.get().map_or(&[], Vec::as_slice)
 }
 
-/// Returns the handbook's module pages, downloading them on first use. Returns `None` during the download, and an empty
-/// slice if it failed.
+/// A Yew hook that returns the handbook's summary pages, one per course module, and downloads them on first use.
+/// Returns `None` during the download, and an empty slice if the download failed.
 #[hook]
 pub(in crate::site) fn use_pages() -> Option<&'static [Page]> {
     let is_settled = use_state_eq(|| PAGES.get().is_some());

@@ -54,7 +54,7 @@ pub(super) fn unavailable(what: &str, is_loading: bool) -> Html {
     }
 }
 
-/// Renders text with its inline markup for `code` and **bold**.
+/// Renders `text` as HTML, converting its Markdown-style markup for `code` and **bold**.
 pub(super) fn rich(text: &str) -> Html {
     let piece = |piece| match piece {
         Inline::Plain(text) | Inline::Tie { text, .. } => html! { { text } },
