@@ -13,9 +13,10 @@ use crate::{Goal, Lesson, Part, StepKind, Variables, line};
 #[derive(Clone, Debug)]
 pub struct Progress {
     pub evidence: Evidence,
-    /// The lesson's facts: variables that are evaluated once, at its start.
+    /// The values of the variables in the lesson's `[facts]` table, such as the initial leader. They are computed once,
+    /// from the cluster's state at the start of the lesson.
     pub facts: Variables,
-    /// The index of the current step.
+    /// The index of the lesson step that the learner is on.
     pub step: usize,
     /// The number of hints requested for the current goal.
     pub hints: usize,
@@ -23,7 +24,7 @@ pub struct Progress {
     pub passed: bool,
 }
 
-/// The current state of one goal.
+/// The state of one of a lesson's goals. A goal is a condition that the learner must make true to pass the lesson.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GoalState {
     pub name: String,
@@ -102,9 +103,10 @@ impl Progress {
             .collect()
     }
 
-    /// Returns the script commands that solve the first unmet goal, once the learner has used all three hints.
+    /// Returns the commands that achieve the first unmet goal on the learner's behalf. They are available only after
+    /// the learner has used all three hints.
     ///
-    /// Returns `None` if hints remain, the goal has no such commands, or a placeholder in them has no value yet.
+    /// Returns `None` if hints remain, the goal has no such commands, or a `{placeholder}` in them has no value yet.
     /// Returns `Some(Err(..))` if the commands cannot be parsed.
     pub fn help(&self, lesson: &Lesson) -> Option<Result<Vec<line::Line>, String>> {
         let failing = self.failing(lesson).filter(|_| self.hints == 3)?;
@@ -120,8 +122,9 @@ impl Progress {
         variables
     }
 
-    /// Returns the names of the web page's panels that the lesson has revealed so far. The lesson and each of its steps
-    /// reveal the panels in their `show` lists. A lesson with a diagram per step reveals all panels from the start.
+    /// Returns the names of the web page's panels, such as `timeline`, that the lesson has revealed so far. These are
+    /// the panels in the `show` lists of the lesson and of its steps up to the current one. If the lesson's steps
+    /// choose their own diagrams, all panels are returned from the start.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
         if lesson.has_scenes() {
             return crate::REGIONS.to_vec();
@@ -130,8 +133,9 @@ impl Progress {
         lesson.show.iter().chain(steps).map(String::as_str).collect()
     }
 
-    /// Returns the label and the parsed script lines of each button of the current step. A button is omitted until all
-    /// its placeholders have values.
+    /// Returns the action buttons that the current lesson step offers, as (label, commands that the button runs). The
+    /// commands are an `Err` if they cannot be parsed. A button is omitted until every `{placeholder}` in its label and
+    /// commands has a value.
     pub fn offers(&self, lesson: &Lesson) -> Vec<(String, Result<Vec<line::Line>, String>)> {
         let Some(step) = lesson.steps.get(self.step) else { return Vec::new() };
         let labels = lesson.words.items(&format!("step.{}", step.name));
@@ -165,8 +169,9 @@ impl Progress {
         known.map(|part| Part::parse(&variables.fill(part))).collect()
     }
 
-    /// Parses the script command `text`, filling its placeholders with the lesson's current variables. Returns `None`
-    /// if one of them has no value yet.
+    /// Parses `text`, a lesson command such as `kill {leader}`, replacing each placeholder with the current value of
+    /// that lesson variable. Returns `None` if a placeholder has no value yet, and `Some(Err(..))` if the command is
+    /// invalid.
     pub fn read_line(&self, lesson: &Lesson, text: &str) -> Option<Result<line::Line, String>> {
         let variables = self.variables(lesson);
         if text.starts_with("until ") {

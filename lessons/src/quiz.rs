@@ -68,7 +68,8 @@ impl From<String> for QuestionError {
     }
 }
 
-/// Returns the key of the `en.md` section that describes when a question can be asked.
+/// Returns the key of the section in the lesson's text file (`en.md`) that tells the learner when a quiz question can
+/// be asked. `quiz` is the question's name.
 pub(crate) fn when_key(quiz: &str) -> String {
     format!("quiz.{quiz}.when")
 }
@@ -82,9 +83,11 @@ pub fn not_now(lesson: &Lesson, template: &Template, facts: &Variables, before: 
     missing.then(|| facts.fill(lesson.words.heading(&when_key(&template.name))))
 }
 
-/// Generates a question from `template`, computing its answer by running its script on a copy of `world`. `facts` are
-/// the lesson's variables, and `before` is the cluster history observed so far. `seed` determines the random variables
-/// and the order of the options.
+/// Generates a quiz question from `template`. The answer is computed by running the template's commands, such as
+/// killing a broker, on a copy of the simulated cluster `world`.
+///
+/// `facts` holds the lesson's variables, and `before` is the cluster history observed so far. `seed` determines the
+/// question's random variables and the order of its options.
 pub fn ask(
     lesson: &Lesson,
     template: &Template,
@@ -171,8 +174,9 @@ pub(crate) fn generate_variables(
     Ok(variables)
 }
 
-/// Builds a question's answer options and marks each as right or wrong. `before` and `after` are the cluster as
-/// observed before and after the question's script ran.
+/// Returns a quiz question's answer options, each marked as right or wrong. `before` is the cluster as observed when
+/// the question is asked. `after` is the cluster as observed after the question's commands, such as killing a broker,
+/// have run.
 fn offers(
     lesson: &Lesson,
     template: &Template,

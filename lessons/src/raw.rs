@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use toml::Spanned;
 
-/// A string with its position in the file.
+/// A string from a lesson's TOML file, with its position in that file for error messages.
 pub(crate) type Text = Spanned<String>;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawLesson {
     pub minutes: u32,
-    /// Whether the lesson also runs on a real cluster.
+    /// Whether the learner can also take this lesson on a real cluster, instead of only in the simulator.
     #[serde(default)]
     pub native: bool,
-    /// Whether this lesson is an incident: the troubleshooting challenge that ends a module. It has no guiding steps or
-    /// hints, and uses a new seed each time.
+    /// Whether this lesson is an incident: the troubleshooting challenge that ends a module of the course. It has no
+    /// guiding steps or hints, and its simulation uses a new random seed on each attempt.
     #[serde(default)]
     pub boss: bool,
     /// The references that support the lesson's claims, such as a Kafka class, a KIP or a command.
@@ -29,7 +29,9 @@ pub(crate) struct RawLesson {
     /// The names of the web page's panels, such as `timeline`, that are visible from the start of the lesson.
     #[serde(default)]
     pub show: Vec<Text>,
-    /// Variables evaluated once, at the start. Text and scripts refer to them in braces.
+    /// The lesson's `[facts]` table, which maps variable names to expressions about the cluster. Each is evaluated
+    /// once, at the start of the lesson. The lesson's text and commands use a variable as a placeholder, such as
+    /// `{leader}`.
     #[serde(default)]
     pub facts: BTreeMap<String, Text>,
     /// The lesson's `[live]` table, which maps variable names to expressions. Unlike the `[facts]`, they are evaluated
@@ -44,8 +46,8 @@ pub(crate) struct RawLesson {
     pub steps: Vec<RawStep>,
     #[serde(rename = "goal")]
     pub goals: Vec<RawGoal>,
-    /// A scenario setting, such as `min.insync.replicas=1`. After passing the lesson, the learner can replay it on the
-    /// same seed with this setting changed.
+    /// A cluster setting, such as `min.insync.replicas=1`, with which the lesson suggests repeating its simulation. It
+    /// is validated, but the web page does not use it.
     pub turn: Option<Text>,
     pub what_if: Option<Spanned<RawWhatIf>>,
     #[serde(rename = "script")]
@@ -79,12 +81,14 @@ pub(crate) struct RawFormer {
 pub(crate) struct RawStep {
     pub name: Text,
     pub kind: Text,
-    /// For a `predict` step: the question to ask.
+    /// The name of the question in `quiz.toml` that this step asks. Only for a `predict` step, in which the learner
+    /// predicts what the cluster will do.
     pub quiz: Option<Text>,
-    /// For an `act` or `observe` step: the completion condition.
+    /// The condition on the cluster that marks this step as complete. Only for steps in which the learner acts on the
+    /// cluster (`act`) or watches it (`observe`).
     pub done: Option<Text>,
-    /// For an `act` step: script commands to show as buttons beside the lesson's text, because the diagram has no
-    /// button for them.
+    /// Commands to show as buttons beside the lesson's text, because the diagram has no button for them. Only for an
+    /// `act` step, in which the learner acts on the cluster.
     #[serde(default)]
     pub offer: Vec<Text>,
     /// The partition that the step's text refers to, such as `orders-0`, which the page shows enlarged.
@@ -96,8 +100,8 @@ pub(crate) struct RawStep {
     pub scene: Option<Text>,
     #[serde(default)]
     pub highlight: Vec<Text>,
-    /// The script commands that perform this lesson step, such as `kill {leader}`. If the step's kind is `observe`, one
-    /// button runs them all. If it is `act`, the learner performs them.
+    /// The commands that carry out this lesson step, such as `kill {leader}`. In an `observe` step, the learner presses
+    /// one button to run them all. In an `act` step, the learner performs each of them by hand.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     pub speed: Option<u32>,
@@ -110,7 +114,8 @@ pub(crate) struct RawStep {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawWhatIf {
-    /// Script commands that both of the compared runs execute, after their own commands.
+    /// Commands, such as `wait 15s`, that are executed in both of the simulation runs that the lesson's summary
+    /// compares. Each run executes its own commands first.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     #[serde(default, rename = "run")]
@@ -145,10 +150,11 @@ pub(crate) struct RawFigure {
 pub(crate) struct RawGoal {
     pub name: Text,
     pub is: Text,
-    /// The condition under which the goal can no longer be met in this run.
+    /// A condition on the cluster that, when true, means that the learner can no longer meet this goal in the current
+    /// attempt.
     pub broken: Option<Text>,
-    /// Script commands that achieve this goal, for a learner who has used all three hints. Accepted for older lessons;
-    /// the web page ignores it.
+    /// Commands that achieve this goal on behalf of a learner who has used all three hints. The field is accepted so
+    /// that older lessons still load; the web page ignores it.
     pub offer: Option<Text>,
 }
 
@@ -156,7 +162,8 @@ pub(crate) struct RawGoal {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawScript {
     pub name: String,
-    /// For a script that is a deliberately wrong solution: the first goal that it must leave unmet.
+    /// The name of the first goal that this command sequence must leave unmet. It is set only if the sequence is a
+    /// deliberately wrong solution, which tests that the lesson's goals reject it.
     pub fails: Option<Text>,
     #[serde(rename = "do")]
     pub lines: Vec<Text>,
@@ -179,8 +186,8 @@ pub(crate) struct RawQuiz {
     /// The point in the lesson at which the question is asked: `start` (the default) or `end`.
     #[serde(default)]
     pub at: Option<Text>,
-    /// The IDs of the interview questions in `asked.md` that this quiz question tests in full. The field `touches`
-    /// lists those that it tests only in part.
+    /// The IDs of the common Kafka interview questions, listed in `asked.md`, whose subject this quiz question tests in
+    /// full. The field `touches` lists the interview questions whose subject it tests only in part.
     #[serde(default)]
     pub covers: Vec<Text>,
     #[serde(default)]
@@ -189,26 +196,32 @@ pub(crate) struct RawQuiz {
     /// describes it to the learner.
     #[serde(default)]
     pub when: Option<Text>,
-    /// Variables that are picked randomly from lists each time the question is asked.
+    /// The quiz question's random variables. Maps each variable name to an expression that yields a list. Each time the
+    /// question is asked, the variable gets a random element of that list.
     #[serde(default)]
     pub draw: BTreeMap<String, Text>,
-    /// The question's `let` table, which maps variable names to expressions. The expressions are evaluated before the
-    /// question's script runs. They may use the cluster's state and the question's random variables (`draw`).
+    /// The quiz question's `let` table, which maps variable names to expressions. The expressions are evaluated before
+    /// the question's commands run. They may use the cluster's state and the random variables in the question's `draw`
+    /// table.
     #[serde(default, rename = "let")]
     pub lets: BTreeMap<String, Text>,
-    /// The script commands that are run on a copy of the simulation to find the answer.
+    /// The commands that the quiz question asks about, such as `kill {leader}`. They are run on a copy of the
+    /// simulation to find the correct answer.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
-    /// The scenario setting that changes for the follow-up question in an interview. The section `quiz.NAME.follow`
-    /// describes the change.
+    /// A cluster setting, such as `rf=2` (replication factor 2). In interview practice, this question is asked a second
+    /// time with that setting applied, as a follow-up. The section `quiz.NAME.follow` of the lesson's text describes
+    /// the change to the learner.
     pub follow: Option<Text>,
-    /// An expression for the correct answer, evaluated after the question's script has run.
+    /// An expression for the correct answer, evaluated after the question's commands have run on a copy of the
+    /// simulation.
     ///
-    /// Without this expression, the options determine the answer. Each then needs a `holds` condition, or an `at` time
-    /// in an ordering question.
+    /// If it is absent, the answer options define what is correct. An option is then correct if its `holds` condition
+    /// is true. In an ordering question, the options' `at` times give the correct order.
     pub answer: Option<Text>,
     pub expects: Option<Text>,
-    /// The answer format, as a name from `Kind`. Defaults to single choice.
+    /// The answer format: `one` (single choice, the default), `many` (multiple choice), `number`, `order` (sort
+    /// events), `stage` (select a node in the diagram) or `words` (free text).
     #[serde(default)]
     pub kind: Option<Text>,
     /// For a question that is answered by selecting a node in the diagram: an expression that lists the selectable
@@ -223,10 +236,11 @@ pub(crate) struct RawQuiz {
     pub code: Option<String>,
     #[serde(default, rename = "option")]
     pub options: Vec<RawOption>,
-    /// The source of an answer that no cluster can compute, such as history, products or application code.
+    /// The reference, such as a KIP, that supports this question's answer. It is set if simulation cannot compute the
+    /// answer, as for questions about Kafka's history, related products or application code.
     pub source: Option<String>,
-    /// The answer that Apache Kafka gave in one reference case of this question. The lesson checker compares the
-    /// simulator's answer with it. A question must set exactly one of `pinned` and `source`.
+    /// The result of trying one case of this question on Apache Kafka. `lesson check` verifies that the simulator
+    /// computes the same answer for that case. A question must set exactly one of `pinned` and `source`.
     pub pinned: Option<RawPinned>,
 }
 
@@ -234,10 +248,11 @@ pub(crate) struct RawQuiz {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawOption {
     pub name: Text,
-    /// An expression for the wrong answer that this option offers, which typically follows from a misconception. The
-    /// expression is evaluated before the question's script runs.
+    /// An expression that computes this option's value, which is a wrong answer, typically one that follows from a
+    /// misconception. It is evaluated on the cluster before the question's commands run.
     pub value: Option<Text>,
-    /// A condition that makes this option correct, evaluated after the question's script has run.
+    /// A condition on the cluster that makes this answer option correct. It is evaluated after the question's commands
+    /// have run.
     pub holds: Option<Text>,
     /// For a question that asks to put events in order: an expression for the time at which this option's event
     /// happens.
@@ -255,13 +270,14 @@ pub(crate) struct RawOption {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawPinned {
-    /// The condition that a simulated cluster must meet to match the case that was run on Apache Kafka.
+    /// A condition that identifies the case of this quiz question that was tried on Apache Kafka. The simulator's
+    /// answer is compared with Kafka's only when the condition is true.
     #[serde(rename = "where")]
     pub is_where: Text,
     /// The names of the answer options that were correct when this case was run on Apache Kafka.
     pub right: Vec<Text>,
-    /// The expected text of the correct option, according to the reference run on Apache Kafka. Use it to verify a
-    /// computed value that appears in that text.
+    /// The text that the correct answer option must have, such as `Broker 2`, according to the experiment on Apache
+    /// Kafka. It verifies a value that the simulator computes and inserts into that text.
     pub text: Option<String>,
     /// A description of the experiment on Apache Kafka that confirmed this quiz question's answer. Kafka's result is in
     /// the field `said`.

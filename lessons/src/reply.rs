@@ -8,13 +8,13 @@ pub enum Kind {
     /// Single choice.
     #[default]
     One,
-    /// Multiple choice: exactly the right options must be selected.
+    /// Multiple choice: the learner must select every correct option and no other.
     Many,
-    /// A typed number.
+    /// The learner answers by typing a number.
     Number,
-    /// Events to put in chronological order.
+    /// The learner answers by putting events in chronological order.
     Order,
-    /// A node to select in the cluster diagram.
+    /// The learner answers by selecting a node, such as a broker, in the cluster diagram.
     Stage,
     /// A free-text answer. Afterwards, the learner ticks the key points that the answer covered.
     Words,
@@ -34,7 +34,7 @@ impl Kind {
         Self::ALL.iter().find(|(known, _)| *known == name).map(|(_, kind)| *kind)
     }
 
-    /// Whether more than one option may be chosen.
+    /// Whether the learner may select more than one option in this answer format.
     pub fn takes_several(self) -> bool {
         matches!(self, Self::Many | Self::Words)
     }

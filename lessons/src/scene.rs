@@ -22,7 +22,7 @@ pub enum Scene {
 impl Scene {
     pub const ALL: [Self; 6] = [Self::Flow, Self::Replication, Self::Group, Self::Quorum, Self::Log, Self::Pipeline];
 
-    /// Returns the scene's name as written in `lesson.toml`.
+    /// Returns the name by which `lesson.toml` selects this kind of diagram, such as `replication`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Flow => "flow",
@@ -132,20 +132,21 @@ impl fmt::Display for Part {
     }
 }
 
-/// The script commands for which a lesson's diagram has buttons, so that the learner can perform them there.
+/// The names of the commands that the learner can perform by pressing a button in a lesson's diagram.
 pub const SCENE_VERBS: [&str; 7] = ["kill", "stop", "start", "pause", "resume", "add-consumer", "remove-consumer"];
 
-/// The visualization settings of a lesson step: which diagram it shows, what it highlights, and the commands that it
-/// plays.
+/// The settings that control how a lesson step is presented: which diagram it shows, which elements it highlights, and
+/// which commands it runs on the cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SceneStep {
     pub scene: Scene,
     /// The diagram elements to highlight, such as `isr` or `broker:{leader}`. Their names may contain `{placeholders}`.
     pub highlight: Vec<String>,
-    /// The script commands that perform the step. The primary button of an `observe` step runs them; in an `act` step
-    /// the learner performs them.
+    /// The commands that carry out this lesson step, such as `kill {leader}`. In an `observe` step, the learner presses
+    /// one button to run them all. In an `act` step, the learner performs each of them by hand.
     pub lines: Vec<String>,
-    /// The playback speed during waits, as a multiple of real time.
+    /// The factor by which this lesson step speeds up the simulation's playback while the diagram shows no network
+    /// message in flight.
     pub speed: u32,
     pub code: Option<Snippet>,
     /// The source text of the step's `done` expression, which becomes true when the step is complete.
@@ -173,7 +174,8 @@ impl SceneStep {
         until: None,
     };
 
-    /// Returns the names of the diagram's buttons, such as `kill` or `start`, that this step's script commands use.
+    /// Returns the names of the commands in this lesson step that the learner can perform with a button in the diagram,
+    /// such as `kill` or `start`.
     pub fn verbs(&self) -> Vec<&'static str> {
         let is_used = |verb: &&str| self.lines.iter().any(|line| line.split_whitespace().next() == Some(verb));
         SCENE_VERBS.into_iter().filter(is_used).collect()

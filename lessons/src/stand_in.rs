@@ -91,8 +91,8 @@ impl StandIn {
         )
     }
 
-    /// Returns a session that the learner can replay to see the answer to `question`. It contains this simulated
-    /// cluster's actions so far, followed by the actions of the question's script.
+    /// Returns a replayable simulation (scenario, seed and timed actions) that demonstrates the answer to `question`.
+    /// It contains this simulated cluster's actions so far, followed by the actions that the question asks about.
     pub fn answer(&self, question: &Question) -> Session {
         let Reveal { actions, .. } = &question.reveal;
         let mut session = self.session.clone();

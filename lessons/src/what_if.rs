@@ -36,8 +36,8 @@ pub struct Figure {
     pub(crate) is_peak: bool,
     pub(crate) is_duration: bool,
     pub(crate) better: Option<Better>,
-    /// The index (0 or 1) of the compared run that should win on this metric, or `None` if the lesson makes no claim.
-    /// `lesson check` verifies the claim.
+    /// The index (0 or 1) of the compared run that the lesson claims has the better value of this metric, or `None` if
+    /// the lesson makes no claim. `lesson check` verifies the claim.
     pub(crate) favours: Option<usize>,
 }
 
@@ -52,7 +52,8 @@ pub(crate) enum Better {
 pub struct Measured {
     /// This run's column in the lesson's comparison table: one value per metric, in row order.
     pub cells: Vec<Cell>,
-    /// The session that replays this run, with the playback position at its end.
+    /// The scenario, seed and actions from which this simulation run can be replayed. The saved playback position is
+    /// the end of the run.
     pub session: Session,
     /// The events of this run since the lesson's start, excluding routine background traffic.
     pub events: Vec<Event>,
@@ -60,7 +61,8 @@ pub struct Measured {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cell {
-    /// The formatted value, or `None` if the metric has no value in this run.
+    /// The text of this cell of the lesson's comparison table: one metric's value in one simulation run. `None` if the
+    /// metric has no value in that run.
     pub text: Option<String>,
     number: Option<i64>,
 }

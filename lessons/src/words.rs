@@ -80,7 +80,8 @@ impl Words {
         self.section(key).map_or(&[], |section| &section.items)
     }
 
-    /// Returns the text of the first item `- label: text` in section `key`.
+    /// Returns the text after the colon in the first list item of the form `- label: text` in section `key`. Returns
+    /// `None` if no item has the given `label`.
     pub fn label(&self, key: &str, label: &str) -> Option<&str> {
         self.labels(key, label).next()
     }

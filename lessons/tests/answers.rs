@@ -9,7 +9,8 @@ use lab_lessons::{
 
 const FILE: &str = include_str!("../asked.md");
 
-/// Returns an error for each link or evidence of `answer` that does not resolve.
+/// Returns an error message for each lesson step or quiz question that `answer`, a model answer to an interview
+/// question, refers to but that does not exist.
 fn broken_references(answer: &Answer) -> Vec<String> {
     let link =
         Evidence { kind: EvidenceKind::Text, lesson: answer.link.lesson.clone(), name: answer.link.step.clone() };

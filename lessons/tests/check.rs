@@ -14,7 +14,8 @@ fn folder(name: &str) -> LessonFiles {
     *FOLDERS.iter().find(|folder| folder.name == name).expect("it is there")
 }
 
-/// A lesson as release 0.2.0 wrote it. These tests edit its text, so they use a copy that does not change with the course.
+/// The files of the `kill-the-leader` lesson as they were in release 0.2.0. The tests edit this text, so they need a
+/// copy that stays the same when the course changes.
 const RELEASED: LessonFiles = LessonFiles {
     name: "kill-the-leader",
     lesson: include_str!("kill-the-leader-0.2.0/lesson.toml"),
@@ -22,12 +23,14 @@ const RELEASED: LessonFiles = LessonFiles {
     quiz: include_str!("kill-the-leader-0.2.0/quiz.toml"),
 };
 
-/// The lesson without the questions that take minutes of simulated time.
+/// Returns the files of the test lesson, `kill-the-leader`, without the two quiz questions that take minutes of
+/// simulated time.
 fn kill_the_leader() -> LessonFiles {
     without_questions(&["returns", "skipped"])
 }
 
-/// With only its first two questions, for tests that run the whole lesson several times.
+/// Returns the files of the test lesson with only its first two quiz questions. This speeds up tests that run the whole
+/// lesson several times.
 fn with_two_questions() -> LessonFiles {
     without_questions(&["acked", "changes", "why-kept", "returns", "skipped"])
 }
@@ -50,7 +53,8 @@ fn leak(text: String) -> &'static str {
     Box::leak(text.into_boxed_str())
 }
 
-/// The lesson with one piece of one file replaced.
+/// Returns the files of the test lesson, with the first occurrence of the text `from` in `file` replaced by `to`. Tests
+/// use it to introduce a mistake.
 fn broken(file: &str, from: &str, to: &str) -> LessonFiles {
     broken_in(kill_the_leader(), file, from, to)
 }
@@ -216,8 +220,8 @@ fn a_wrong_engine_is_noticed() {
     assert!(alone.troubles.iter().any(|trouble| trouble.contains("script")), "{:?}", alone.troubles);
 }
 
-/// The log is empty at the start and has three records later, so the error shows only if the question is also asked
-/// later.
+/// Tests that `lesson check` detects a quiz question that is valid at the start of the lesson but invalid later. The
+/// edited question is valid while the log is empty, but not once the log has three records.
 #[test]
 fn a_question_that_is_false_at_some_moment_is_found() {
     let lesson = broken_in(folder("first-record"), "quiz.toml", "offset > 1000000", "offset >= 2");
@@ -235,7 +239,8 @@ fn an_answer_that_its_words_do_not_explain_is_found() {
     assert!(all.contains("but `expects` is 77"), "{all}");
 }
 
-/// The omitted option is the right one here, so the check reports it missing.
+/// Tests that an answer option is omitted if its `claims` condition is false. The test gives the correct option such a
+/// condition, so `lesson check` must report that the question has no correct option.
 #[test]
 fn an_option_whose_claim_is_false_is_not_offered() {
     let option = "name = \"together\"\n";
@@ -252,7 +257,8 @@ fn a_sentence_that_nobody_ever_reads_is_found() {
     assert!(all.lines().any(|line| expected.iter().all(|&part| line.contains(part))), "{all}");
 }
 
-/// A follow-up must differ from its question.
+/// Tests that `lesson check` reports a follow-up question whose changed setting makes no difference to the original
+/// question.
 #[test]
 fn a_follow_up_that_changes_nothing_is_found() {
     let from = "name = \"gap\"\nconcept = \"fencing\"\nlevel = \"I\"\n";

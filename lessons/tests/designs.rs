@@ -21,7 +21,8 @@ fn run(exercise: &Exercise, design: &[usize], seed: u64) -> Report {
     }
 }
 
-/// Returns the designs that differ from the reference design in exactly one choice.
+/// Returns every solution to the system-design `exercise` that differs from its reference solution in exactly one
+/// design choice. A solution lists the index of the selected option for each choice.
 fn single_changes(exercise: &Exercise) -> Vec<Vec<usize>> {
     let (reference, mut designs) = (exercise.reference(), Vec::new());
     for (index, choice) in exercise.choices.iter().enumerate() {

@@ -7,7 +7,8 @@ fn folder() -> LessonFiles {
     *FOLDERS.iter().find(|folder| folder.name == "kill-the-leader").unwrap()
 }
 
-/// The messages for the lesson with one piece of its files replaced.
+/// Replaces the text `from` with `to` in the `kill-the-leader` lesson, and returns the concatenated error messages from
+/// loading the result. Panics if the edited lesson is valid.
 fn errors(from: &str, to: &str) -> String {
     let mut folder = folder();
     let text = [&mut folder.lesson, &mut folder.words].into_iter().find(|text| text.contains(from)).expect(from);
