@@ -55,7 +55,7 @@ pub fn App() -> Html {
     html! { <OneTab key={address.to_string()} address={(*address).clone()}><Opening address={(*address).clone()} /></OneTab> }
 }
 
-/// Renders a page that shows a document instead of a cluster. It still installs the scripting API `window.lab`, which
+/// Renders one of the site's pages that has no running cluster. It still installs the scripting API `window.lab`, which
 /// starts a simulated cluster on first use.
 #[component]
 fn WithoutCluster(props: &DocumentProps) -> Html {
@@ -282,8 +282,8 @@ struct DeskProps {
     ui: Rc<Ui>,
 }
 
-/// A hook that restores the diagram layout and the open dock panel that were last used with this cluster, and saves
-/// later changes to them.
+/// A hook that remembers, for this cluster, the diagram's layout and which tool panel (console, events, metrics or
+/// comparison) is open. It restores both on the first render, and saves later changes.
 #[hook]
 fn use_saved_panels(ui: &Ui) {
     let (lab, choose) = (use_lab(), use_choose());

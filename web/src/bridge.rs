@@ -78,14 +78,16 @@ fn error_or_null(result: Result<(), String>) -> JsValue {
     result.err().map_or(JsValue::NULL, |error| JsValue::from_str(&error))
 }
 
-/// Sends an action to a live cluster and returns a promise of its result.
+/// Sends a user's action to a real cluster. Returns a JavaScript promise that resolves to null on success, or to an
+/// error message.
 fn act_async(lab: &Lab, action: &Action) -> Promise {
     Promise::new(&mut |resolve, _| {
         lab.act_then(action, move |result| drop(resolve.call1(&JsValue::NULL, &error_or_null(result))));
     })
 }
 
-/// Parses an action given as an object, as JSON text, or as a console command.
+/// Parses the argument of `window.lab.act` into an action on the cluster. The argument may be a JavaScript object, JSON
+/// text, or a console command such as `kill 1`.
 fn read(action: &JsValue, lab: &Lab) -> Result<Action, String> {
     match action.as_string() {
         Some(line) if line.trim_start().starts_with('{') => {

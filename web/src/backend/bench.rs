@@ -35,7 +35,8 @@ pub struct Outcome {
     violations: Vec<String>,
 }
 
-/// Runs the benchmark synchronously, blocking the page. `clock_ms` is the browser's clock.
+/// Simulates the scenario in `run` without rendering, and returns the elapsed wall-clock time and the simulation's
+/// metrics. Blocks the page until it finishes. `clock_ms` returns the browser's current time in milliseconds.
 pub fn bench(run: &Run, clock_ms: impl Fn() -> f64) -> Result<Outcome, String> {
     let mut scenario = Scenario::parse(&run.scenario)?;
     if let Some(ms) = run.linger {

@@ -25,11 +25,13 @@ use socket::open;
 
 /// The maximum number of events retained from a live cluster.
 const MAX_EVENTS: usize = 20_000;
-/// How long a message is animated after it was sent. The real transfer takes only microseconds.
+/// How long the diagram shows a request or response travelling between two nodes. The real transfer takes only
+/// microseconds, which is too fast to see.
 const SHOWN_MS: u64 = 800;
-/// The maximum number of messages animated at once. More would be unreadable.
+/// The maximum number of requests and responses that the diagram shows travelling between nodes at the same time. More
+/// would be unreadable.
 const MAX_IN_FLIGHT: usize = 200;
-/// The redraw interval for animated messages.
+/// How often the diagram is redrawn while it shows requests and responses travelling between nodes.
 const REDRAW_MS: u32 = 80;
 /// The maximum number of Kafka requests and responses whose raw bytes the page caches after fetching them from the
 /// server.
@@ -76,7 +78,8 @@ struct Shared {
 /// A callback that receives the result of an action.
 type ActionCallback = Box<dyn FnOnce(Result<(), String>)>;
 
-/// A handle to a live cluster. The socket's callbacks update the shared state.
+/// A handle to a real cluster, which the page observes and controls through a WebSocket. The socket's callbacks store
+/// each update from the server in `shared`.
 pub struct Live {
     shared: Rc<RefCell<Shared>>,
     _redraw: Interval,
@@ -122,7 +125,8 @@ impl Live {
         Some(self.shared.borrow().cannot.get(word).cloned().unwrap_or_else(|| ours.into()))
     }
 
-    /// The result of setting up the lesson's topics and clients, once it is known.
+    /// Returns the result of the server's attempt to set up the lesson's topics and clients on the real cluster, or
+    /// `None` if there is no result yet.
     pub fn lesson_setup_result(&self) -> Option<Result<(), String>> {
         self.shared.borrow().lesson_begun.clone()
     }
@@ -183,7 +187,8 @@ impl Live {
         self.shared.borrow_mut().send(request_for(action)?).map(|_| ())
     }
 
-    /// Like [`Self::act`], but calls `done` with the result.
+    /// Sends a user's action, such as killing a broker, to the real cluster. Calls `done` with the server's result when
+    /// it arrives, or immediately with an error if the action cannot be sent.
     pub fn act_then(&mut self, action: &Action, done: impl FnOnce(Result<(), String>) + 'static) {
         let mut shared = self.shared.borrow_mut();
         match request_for(action).and_then(|request| shared.send(request)) {

@@ -67,7 +67,8 @@ pub struct StandInNote {
     pub link: String,
 }
 
-/// The direction in which to single-step through the simulation's events, and whether to stop only at interesting ones.
+/// A request to move the simulation to its next or previous event. The `Interesting` variants stop only at significant
+/// events, such as a fault, an election or an ISR change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Next,
@@ -76,15 +77,17 @@ pub enum Step {
     PreviousInteresting,
 }
 
-/// One of the simulation's alternative histories, as listed in the page's branch selector.
+/// One alternative history of the simulation, as listed on the page. Besides the first run, a branch is created when
+/// the user rewinds and acts differently, or reruns the simulation with a changed setting.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Branch {
     pub name: String,
     pub current: bool,
-    /// The index of the branch that this one split from, and the simulated time of the split. `None` for the first run.
+    /// The index of the simulation history that this one split from, and the simulated time of the split. `None` for
+    /// the first run.
     pub parent: Option<(usize, Time)>,
-    /// The number of events that happened before this branch split from its parent. `u64::MAX` for a rerun with a
-    /// changed setting, which is a separate run from the start.
+    /// The number of events that this simulation history shares with the one that it split from. It is `u64::MAX` for a
+    /// rerun with a changed setting, which starts again from the beginning instead of splitting.
     pub seen: u64,
     pub head: Time,
 }
@@ -123,7 +126,8 @@ impl Backend {
         }
     }
 
-    /// Returns the latest time that the cluster has run to. It is ahead of the playback position after a rewind.
+    /// Returns the latest time that the cluster has run to. After the user rewinds a simulation, this is later than the
+    /// displayed time.
     pub fn head(&self) -> Time {
         match self {
             Self::Sim(sim) => sim.head(),
@@ -286,9 +290,9 @@ impl Backend {
     }
 
     /// Sets up a rerun of the simulation with the same seed and one changed `setting`, such as `rf=2` for a replication
-    /// factor of 2. The rerun becomes the current branch of the simulation's history, positioned at its start.
+    /// factor of 2. The page switches to the start of the rerun, and the original run is kept for comparison.
     ///
-    /// Returns the time to which the caller should play it. Fails on a real cluster.
+    /// Returns the time to which the caller should play the rerun. Fails on a real cluster.
     pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
@@ -296,10 +300,10 @@ impl Backend {
         }
     }
 
-    /// Sets up a rerun of the simulation with the same seed and user actions, but with the scenario given in `text`. As
-    /// with [`Self::vary`], the rerun becomes the current branch of the simulation's history.
+    /// Sets up a rerun of the simulation with the same seed and user actions, but on the cluster that the scenario
+    /// `text` describes. The page switches to the rerun, and the original run is kept for comparison.
     ///
-    /// Returns the time to which the caller should play it. Fails on a real cluster.
+    /// Returns the time to which the caller should play the rerun. Fails on a real cluster.
     pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.rebuild(text),
@@ -326,8 +330,9 @@ impl Backend {
         }
     }
 
-    /// Returns (branch index, number of user actions) of the original run, against which a rerun with changed settings
-    /// is compared. Returns `None` unless such a rerun, or a fork of one, is being shown.
+    /// Identifies the original run while the page shows a rerun of it with changed settings, or a run that split from
+    /// such a rerun. Returns the original's index in the list of simulation histories, and its number of user actions.
+    /// Returns `None` in all other cases.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
@@ -359,8 +364,8 @@ impl Backend {
         }
     }
 
-    /// Compares two branches of the simulation's history, given by index, and returns their differences. Fails on a
-    /// real cluster.
+    /// Returns the differences between two alternative histories of the simulation. `left` and `right` are indices into
+    /// the list that `branches` returns. Fails on a real cluster.
     pub fn compare(&self, left: usize, right: usize) -> Result<Comparison, String> {
         match self {
             Self::Sim(sim) => sim.compare(left, right),
@@ -368,7 +373,8 @@ impl Backend {
         }
     }
 
-    /// Returns the URL fragment that reopens the current state.
+    /// Returns the URL fragment of a share link, which reopens the simulation in its current state. Fails on a real
+    /// cluster, or if the simulation exceeds the limits for a link.
     pub fn share(&self) -> Result<String, String> {
         match self {
             Self::Sim(sim) => Ok(format!("s={}", sim.shareable_link()?)),

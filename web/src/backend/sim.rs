@@ -21,11 +21,11 @@ use crate::luck;
 
 /// The maximum simulated time, in milliseconds, to search for the next event when the user steps forward.
 const LOOK_AHEAD_MS: u64 = 30_000;
-/// The maximum number of simulator steps per call. The remaining steps run in the next animation frame, so that a busy
-/// simulation cannot freeze the page.
+/// The maximum number of simulator steps that one call to `run_until` executes. The remaining steps run in the next
+/// animation frame, so that a busy simulation cannot freeze the page.
 const MAX_STEPS_PER_CALL: usize = 20_000;
-/// The maximum number of simulator steps that are run before a shared link is first displayed, which takes a few
-/// seconds. The rest of a longer run is replayed while the page is interactive.
+/// The maximum number of simulator steps to replay before the page first shows a simulation, such as one from a share
+/// link. This many steps take a few seconds. The rest of a longer run is replayed while the page is interactive.
 const OPENING_STEPS: usize = 200_000;
 /// The step limit for replays that must complete before the page can continue, such as restoring a saved lesson. A
 /// replay that needs more simulator steps fails.
@@ -33,15 +33,16 @@ const MAX_REPLAY_STEPS: usize = 2_000_000;
 /// The number of recent events that are searched for in-flight network messages when their cache is rebuilt. Older
 /// messages have either arrived or been stalled for a long time.
 const LOOK_BACK_EVENTS: usize = 600;
-/// The maximum number of characters of an action in a branch name.
+/// The maximum length, in characters, of the action text in the name of an alternative simulation history. Such a
+/// history is named after its first action, such as `kill 1`.
 const MAX_ACTION_CHARS: usize = 60;
 
 pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
     flying: InFlightCache,
-    /// The playback position that a newly opened session still has to reach. Set only if replaying the session stopped
-    /// early at its step limit.
+    /// The simulated time to which the page must still play a saved simulation that it has just opened. It is set only
+    /// if the initial replay hit its step limit before reaching that time.
     unreached: Option<Time>,
 }
 
@@ -49,18 +50,18 @@ pub struct Sim {
 /// only once. The page queries it hundreds of times per animation frame.
 #[derive(Default)]
 struct InFlightCache {
-    /// The point at which the next scan for in-flight messages resumes, as (timeline branch index, number of events
-    /// already scanned, simulated time).
+    /// The point at which the next scan for in-flight messages resumes. It holds the index of the simulation history
+    /// that was scanned, the number of events scanned, and the simulated time of the last scan.
     seen: (usize, usize, Time),
-    /// The frames in flight, each with its send time.
+    /// The network messages that have been sent but have not arrived, each with its send time.
     frames: Vec<(Time, FrameFacts)>,
 }
 
 /// A separate copy of the original run, which is played alongside a rerun with changed settings so that the two can be
 /// compared.
 struct Original {
-    /// Identifies the run that was copied: (timeline branch index, number of user actions). If either changes, the copy
-    /// is rebuilt.
+    /// Identifies the run that was copied, by its index in the list of simulation histories and its number of user
+    /// actions. If either changes, the copy is rebuilt.
     run: (usize, usize),
     timeline: Timeline,
     /// The number of events in the original run at the last call to `play_original`. The next call returns only the
@@ -69,12 +70,13 @@ struct Original {
 }
 
 impl Sim {
-    /// Opens the default Sandbox scenario.
+    /// Creates a simulation of the default cluster of the Sandbox, the page for free experimentation.
     pub fn sandbox(seed: u64) -> Result<Self, String> {
         Self::scenario("sandbox", seed)
     }
 
-    /// Opens a scenario at its start. `text` is a scenario name or a full scenario text, escaped as in a URL.
+    /// Creates a simulation of the cluster that `text` describes, positioned at its start. `text` is a preset
+    /// scenario's name or a full scenario definition, escaped as in a URL.
     pub fn scenario(text: &str, seed: u64) -> Result<Self, String> {
         let text = sim::unescape(text).map_err(|why| format!("its scenario {why}"))?;
         Self::open(&Session::new(&text, seed), OPENING_STEPS)
@@ -126,9 +128,9 @@ impl Sim {
         self.unreached
     }
 
-    /// Restores the part of a saved session's timeline that lies ahead of the playback position, because the user had
-    /// rewound. Simulates up to the time `head` (at most `OPENING_STEPS` steps), then rewinds again. Does nothing while
-    /// the session's initial replay is unfinished.
+    /// Lets the user move forward again in a restored simulation that was saved after a rewind. Simulates up to `head`,
+    /// the latest time that the saved run had reached, then rewinds to the current position. Runs at most
+    /// `OPENING_STEPS` steps, and does nothing while the initial replay is unfinished.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -286,8 +288,8 @@ impl Sim {
         self.timeline.branches().iter().enumerate().map(branch).collect()
     }
 
-    /// Returns the settings that were changed between the simulation's first run and the branch with index `branch`, in
-    /// the order in which they were changed.
+    /// Returns the settings, such as `acks=0`, by which a rerun differs from the simulation's first run, oldest change
+    /// first. `branch` is the rerun's index in the list of simulation histories.
     fn settings(&self, branch: usize) -> Vec<&str> {
         let branch = &self.timeline.branches()[branch];
         let mut settings = branch.parent.map_or_else(Vec::new, |(parent, _)| self.settings(parent));
@@ -348,8 +350,8 @@ impl Sim {
     }
 }
 
-/// Returns a short label for an action, for use in the name of a timeline branch. Examples are `kill 1` for killing
-/// node 1, and `produce key you` for producing a record with the key `you`.
+/// Returns a short label for a user's action, used to name the alternative simulation history that starts with it.
+/// Examples are `kill 1` for killing node 1, and `produce key you` for producing a record with the key `you`.
 fn action_label(action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),
@@ -360,7 +362,8 @@ fn action_label(action: &Action) -> String {
 
 #[cfg(test)]
 impl Sim {
-    /// Opens a scenario and runs console commands, advancing one second after each.
+    /// Returns a simulation of `scenario` in which the console commands in `lines` have been run, each followed by one
+    /// second of simulated time. For tests; panics on any error.
     pub fn after(scenario: &str, lines: &[&str]) -> Self {
         let mut sim = Self::scenario(scenario, 1).expect("a scenario");
         for line in lines {

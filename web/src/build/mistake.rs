@@ -5,12 +5,15 @@ use yew::prelude::*;
 
 use crate::backend::Draft;
 
-/// Returns the number, from 1, of the line of text that the draft's error names.
+/// Returns the one-based number of the invalid line in `draft`, the scenario being edited. Returns `None` if the
+/// scenario is valid or its error message names no line.
 fn line_number(draft: &Draft) -> Option<usize> {
     draft.wrong()?.strip_prefix("line ")?.split_once(':')?.0.parse().ok()
 }
 
-/// Returns the index in [`Draft::lines`] of the component whose statement has the error.
+/// Returns which item of the cluster builder's form, such as a topic or an application, contains the scenario's error.
+/// The result is an index into [`Draft::lines`]. Returns `None` if the scenario is valid or the error cannot be matched
+/// to an item.
 pub(super) fn component(draft: &Draft) -> Option<usize> {
     let statement = draft.text().lines().nth(line_number(draft)?.checked_sub(1)?)?;
     draft.lines().iter().position(|line| !draft.is_behind() && line.text() == statement)

@@ -20,8 +20,9 @@ use crate::{
     ui::{Dialog, Dock, UiAction},
 };
 
-/// The sections of the cluster builder's form, as (kinds of scenario line shown, title, kinds that the user can add). A
-/// kind says what a line declares, such as `topic`. The empty kind is the line of cluster-wide settings.
+/// The sections of the cluster builder's form, which edits a scenario line by line. Each line declares one kind of
+/// item, such as `topic`; the kind `""` is the line of cluster-wide settings. Each entry is (kinds that the section
+/// shows, section title, kinds for which it has an Add button).
 const SECTIONS: [(&[&str], &str, &[&str]); 8] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),

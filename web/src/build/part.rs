@@ -21,7 +21,7 @@ pub enum LineEdit {
 pub struct PartProps {
     pub line: Line,
     pub put: Callback<LineEdit>,
-    /// The scenario's error, if it is in this line.
+    /// The error message of an invalid scenario, if the error is in the scenario line that this part of the form edits.
     pub error: Option<String>,
 }
 
@@ -52,7 +52,8 @@ fn is_always_shown(line: &Line, key: &str) -> bool {
     keys.contains(&key)
 }
 
-/// Whether the setting `key` has an effect, given the other settings of an application's `line`.
+/// Whether the setting `key` has any effect, given the other settings in the scenario `line`. The form hides settings
+/// that have none. For example, an application's `subscribe` matters only if its source is `topics`.
 fn applies(line: &Line, key: &str) -> bool {
     match (line.kind, key) {
         ("application", "into") => line.get("steps").is_empty(),
@@ -115,7 +116,8 @@ fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
     }
 }
 
-/// The unit of a setting whose name does not include it.
+/// Returns the unit, such as `ms`, that the form shows beside the setting `key`. Returns `None` if the setting has no
+/// unit or its name already includes the unit.
 fn unit(key: &str) -> Option<&'static str> {
     match key {
         "at" | "backoff" | "retry-delay" | "every" | "from" | "fsync" | "jitter" | "latency" | "opens"

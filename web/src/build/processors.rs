@@ -2,7 +2,8 @@
 
 use yew::prelude::*;
 
-/// Examples of the processors, separated by ` · `, and their effect.
+/// The cluster builder's help entries for processors, the steps that a simulated application applies to each record.
+/// Each entry is (usage examples separated by ` · `, description of their effect).
 const PROCESSORS: [(&str, &str); 12] = [
     ("filter value>0", "Keeps the records that match. The operators are =, !=, <, <=, >, >=, ~ (contains) and !~."),
     ("map paid {value} · select-key {word1} · replace old new", "Changes the value or the key."),

@@ -41,7 +41,8 @@ pub fn Metrics(props: &MetricsProps) -> Html {
     }
 }
 
-/// A small chart of one partition's log, for the inspector.
+/// Renders a small chart of the log end offset and high watermark of a partition's leader. It appears in the inspector,
+/// the panel with details of the selected item.
 #[component]
 pub fn Spark(props: &MetricsProps) -> Html {
     let s = &props.snapshot;
@@ -116,7 +117,8 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
     }
 }
 
-/// Renders each line's name, marker and current value, so that colour is never the only cue.
+/// Renders a chart's legend, with each line's name, colour sample and latest value. The text lets users read the chart
+/// without relying on colour.
 fn legend(chart: &Chart) -> Html {
     html! {
         <p class="keys small">{ for chart.lines.iter().map(|line| html! {
