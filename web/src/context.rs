@@ -41,7 +41,8 @@ pub struct Marked {
     pub mishaps: Rc<[ProcessingAnomaly]>,
 }
 
-/// Returns a click handler that dispatches the `UiAction` returned by `choice`.
+/// A hook that returns a click handler. On each click, the handler calls `choice` and applies the resulting `UiAction`
+/// to the page's UI state.
 #[hook]
 pub fn use_click<F: Fn() -> UiAction + 'static>(choice: F) -> Callback<MouseEvent> {
     let choose = use_choose();

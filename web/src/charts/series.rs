@@ -10,9 +10,9 @@ use lab_core::{
 use super::lag;
 use crate::model;
 
-/// The maximum number of points in a line. More would not be visible.
+/// The maximum number of points in one line of a chart. More would be too close together to see.
 const MAX_POINTS: usize = 600;
-/// The number of rows in a chart's data table.
+/// The number of rows in the table that presents a chart's values as text.
 const TABLE_ROWS: usize = 12;
 
 /// The colour of a line.
@@ -59,8 +59,8 @@ pub struct Line {
 pub struct Chart {
     pub title: String,
     pub lines: Vec<Line>,
-    /// The same lines from the baseline run (the same seed before a setting was changed), drawn for comparison. Empty
-    /// if there is no such run.
+    /// This chart's lines as they were in the original simulation run, before the user reran it with a changed setting.
+    /// They are drawn dashed for comparison. Empty if the page is not showing a rerun.
     pub before: Vec<Line>,
     pub seconds: (f64, f64),
     /// The value axis always reaches at least this value, so that small values do not fill the chart's height.
@@ -73,8 +73,8 @@ pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// The events later than the chart's time range, if any are known. If the ISR never changed up to the end of the
-    /// range, the chart takes the ISR size from just before the first change among these events.
+    /// The events after the end of the chart's time range, if any are known. The ISR chart needs them when no earlier
+    /// event gives the ISR size. It then uses the previous ISR that the first later partition change reports.
     pub after: &'a [Event],
 }
 

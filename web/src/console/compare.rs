@@ -118,8 +118,8 @@ fn played_on(name: &str, side: &Side) -> String {
     }
 }
 
-/// Renders the list of events that occurred in only one of the two compared timeline branches. `name` is that branch's
-/// name, and `side` holds its events.
+/// Renders the list of events that occurred in one of two compared simulation runs but not in the other. `name` is that
+/// run's name, and `side` holds its events.
 fn only(name: &str, side: &Side) -> Html {
     let line = |(event, words): (&Happened, &String)| {
         html! { <li key={event.id.0}><span class="mono dim">{ pace::seconds(event.at) }</span>{ " " }{ words }</li> }

@@ -43,7 +43,8 @@ pub fn complete(line: &str, view: &ClusterView) -> Option<(String, Vec<String>)>
     }
 }
 
-/// Returns the words that can follow `words` in one of the lab's own commands.
+/// Returns the tab completion candidates for the next argument of a Kafka Lab console command, such as `kill` or
+/// `produce`. `words` holds the command and the arguments typed so far.
 fn arguments(words: &[&str], view: &ClusterView) -> BTreeSet<String> {
     let names = || model::client_names(view).into_iter();
     let registry = ExternalKind::SchemaRegistry.id();
@@ -74,7 +75,8 @@ fn arguments(words: &[&str], view: &ClusterView) -> BTreeSet<String> {
     }
 }
 
-/// Returns the names that `produce` accepts: topics, tables, queues and applications that serve requests.
+/// Returns the names of the destinations to which the console's `produce` command can send a record. These are
+/// non-internal topics, simulated database tables and message queues, and applications that serve requests.
 fn destinations(view: &ClusterView) -> BTreeSet<String> {
     let partitions = view.headline().into_iter().map(|line| line.partition).filter(|it| !model::is_internal(it));
     let tables = view.externals.iter().flat_map(|it| &it.tables).map(|table| &table.name);

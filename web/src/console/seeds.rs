@@ -13,16 +13,17 @@ use crate::{
 pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
-/// The right margin of the dot plot, in pixels. A full stack of dots overflows to the right, so the margin leaves space
-/// for every seed to have the largest value.
+/// The right margin, in pixels, of the plot that draws one dot per random seed. Dots with the same value are stacked,
+/// and a full stack continues to the right. The margin is wide enough for all seeds to share the largest value.
 const RIGHT_MARGIN: f64 = 9.0 * DOT;
-/// The maximum height of a stack of dots. Further dots of the same value start a new stack beside it.
+/// The maximum number of dots in one stack of the plot that draws one dot per random seed. Further dots with the same
+/// value start a new stack to the right.
 const MAX_STACK_HEIGHT: usize = 6;
 
 #[derive(Properties, PartialEq)]
 pub struct SeedsProps {
     pub setting: String,
-    /// The session to replay with each seed (the scenario and the user's actions), encoded as in a share link.
+    /// The simulation to repeat with each random seed: its scenario and the user's actions, encoded as in a share link.
     pub session: String,
 }
 
@@ -105,8 +106,9 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     }
 }
 
-/// Returns the index in `MEASURES` of the metric to plot by default. It is the metric that the changed setting affected
-/// in the largest number of seeds. `ended` holds each completed seed's outcomes without and with the setting.
+/// Returns the index in `MEASURES` of the metric to plot by default. Each random seed is simulated without and with a
+/// changed setting, and `ended` holds these pairs of outcomes. The chosen metric is the one that differs in the most
+/// pairs.
 fn most_changed(ended: &[SeedResult]) -> usize {
     let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
     // Reversed so that the first wins a tie, because `max_by_key` returns the last.
@@ -137,8 +139,9 @@ fn summary(ended: &[SeedResult], measure: &Measure, setting: &str) -> String {
     )
 }
 
-/// Renders a dot plot of the metric `measure` for the completed seeds in `ended`. One row shows the baseline runs, and
-/// the other the runs with the changed setting. Each dot is a link that opens its run.
+/// Renders a dot plot of the metric `measure`, with one dot per simulation run in `ended`. One row shows each random
+/// seed's run with the original settings, and the other its run with the changed setting. Each dot is a link that opens
+/// its run.
 fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
     let most = all.max().unwrap_or(0).max(1);

@@ -6,7 +6,8 @@ use yew::prelude::*;
 use super::seeds::{SEEDS, Seeds};
 use crate::{backend::settings, context::use_lab};
 
-/// The settings that the rerun form offers as buttons. Each has a visible effect on the cluster within a minute.
+/// The example settings that appear as buttons in the form for rerunning the simulation with one setting changed. Each
+/// has a visible effect on the cluster within a minute.
 const SUGGESTIONS: [&str; 7] = [
     "min.insync.replicas=1",
     "acks=0",

@@ -23,7 +23,7 @@ pub(super) struct ActionProps {
     pub is_summary: bool,
 }
 
-/// The action that the lesson's primary button performs when pressed.
+/// The action that the main button below a lesson's text performs when pressed.
 #[derive(Clone, PartialEq)]
 enum Primary {
     /// Runs the current lesson step and starts playback. The string is the button's label.
@@ -168,8 +168,9 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
-/// A hook that focuses `button` if the keyboard focus was lost, for example because the focused element disappeared. It
-/// checks after each change of `place`, the lesson's (step index, phase).
+/// A hook that moves the keyboard focus to `button` if no element has it, for example because the focused element
+/// disappeared. It checks whenever `place` changes. `place` holds the index of the lesson step, and whether that step
+/// is ready, started or done.
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

@@ -35,7 +35,8 @@ pub(super) fn ExerciseNote() -> Html {
     }
 }
 
-/// Renders the body of the exercise dialog: the goal, then each step's instruction, shell command and expected result.
+/// Renders the contents of the dialog for a lesson's hands-on exercise, which the learner does in their own terminal.
+/// It shows the goal, then each step's instruction, shell command and expected result.
 #[component]
 pub(crate) fn ExerciseSteps() -> Html {
     let lab = use_lab();

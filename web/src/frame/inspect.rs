@@ -72,7 +72,8 @@ pub(super) fn Inspect(props: &InspectProps) -> Html {
     }
 }
 
-/// Moves the keyboard focus back to the Inspect button after the inspection overlay closes.
+/// Moves the keyboard focus back to a lesson's Inspect button. Called when the user closes the overlay that this button
+/// opens, which shows protocol messages and cluster details.
 fn return_focus() {
     let button = gloo::utils::document().get_element_by_id("inspect").and_then(|it| it.dyn_into::<HtmlElement>().ok());
     button.iter().for_each(|button| drop(button.focus()));

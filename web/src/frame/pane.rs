@@ -19,8 +19,8 @@ use crate::{
 pub(super) struct PaneProps {
     pub course: Rc<CourseView>,
     pub playing: bool,
-    /// The index (0 or 1) of the comparison run on screen, or `None` if the learner's own run is shown. A lesson's
-    /// summary compares two prepared runs, and the learner can watch either.
+    /// Which simulation run the diagram shows. A lesson's summary compares two prepared runs, and this is the index (0
+    /// or 1) of the one that the learner is watching. `None` means the learner's own run.
     pub watching: Option<usize>,
     pub pointed: Option<Part>,
 }
@@ -87,8 +87,8 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
     }
 }
 
-/// Renders the current lesson step's extra action buttons, for actions that have no button in the diagram. Pressing one
-/// runs its script.
+/// Renders buttons for those actions of the current lesson step that have no button in the diagram. Pressing one runs
+/// its commands on the cluster.
 fn offers(lab: &Lab, course: &CourseView) -> Html {
     let offers = &course.scene.offers;
     let button = |(label, lines): &(String, String)| {
