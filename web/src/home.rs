@@ -22,7 +22,7 @@ use crate::{
     site::SiteHeader,
 };
 
-/// The scenario text that defines the home page's cluster: the Sandbox's cluster, with slower traffic. All four record
+/// The definition of the simulated cluster on the home page: the `sandbox` preset with slower traffic. All four record
 /// keys of producer P1 hash to `orders-0`, the partition that the page shows.
 pub(crate) const SCENARIO: &str = "sandbox,quiet,opens=8000,\
     traffic orders every=900 by=P1 keys=\"amy,bob,cal,dev\" values=\"tea,cake,soup,rice,milk,jam,figs\",\

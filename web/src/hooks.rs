@@ -64,7 +64,7 @@ pub fn use_window_width() -> f64 {
     *width
 }
 
-/// Whether the page is laid out for a phone.
+/// A hook that returns whether the browser window is narrow enough for the page to use its phone layout.
 #[hook]
 pub fn use_is_phone() -> bool {
     use_window_width() < PHONE_PX

@@ -15,8 +15,8 @@ pub fn Icon(props: &IconProps) -> Html {
     html! { <svg class={classes!("i", props.class.clone())} aria-hidden="true"><use href={format!("#{}", props.name)} /></svg> }
 }
 
-/// Renders an icon from the larger icon set (sprite ids that start with `g-`), which the lesson diagrams and the site's
-/// pages use.
+/// Renders the SVG icon `props.name` from the icon set of the lesson diagrams and the site's pages. The icons of this
+/// set are defined in `index.html`, with ids that start with `g-`.
 #[component]
 pub(crate) fn Glyph(props: &IconProps) -> Html {
     html! { <svg class={classes!("ui-glyph", props.class.clone())} aria-hidden="true"><use href={format!("#g-{}", props.name)} /></svg> }

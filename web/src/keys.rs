@@ -77,7 +77,8 @@ pub fn handle(event: &KeyboardEvent, lab: &Lab, ui: &UiHandle, snapshot: &Snapsh
     }
 }
 
-/// Performs the shortcut for a key. Returns `false` if the key has none.
+/// Performs the keyboard shortcut for the key pressed in `event`. `target` is the focused element. Returns `false` if
+/// that key has no shortcut.
 fn shortcut(event: &KeyboardEvent, target: Option<&Element>, lab: &Lab, ui: &UiHandle, snapshot: &Snapshot) -> bool {
     let shift = event.shift_key();
     match event.key().as_str() {

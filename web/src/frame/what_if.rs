@@ -12,13 +12,15 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Glyph, lesson::filled, scene::pauses};
 
-/// The delay before simulating each of the two compared runs, which gives the page time to update its progress bar.
+/// The delay before the page simulates each of the two runs that a lesson's summary compares. Simulating blocks the
+/// page, so the delay lets the progress bar update first.
 const BEFORE_RUN_MS: u32 = 30;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct WhatIfProps {
     pub variables: Variables,
-    /// The index (0 or 1) of the compared run that the user is watching in the diagram, if any.
+    /// The index (0 or 1) of the run that the diagram shows, out of the two simulation runs that the lesson's summary
+    /// compares. `None` if it shows the learner's own run.
     pub watching: Option<usize>,
 }
 
@@ -100,8 +102,8 @@ fn rows(what_if: &WhatIf, runs: &[Rc<Measured>; 2], label: impl Fn(&str) -> Stri
     rows.collect()
 }
 
-/// Renders the table row that shows when consumption was paused in each of the two compared `runs`. Each partition gets
-/// a line, with a bar for each pause. The shared time axis begins at `start`.
+/// Renders the row of a lesson's comparison table that shows when a rebalance paused consumption in each of the two
+/// simulation `runs`. Each partition gets a line, with a bar for each pause. The shared time axis begins at `start`.
 fn pause_bars(runs: &[Rc<Measured>; 2], start: Time) -> Html {
     let length = runs.iter().map(|run| run.session.cursor.ms_since(start)).max().unwrap_or_default().max(1);
     let percent = |at: Time| 100 * at.ms_since(start) / length;

@@ -81,7 +81,8 @@ pub struct TabsProps {
     pub tab: Tab,
 }
 
-/// The inspector's tab list. Arrow keys move between tabs, as in the ARIA tabs pattern.
+/// Renders the State, Why and Wire tabs of the inspector, the panel with details of the selected item. Arrow keys move
+/// between tabs, as in the ARIA tabs pattern.
 #[component]
 pub fn Tabs(props: &TabsProps) -> Html {
     let choose = use_choose();

@@ -7,8 +7,9 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
-/// A config change that explains a later event in the Why tab. `key` is the config key that changed. The `told` field
-/// lists the events to display: the `ConfigChanged` event, then the user action that caused it, if known.
+/// A config change that explains a later event. It is shown in the inspector's Why tab, which lists an event's causes.
+/// `key` is the config key that changed. The `told` field holds the `ConfigChanged` event, then the user action that
+/// caused it, if known.
 pub(super) struct SettingChange {
     key: &'static str,
     told: Vec<Event>,

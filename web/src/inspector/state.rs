@@ -155,7 +155,8 @@ pub fn high_watermark_conditions(h: &Headline, leader: Option<&ReplicaView>) -> 
     }
 }
 
-/// Renders the lab's settings that differ from Kafka's defaults.
+/// Renders the list of configs for which this Kafka Lab cluster overrides Apache Kafka's default, with both values.
+/// Renders nothing if there are none.
 fn presets(view: &ClusterView) -> Html {
     if view.presets.is_empty() {
         return Html::default();

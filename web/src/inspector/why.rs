@@ -16,9 +16,10 @@ use crate::{
     ui::{Selection, UiAction},
 };
 
-/// The maximum number of events that the Why tab shows until the user expands the whole causal chain.
+/// The maximum number of events that the inspector's Why tab lists when it explains the causes of an event. The user
+/// can expand the list to see the rest.
 const CLAUSES: usize = 5;
-/// The maximum length of a causal chain.
+/// The maximum number of events to collect when tracing an event back to its cause, that event's cause, and so on.
 const MAX_CHAIN_LENGTH: usize = 60;
 
 #[derive(Properties, PartialEq)]
@@ -77,8 +78,8 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// The name of the event's stage in a record's lifecycle, such as `appended`, or `None` outside a lifecycle list.
-    /// If set, clicking the event keeps the record selected in the inspector.
+    /// The label for this event in the list of what happened to a record, such as `appended`. `None` if the event is
+    /// shown in another list. If it is set, clicking the event keeps the record selected in the inspector.
     #[prop_or_default]
     pub what: Option<&'static str>,
     /// Whether the event is later than the current playback position.
@@ -86,7 +87,8 @@ pub struct ClauseProps {
     pub is_ahead: bool,
 }
 
-/// A list item for one event. Clicking it seeks to the event.
+/// Renders one event as an item in a list of causes or in a record's history. Clicking the item moves a simulation's
+/// playback to the time of the event.
 #[component]
 pub fn Clause(props: &ClauseProps) -> Html {
     let (choose, lab) = (use_choose(), use_lab());
@@ -179,9 +181,11 @@ pub(super) fn causes(lab: &Lab, start: Event, partition: Option<&TopicPartition>
     chain
 }
 
-/// Infers the cause of an event that no single protocol message triggered. For a metadata log commit, that is the
-/// controller's decision. For a broker's fencing, it is the injected fault. For lost or truncated records, it is the
-/// leader election. Returns `None` for other events, or if no cause is found.
+/// Infers and returns the cause of an `event` that no single protocol message triggered.
+///
+/// A metadata log commit is attributed to the controller's latest change to `partition`, or else to the latest metadata
+/// append. A broker's fencing is attributed to the fault that made the broker unreachable. Lost or truncated records
+/// are attributed to a leader election. Returns `None` for other events, or if no cause is found.
 fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) -> Option<Event> {
     let before = |wanted: &dyn Fn(&Event) -> bool| {
         lab.story(|story| story.until(event.at).iter().rev().find(|e| e.id != event.id && wanted(e)).cloned())
@@ -213,8 +217,9 @@ fn indirect_cause(lab: &Lab, event: &Event, partition: Option<&TopicPartition>) 
     }
 }
 
-/// Whether `event` is listed in the abridged causal chain. Sent messages and metadata replays are omitted, because they
-/// only carry a cause between nodes. If `partition` is given, events about other partitions are omitted too.
+/// Whether `event` belongs in the short list of causes that the inspector's Why tab shows by default. Sending a message
+/// and replaying metadata are omitted, because they only pass a change from one node to another. If `partition` is
+/// given, events about other partitions are omitted too.
 fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     match &event.kind {
         EventKind::Sent(_) | EventKind::MetadataReplayed { .. } => false,
@@ -222,8 +227,8 @@ fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     }
 }
 
-/// Shortens a causal chain, given newest first, to at most [`CLAUSES`] events. Keeps the newest events and the last
-/// one, which is the root cause.
+/// Returns at most [`CLAUSES`] events from `told`, a list in which each event is followed by its cause. Keeps the first
+/// events, which are the newest, and the last one, which is the root cause.
 fn shorten<'a>(told: &[&'a Event]) -> Vec<&'a Event> {
     if told.len() <= CLAUSES {
         return told.to_vec();

@@ -26,7 +26,8 @@ pub struct BytesProps {
     pub facts: FrameFacts,
     /// The number of bytes per row of the hex dump.
     pub row: usize,
-    /// Whether to use the wide layout: fields in columns under headings, and a description of the highlighted one.
+    /// Whether to use the wide layout, meant for showing a request and its response side by side. It groups the
+    /// message's decoded fields under headings, and describes the highlighted field.
     #[prop_or_default]
     pub roomy: bool,
 }

@@ -49,8 +49,9 @@ pub fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("message", |(parent, _)| parent)
 }
 
-/// Returns the importance of the protocol field at `path`, or 0 if it has no description. The wide view initially
-/// highlights a message's most important field.
+/// Returns a rank for the protocol field at `path`: higher for a more important field, and 0 for one without a
+/// description. When a request and its response are shown side by side, each one's highest-ranked field is highlighted
+/// initially.
 pub fn weight(path: &str) -> usize {
     let leaf = leaf(path);
     MEANINGS.iter().position(|(name, _)| *name == leaf).map_or(0, |at| MEANINGS.len() - at)

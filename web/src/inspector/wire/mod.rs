@@ -86,7 +86,8 @@ pub fn Wire(props: &WireProps) -> Html {
     }
 }
 
-/// Renders a message's correlation id. A message of a system outside Kafka has none, and is marked as a model instead.
+/// Renders a badge with a protocol message's correlation id. A message to or from a simulated non-Kafka system, such as
+/// a database, has no correlation id. Its badge says "model" instead.
 fn badge(facts: &FrameFacts) -> Html {
     let text = external_end(facts).map_or_else(|| format!("correlation {}", facts.correlation_id), |_| "model".into());
     html! { <span class="badge push">{ text }</span> }
@@ -162,7 +163,8 @@ fn other_half(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFact
 #[derive(Properties, PartialEq)]
 struct OtherProps {
     id: EventId,
-    /// Whether the message on display is the response, in which case the button leads to its request.
+    /// Whether the protocol message on display is a response. If so, this button shows the matching request; otherwise
+    /// it shows the matching response.
     response: bool,
 }
 

@@ -11,7 +11,8 @@ use crate::{
     model::external_end,
 };
 
-/// A request or a response, as one half of a `Pair`.
+/// One message of a request-response pair. `id` identifies its `Sent` event, and `facts` holds details such as its
+/// sender, receiver and API key.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Half {
     pub id: EventId,
@@ -19,8 +20,8 @@ pub struct Half {
     pub facts: FrameFacts,
 }
 
-/// A request (`question`) and its response (`answer`). Either is `None` if it has not been sent yet or is hidden as
-/// background traffic.
+/// A request (`question`) and its response (`answer`). Either is `None` if it has not been sent yet, or if the page
+/// hides it as routine traffic, such as a heartbeat.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pair {
     pub question: Option<Half>,

@@ -27,7 +27,7 @@ use crate::{
     ui::{Ui, UiAction},
 };
 
-/// The number of bytes per row of the hex dump in the side-by-side view.
+/// The number of bytes per row of the hex dump when a request and its response are shown side by side.
 const ROW: usize = 16;
 
 #[derive(Properties, PartialEq)]
@@ -85,7 +85,8 @@ pub fn Room(props: &RoomProps) -> Html {
     }
 }
 
-/// Renders the message whose `Sent` event has this `id`, together with its request or response.
+/// Renders a request and its response side by side, below a sequence diagram. `id` identifies the `Sent` event of
+/// either message, and `facts` describes that message. A message to or from a non-Kafka system is rendered alone.
 fn exchange(lab: &Lab, snapshot: &Snapshot, id: EventId, facts: &FrameFacts) -> Html {
     let pair = pair::of(lab, snapshot, id, facts);
     if external_end(facts).is_some() {
