@@ -133,8 +133,8 @@ impl Application {
     /// Schedules another attempt, after the back-off, to process the record that failed in `run`.
     ///
     /// If the application reads topics, its consumer seeks back to the failed record (`SeekUtils.seekOrRecover`), and
-    /// the application commits the offsets of the earlier records. If the failed attempt has already written output,
-    /// the application does not commit, and aborts any open transaction.
+    /// the application commits the offsets of the earlier records. An application that uses transactions aborts instead
+    /// if the failed attempt has already written output.
     fn retry(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let retry_at = ctx.ms() + self.topology.config.backoff_ms;
         if self.topology.config.source != Source::Topics && self.closing {
