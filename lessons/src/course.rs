@@ -67,21 +67,23 @@ impl LearningPath {
     }
 }
 
-/// The learning paths that are compiled in.
+/// Returns the learning paths (suggested sequences of lessons) that `course.toml` listed at build time.
 pub fn paths() -> &'static [LearningPath] {
     library::PATHS
 }
 
-/// A course loaded from disk, which overrides the compiled-in one.
+/// The course modules that [`open`] loaded from disk, if it was called. They replace the modules that are compiled into
+/// the program.
 static LOADED_COURSE: Mutex<Option<Vec<Module>>> = Mutex::new(None);
 
-/// Returns all modules in teaching order.
+/// Returns the course's modules (groups of related lessons) in teaching order.
 pub fn modules() -> Vec<Module> {
     let written = LOADED_COURSE.lock().unwrap_or_else(PoisonError::into_inner);
     written.clone().unwrap_or_else(|| library::MODULES.iter().map(Module::compiled).collect())
 }
 
-/// Loads the course and its lessons from a directory, overriding the compiled-in ones.
+/// Loads `course.toml` and the lessons that it lists from the directory `folder`. They replace the course and the
+/// lessons that are compiled into the program.
 pub fn open(folder: &Path) -> io::Result<()> {
     let modules = read(&std::fs::read_to_string(folder.join("course.toml"))?).map_err(io::Error::other)?;
     for lesson in modules.iter().flat_map(|module| &module.lessons) {
@@ -91,7 +93,8 @@ pub fn open(folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns a lesson's 1-based number and its module, or `None` if `course.toml` does not list it.
+/// Returns (1-based position in the course, name of the course module) for the lesson named `lesson`, or `None` if
+/// `course.toml` does not list it.
 pub(crate) fn place(lesson: &str) -> Option<(u32, String)> {
     let mut number = 0;
     for module in modules() {

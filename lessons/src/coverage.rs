@@ -9,7 +9,8 @@ use crate::{
 
 pub use crate::deprecated::coverage::*;
 
-/// An interview question without its answer. These are compiled into every program, including the page.
+/// A common Kafka interview question, without its model answer. The questions are compiled into every build, whereas
+/// the web page downloads the answers on demand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct InterviewQuestion {
     /// The interview question's id in `asked.md`, such as `Q001`.
@@ -39,7 +40,7 @@ pub enum Status {
     /// The lessons teach every key point of the model answer, but explain at least half of them only in text, without a
     /// simulation.
     TextOnly,
-    /// At least one key point is in no lesson.
+    /// At least one key point of the model answer is not taught in any lesson, or the answer has no key points.
     Missing,
 }
 
@@ -53,8 +54,8 @@ impl Status {
     }
 }
 
-/// The number of key points of interview answers that the lessons show on a running cluster, state only in text, or do
-/// not teach at all.
+/// The key points of model interview answers, counted by how the lessons teach them: demonstrated on a simulated
+/// cluster, stated only in text, or not taught at all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Counts {
     pub simulated: usize,

@@ -12,30 +12,35 @@ pub use trial::{Report, Trial, Verdict};
 
 use crate::line::{self, Line};
 
-/// The name and description of an exercise, which are available without its file.
+/// The catalog entry of a system-design exercise. The entry is compiled in, so the web page can list the exercise
+/// without downloading its file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Listing {
-    /// The name of the exercise's file, without `.toml`.
+    /// The name of the exercise's file in `designs/`, without `.toml`.
     pub name: &'static str,
     pub title: &'static str,
     pub summary: &'static str,
-    /// Further words by which search finds the exercise.
+    /// Keywords that the web page's search matches for this exercise, in addition to its title and summary.
     pub terms: &'static [&'static str],
 }
 
-/// All exercises, ordered by the `number` in their files.
+/// The catalog entries of all system-design exercises, ordered by the `number` key in each exercise's file.
 pub const LISTINGS: &[Listing] = crate::library::DESIGNS;
 
-/// A system-design exercise. A design for it is a list with the index of the selected option of each choice.
+/// A system-design exercise. The learner designs a Kafka deployment by picking one option for each of the `choices`.
+/// The simulator then runs that design under injected faults, and checks the `requirements`.
+///
+/// A design is represented as a list of option indexes, one per choice.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct Exercise {
-    /// The paragraphs that describe the system to design.
+    /// The problem statement: paragraphs that describe the system that the learner must design.
     pub brief: Vec<String>,
-    /// The paragraphs of the model answer.
+    /// The paragraphs that explain the exercise's recommended design.
     pub answer: Vec<String>,
-    /// A note on what the simulation leaves out or scales down.
+    /// A note for the learner on what the simulation leaves out or scales down, compared with a production system.
     pub simplified: String,
-    /// The part of the scenario that all designs share.
+    /// The base of the scenario text that defines the simulated cluster and its clients. Each option that the learner
+    /// selects appends its own lines to this text.
     scenario: String,
     pub seed: u64,
     #[serde(rename = "choice")]
@@ -46,7 +51,8 @@ pub struct Exercise {
     pub requirements: Vec<Requirement>,
 }
 
-/// A decision that the learner makes, such as the number of partitions.
+/// One design decision in a system-design exercise, such as the number of partitions, with the options that the learner
+/// can pick from.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Choice {
@@ -55,44 +61,50 @@ pub struct Choice {
     pub options: Vec<Alternative>,
 }
 
-/// One of the options of a choice.
+/// One option that the learner can pick for a design decision, such as a particular number of partitions.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Alternative {
     pub label: String,
-    /// The statements that this option appends to the exercise's scenario.
+    /// The lines that are appended to the exercise's scenario (its cluster definition) if the learner picks this
+    /// option.
     scenario: String,
-    /// Whether the model answer selects this option.
+    /// Whether this option is part of the exercise's recommended design. Each design decision has exactly one such
+    /// option.
     #[serde(default)]
     reference: bool,
 }
 
-/// A part of the fault script that every design is run under.
+/// One phase of the simulated test that a learner's design must pass, such as a broker crash followed by a wait. The
+/// phases run in order, and are the same for every design.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Phase {
-    /// The description of the phase. A phase without one is not shown to the learner.
+    /// The description of this test phase for the learner. A phase without a description still runs, but is not shown.
     pub text: Option<String>,
-    /// Named expressions, which are evaluated when the phase begins. Later expressions and script lines can use them.
+    /// The variables that this test phase defines, as a map from name to expression. The expressions are evaluated when
+    /// the phase begins. This phase's commands, later phases and the exercise's requirements can use the variables.
     #[serde(default, rename = "let")]
     values: BTreeMap<String, String>,
     #[serde(default, rename = "do")]
     lines: Vec<String>,
 }
 
-/// A condition that a design must meet at the end of its run.
+/// A requirement of a system-design exercise: a value that is measured after the simulated test of a design, and a
+/// condition that the value must meet.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Requirement {
     pub text: String,
-    /// The label of the measured value.
+    /// The label shown to the learner for the value that this requirement measures.
     pub measure: String,
-    /// The goal expression that computes the measured value.
+    /// The expression that computes this requirement's measured value at the end of the simulated test. It is written
+    /// in the same language as lesson goals.
     value: String,
     unit: Option<Unit>,
-    /// The goal expression that decides whether the requirement held. It can use the variable `value`.
+    /// The expression that is true if the design met this requirement. It can refer to the measured value as `value`.
     holds: String,
-    /// The explanation of which choices decide the requirement, and how.
+    /// The text that explains to the learner which design decisions affect this requirement, and how.
     pub why: String,
 }
 
@@ -103,10 +115,11 @@ enum Unit {
 }
 
 impl Exercise {
-    /// Parses the text of an exercise's file.
+    /// Parses `text`, the TOML file of a system-design exercise.
     ///
     /// # Errors
-    /// Fails if the TOML or an expression is invalid, or a choice does not have exactly one reference option.
+    /// Fails if the TOML or an expression is invalid. Also fails unless each design decision has exactly one option
+    /// marked `reference = true`, which is the recommended option.
     pub fn parse(text: &str) -> Result<Self, String> {
         let exercise: Self = toml::from_str(text).map_err(|error| error.to_string())?;
         let references = |choice: &Choice| choice.options.iter().filter(|option| option.reference).count();
@@ -125,12 +138,14 @@ impl Exercise {
         Ok(exercise)
     }
 
-    /// Returns the design of the model answer.
+    /// Returns the exercise's recommended design: for each design decision, the index of the option marked `reference =
+    /// true`.
     pub fn reference(&self) -> Vec<usize> {
         self.choices.iter().filter_map(|choice| choice.options.iter().position(|option| option.reference)).collect()
     }
 
-    /// Returns the scenario text of `design`, or `None` unless it selects an option of every choice.
+    /// Returns the scenario text that defines the simulated cluster for `design`. `design` holds the index of the
+    /// selected option for each of the exercise's `choices`. Returns `None` if an index is missing or out of range.
     pub fn scenario(&self, design: &[usize]) -> Option<String> {
         let mut parts = vec![self.scenario.trim()];
         for (index, choice) in self.choices.iter().enumerate() {
@@ -142,18 +157,20 @@ impl Exercise {
 }
 
 impl Phase {
-    /// Returns the simulated milliseconds that the phase takes.
+    /// Returns the duration of this test phase in simulated milliseconds, computed as the sum of its `wait` commands.
     pub fn duration_ms(&self) -> u64 {
         self.lines.iter().filter_map(|text| wait_ms(text)).sum()
     }
 }
 
-/// Returns the duration of a script line such as `wait 5s`, or `None` for any other line.
+/// Returns the duration in milliseconds if `text` is a wait command, such as `wait 5s`. Returns `None` for any other
+/// command.
 fn wait_ms(text: &str) -> Option<u64> {
     if let Ok(Line::Wait(ms)) = line::read(text, &[]) { Some(ms) } else { None }
 }
 
-/// Parses a goal expression that may use the variables `names`. The error quotes the expression.
+/// Parses `text` as an expression in the language of lesson goals. `names` lists the variables that the expression may
+/// use. The error message quotes the expression.
 fn expression(text: &str, names: &[&str]) -> Result<Expr, String> {
     Expr::parse(text, names).map_err(|error| format!("{text}: {error}"))
 }

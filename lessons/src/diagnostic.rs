@@ -6,7 +6,7 @@ use thiserror::Error;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Error)]
 #[error("lessons/{file}:{line}: {problem}; {cure}")]
 pub struct Diagnostic {
-    /// The path relative to `lessons/`, such as `kill-the-leader/lesson.toml`.
+    /// The path of the lesson file that has the problem, relative to `lessons/`, such as `kill-the-leader/lesson.toml`.
     pub file: String,
     /// The 1-based line number.
     pub line: usize,
@@ -14,7 +14,8 @@ pub struct Diagnostic {
     pub cure: String,
 }
 
-/// A lesson file, used to locate diagnostics.
+/// The path and content of one lesson file. Used to convert a byte offset in the file to a diagnostic with a file name
+/// and line number.
 #[derive(Clone, Copy)]
 pub(crate) struct Source<'a> {
     pub folder: &'a str,
@@ -29,7 +30,7 @@ impl Source<'_> {
         self.at_line(self.line(at), problem, cure)
     }
 
-    /// Returns the line number of byte offset `at`.
+    /// Returns the 1-based number of the line that contains the byte offset `at` of this file.
     pub fn line(&self, at: usize) -> usize {
         1 + self.text.bytes().take(at).filter(|b| *b == b'\n').count()
     }

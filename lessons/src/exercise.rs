@@ -29,16 +29,16 @@ pub struct Exercise {
     pub steps: Vec<Step>,
 }
 
-/// One shell command and its expected result.
+/// One step of a hands-on exercise: a shell command for the learner to run, with its explanation and expected result.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Step {
     pub text: String,
     pub run: String,
-    /// A sentence that tells the learner what to observe.
+    /// A sentence that tells the learner what to look for in the command's output.
     pub expect: Option<String>,
-    /// Patterns that the output must contain. See [`contains`].
+    /// Patterns that the shell command's output must contain. See [`contains`] for the pattern syntax.
     pub contains: Vec<String>,
-    /// Patterns that the output must not contain.
+    /// Patterns that the shell command's output must not contain.
     pub lacks: Vec<String>,
     /// Whether the command is expected to exit with a nonzero status.
     pub fails: bool,
@@ -76,7 +76,8 @@ pub fn register(lesson: &str, text: String) {
     REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).insert(lesson.into(), text.leak());
 }
 
-/// Returns the text of a lesson's exercise, if it is compiled in or was registered.
+/// Returns the content of the `exercise.toml` of the lesson named `lesson`. Returns `None` if that file is neither
+/// compiled in nor has been passed to `register`.
 pub fn text(lesson: &str) -> Option<&'static str> {
     let brought = REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).get(lesson).copied();
     brought.or_else(|| EXERCISES.iter().find(|(name, _)| *name == lesson).map(|(_, text)| *text))

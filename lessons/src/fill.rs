@@ -70,7 +70,7 @@ impl Variables {
     }
 }
 
-/// Returns the placeholder names in `text`.
+/// Returns the name inside each `{placeholder}` of the lesson text `text`, in order.
 pub(crate) fn placeholders(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     let mut rest = text;

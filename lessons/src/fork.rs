@@ -7,8 +7,8 @@ use crate::{
     line::{self, Line},
 };
 
-/// A recording of the [`Action`]s that a quiz question's script performed, which is replayed to show the learner the
-/// answer.
+/// A recording of the [`Action`]s that were run on a copy of the simulation to compute a quiz question's answer.
+/// Replaying them shows the learner what happens.
 ///
 /// Each entry of `actions` is (delay in milliseconds before the action, action). `then_ms` is the delay after the last
 /// action.
@@ -49,14 +49,15 @@ const POLL_MS: u64 = 50;
 /// The simulated time between calls to a script's observer callback while the script waits.
 const OBSERVE_INTERVAL_MS: u64 = 250;
 
-/// A callback that receives the simulation and the observations so far. It is called after each script line, and
-/// periodically during a wait.
+/// A callback that watches a lesson script (a list of commands) as it runs. It receives the simulation and the cluster
+/// observations collected so far. It is called after each command, and periodically during a wait.
 pub(crate) type Observer<'a> = &'a mut dyn FnMut(&World, &Evidence);
 
-/// Runs a question's script `lines` on a copy of the simulation `world`, filling placeholders from `variables`.
+/// Runs the commands in `lines` on a copy of the simulation `world`, to find out a quiz question's outcome without
+/// changing the learner's cluster. Placeholders in the commands are filled from `variables`.
 ///
-/// Returns the observations made during the run, and the actions performed, for replay to the learner. Events from
-/// before the copy are not observed, so they cannot affect the answer.
+/// Returns (the cluster observations made during the run, a recording of the actions for replay to the learner). Events
+/// from before the copy are not observed, so they cannot affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
     let (mut world, mut evidence) = copy(world);
     let mut reveal = Reveal::default();
@@ -64,8 +65,8 @@ pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Re
     Ok((evidence, reveal))
 }
 
-/// Returns a copy of the simulation for a question's script to run on, with invariant checks off. It comes with a new
-/// `Evidence`, which collects observations from this point on.
+/// Returns a copy of the simulation `world` on which to try out a quiz question's commands, with invariant checks
+/// turned off. Also returns a new `Evidence`, which collects observations of the copy from this point on.
 pub(crate) fn copy(world: &World) -> (World, Evidence) {
     let mut world = world.clone();
     world.set_checking(false);

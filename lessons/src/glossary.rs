@@ -11,8 +11,9 @@ pub struct Word {
     /// the cluster diagram.
     pub also: &'static str,
     pub means: &'static str,
-    /// Whether the term is the name of a Kafka protocol message, such as Produce. These terms are explained in the
-    /// cluster diagram. They are not linked in lesson text, where the same words often have their everyday meaning.
+    /// Whether the term is the name of a Kafka protocol message, such as Produce. The web page explains these terms
+    /// where the cluster diagram shows the message. They are not linked in lesson text, where the same words often have
+    /// their everyday meaning.
     pub is_message: bool,
     /// Whether the term may appear in lesson text only after a lesson step has introduced it, for example in bold. The
     /// lesson checker reports any earlier use.
@@ -23,8 +24,9 @@ pub struct Word {
 /// they are used. Terms below it may be used anywhere.
 const FURTHER_TERMS: &str = "\n---\n";
 
-/// The glossary aliases that name symbols in the cluster diagram rather than Kafka concepts. They are omitted when a
-/// term's synonyms are displayed.
+/// The glossary aliases that name symbols in the web page's cluster diagram rather than Kafka concepts: the crown icon
+/// that marks a leader, and `e0`, the label for leader epoch 0. These aliases are omitted when a term's synonyms are
+/// displayed.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
 
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
@@ -35,12 +37,12 @@ static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
     basic.chain(read(further)).chain(messages).collect()
 });
 
-/// Returns all terms in teaching order.
+/// Returns all glossary terms in teaching order.
 pub fn words() -> &'static [Word] {
     &WORDS
 }
 
-/// Looks up a term by its name or one of its forms.
+/// Returns the glossary term whose name, inflection, synonym or abbreviation is exactly `form`.
 pub fn word(form: &str) -> Option<&'static Word> {
     WORDS.iter().find(|word| word.name == form || word.forms().any(|also| also == form))
 }
@@ -54,7 +56,8 @@ impl Word {
         !self.needs_introduction || explained.any(|form| self.name == *form || self.forms().any(|also| also == *form))
     }
 
-    /// Returns the term's synonyms and abbreviations for display, omitting inflections and diagram symbols.
+    /// Returns the term's synonyms and abbreviations, for display beside its definition. Omits inflections such as
+    /// plurals, and the names of symbols in the web page's cluster diagram.
     pub fn aliases(&self) -> Vec<&'static str> {
         let base = |form: &str| form.trim_end_matches(['s', 'e', 'd']).replace('-', " ");
         let mut aliases: Vec<&str> = Vec::new();
@@ -87,7 +90,7 @@ fn read(text: &'static str) -> impl Iterator<Item = Word> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Piece<'a> {
     Text(&'a str),
-    /// The first occurrence of a term, in the form used in the text.
+    /// The first occurrence of a glossary term, as (the term as spelled in the text, its glossary entry).
     Word(&'a str, &'static Word),
 }
 

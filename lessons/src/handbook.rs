@@ -13,12 +13,12 @@ use crate::{
 /// tables. Texts may contain `code` and **bold** marks.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Page {
-    /// The module's name in `course.toml`.
+    /// The name, as given in `course.toml`, of the course module (group of lessons) that this page summarizes.
     pub module: String,
     pub summary: String,
     /// The diagram's SVG markup.
     pub diagram: String,
-    /// The diagram's text alternative.
+    /// A description of the page's diagram for screen readers (alt text).
     pub diagram_text: String,
     pub terms: Vec<&'static Word>,
     pub settings: Vec<Setting>,
@@ -35,7 +35,7 @@ pub struct Setting {
     pub trade_off: String,
 }
 
-/// A table that compares alternatives.
+/// A table on a handbook page that compares alternatives side by side, with one column per alternative.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
     /// The name that identifies this comparison table in the web page's URL, as in `#handbook=MODULE/NAME`.

@@ -5,7 +5,8 @@ use lab_core::{goal::Evidence, random, sim::World};
 
 use crate::{Lesson, Progress, Step};
 
-/// A snapshot of the cluster and the learner's progress.
+/// A snapshot of the simulated cluster and of the learner's progress at one point in a lesson. The lesson checker tests
+/// quiz questions in these snapshots.
 pub(super) struct Moment {
     /// A description of when the snapshot was taken, such as "idle run, at 12 s", for use in error messages.
     pub when: String,
@@ -13,17 +14,18 @@ pub(super) struct Moment {
     pub progress: Progress,
 }
 
-/// Collects snapshots of the simulation while a lesson's scripts run, so that its questions can be tested in those
-/// states. It keeps one after each completed lesson step, plus a random sample.
+/// Collects snapshots of the simulation while the lesson checker plays through a lesson, so that the lesson's quiz
+/// questions can be tested in those states. Keeps one snapshot after each completed lesson step, plus a random sample.
 pub(super) struct Moments<'a> {
     lesson: &'a Lesson,
     begin: &'a Progress,
     rng: fastrand::Rng,
-    /// The number of randomly sampled snapshots kept per script run, in addition to those taken when a lesson step
-    /// completes.
+    /// The number of randomly sampled snapshots to keep from each run through the lesson. Snapshots taken when a lesson
+    /// step completes are kept in addition.
     most: usize,
     path: String,
-    /// For each lesson step, by index, whether it is complete in the current script run.
+    /// For each lesson step, by index, whether the step was complete at the last observation of the current run. Used
+    /// to detect that a step has just completed.
     done: Vec<bool>,
     seen: usize,
     drawn: Vec<Moment>,
@@ -37,8 +39,8 @@ impl<'a> Moments<'a> {
         Self { lesson, begin, rng, most, path, done, seen: 0, drawn, kept }
     }
 
-    /// Starts sampling a new run from the lesson's initial state, and keeps the snapshots of the previous run. `name`
-    /// identifies the run in error messages.
+    /// Starts sampling another run through the lesson, from the lesson's initial state. The snapshots of earlier runs
+    /// are kept. `name` identifies the new run in error messages.
     pub fn start_path(&mut self, name: impl Into<String>) {
         self.kept.append(&mut self.drawn);
         self.path = name.into();

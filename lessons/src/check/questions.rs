@@ -216,8 +216,9 @@ impl Check<'_> {
         self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
-    /// Whether the pinned case of every simulated question has occurred at least once. A pinned case is the cluster
-    /// state in which the simulator's answer can be compared with Apache Kafka's recorded answer.
+    /// Whether every quiz question whose answer the simulator computes has been checked against Apache Kafka at least
+    /// once. That check is possible only in the question's pinned case: the cluster state for which Apache Kafka's
+    /// answer was recorded.
     pub(super) fn all_pinned_cases_occurred(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))

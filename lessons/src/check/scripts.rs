@@ -17,9 +17,10 @@ use crate::{
     quiz,
 };
 
-/// The time that the cluster keeps running after a script, before the goals are evaluated.
+/// The simulated time for which the cluster keeps running after the last command of a lesson's scripted solution,
+/// before the lesson's goals are evaluated.
 const SETTLE_MS: u64 = 1000;
-/// The script of a learner who only watches the cluster.
+/// The script command that imitates a learner who only watches the cluster and performs no action.
 const IDLE: &str = "wait 30s";
 
 impl Check<'_> {
@@ -128,8 +129,9 @@ pub(super) fn idle(world: &World, progress: &Progress, mut look: impl FnMut(&Wor
         .expect("time passes");
 }
 
-/// Runs the `lines` of a lesson script on `world` as a learner would, including answering questions, and updates
-/// `progress`. Calls `look` after each action and periodically during waits. Fails if a line cannot be run.
+/// Plays through `lesson` as a learner would, by running the commands in `lines` on the simulation `world`. The
+/// commands perform actions, wait, and answer quiz questions. Updates the learner's `progress`, and calls `look` after
+/// each action and periodically during waits. Fails if a command cannot be run.
 fn perform(
     lesson: &Lesson,
     lines: &[String],

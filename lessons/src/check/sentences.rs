@@ -21,9 +21,9 @@ impl UnshownSentences {
         Self(texts.collect())
     }
 
-    /// Removes each sentence that can now be displayed, because all its placeholders have values. The values come from
-    /// `facts`, which were fixed at the lesson's start, and from the lesson's `[live]` expressions evaluated on
-    /// `evidence`.
+    /// Removes from this list each sentence that the lesson can now display, because all its placeholders have values.
+    /// The values come from `facts`, the variables fixed at the lesson's start, and from the lesson's `[live]`
+    /// variables. The latter are recomputed from the cluster observations in `evidence`.
     pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();

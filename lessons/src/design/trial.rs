@@ -14,10 +14,12 @@ use crate::{
     what_if::duration_text,
 };
 
-/// The longest simulated time that one call of [`Trial::advance`] covers.
+/// The maximum simulated time that one call of [`Trial::advance`] spends in a `wait` command. Longer waits are spread
+/// over several calls.
 const SLICE_MS: u64 = 500;
 
-/// A run of one design that is in progress.
+/// An ongoing simulation that tests a learner's design for a system-design exercise against the exercise's faults and
+/// requirements. Call `advance` repeatedly to run it.
 pub struct Trial {
     scenario: String,
     world: World,
@@ -28,34 +30,37 @@ pub struct Trial {
 }
 
 enum Task {
-    /// Evaluates the named values of a phase.
+    /// Evaluates the variables that a test phase defines, given as (name, expression), and stores their values.
     Define(Vec<(String, String)>),
-    /// Runs a script line.
+    /// Runs one command of a test phase, such as `kill 1` or `wait 500ms`.
     Run(String),
 }
 
-/// The result of running a design.
+/// The result of testing a learner's design in the simulator: which requirements it met, and a replay of the run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Report {
-    /// One verdict for each of the exercise's requirements, in their order.
+    /// The result for each of the exercise's requirements, in the order in which the exercise lists them.
     pub verdicts: Vec<Verdict>,
-    /// The session that replays the run, with the playback position at its end.
+    /// The recording (scenario, seed and actions) from which the test run can be replayed. Its playback position is the
+    /// end of the run.
     pub session: Session,
 }
 
-/// The result of a run for one requirement.
+/// Whether a learner's design met one requirement of the exercise, and the value that was measured.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub has_held: bool,
-    /// The formatted value, or `None` if the run produced none, as when the measured event never happened.
+    /// The value that the requirement measured, formatted for display. `None` if the run produced no value, for example
+    /// because the event to be timed never happened.
     pub measured: Option<String>,
 }
 
 impl Trial {
-    /// Creates the cluster for `design`, which has the index of the selected option of each choice.
+    /// Creates the simulated cluster on which to test `design`. `design` holds the index of the selected option for
+    /// each of the exercise's `choices`.
     ///
     /// # Errors
-    /// Fails if the design is incomplete, or its scenario is invalid.
+    /// Fails if an index is missing or out of range, or if the resulting scenario (cluster definition) is invalid.
     pub fn new(exercise: &Exercise, design: &[usize], seed: u64) -> Result<Self, String> {
         let scenario = exercise.scenario(design).ok_or("the design does not select an option of every choice")?;
         let mut world = World::new(Scenario::parse(&scenario)?, seed);
@@ -70,15 +75,16 @@ impl Trial {
         })
     }
 
-    /// Returns the simulated milliseconds since the run began.
+    /// Returns the simulated milliseconds since the test of this design began.
     pub fn elapsed_ms(&self) -> u64 {
         self.world.now().as_ms()
     }
 
-    /// Runs the next slice of the fault script. Returns the report once the script has ended.
+    /// Performs the next small step of the design's test, such as injecting one fault or running part of a wait.
+    /// Returns `Ok(None)` after each step, and the final report once no steps remain.
     ///
     /// # Errors
-    /// Fails if a script line cannot be performed, or an expression cannot be evaluated.
+    /// Fails if one of the exercise's commands cannot be performed, or an expression cannot be evaluated.
     pub fn advance(&mut self) -> Result<Option<Report>, String> {
         match self.tasks.pop_front() {
             Some(Task::Define(values)) => {
@@ -121,7 +127,8 @@ impl Trial {
     }
 }
 
-/// Returns the tasks of `phase`, with each wait divided into slices.
+/// Splits the test `phase` into tasks, one per call of `Trial::advance`. The first task defines the phase's variables,
+/// and the others run its commands. Each wait is divided into waits of at most `SLICE_MS`.
 fn tasks(phase: &Phase) -> Vec<Task> {
     let mut tasks = vec![Task::Define(phase.values.clone().into_iter().collect())];
     for line in &phase.lines {
