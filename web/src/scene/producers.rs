@@ -8,7 +8,8 @@ use super::context::Cx;
 /// The maximum number of producers that get their own row of counters in the diagram's producer box.
 const MAX_ROWS: usize = 3;
 
-/// Renders a warning with the latest error if any sends have failed or are being retried.
+/// Renders a warning if any of `producers` is retrying a send or has failed sends, and otherwise nothing. The warning
+/// includes that producer's latest error.
 pub(super) fn send_errors(producers: &[&ProducerView]) -> Html {
     let failed: u64 = producers.iter().map(|producer| producer.failed).sum();
     let is_retrying =

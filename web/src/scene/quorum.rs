@@ -23,11 +23,12 @@ use crate::{
     model::{self, health::runs},
 };
 
-/// The duration that a full ring represents in a controller's election countdown. It equals the default of
-/// `controller.quorum.fetch.timeout.ms`.
+/// Each controller's time left until it starts an election is drawn as a ring that empties. A full ring represents this
+/// duration, which is the default of `controller.quorum.fetch.timeout.ms`.
 const FULL_TIMER_MS: u64 = 2000;
 
-/// Metadata records by offset, as (type name, details). The details are empty if they are no longer known.
+/// The records of the KRaft metadata log by offset, as (record type name, text of its fields). The text is empty for
+/// older records, of which only the type is known.
 type Records<'a> = BTreeMap<i64, (&'a str, &'a str)>;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {

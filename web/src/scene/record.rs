@@ -14,19 +14,21 @@ use crate::{
 /// The maximum number of characters of a record's key or value that are kept for drawing. More would never fit on its
 /// tile.
 const MAX_CHARS: usize = 32;
-/// The label of a record that an application failed to process. It is drawn as an exclamation mark.
+/// The label for a record that an application failed to process. The diagram shows this label as an exclamation mark.
 pub(super) const FAILED: &str = "failed";
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Look {
     #[default]
     Solid,
-    /// Drawn as an outline, because the record is not yet committed or acknowledged.
+    /// The record is drawn as an outline, because it is not yet below the high watermark or not yet acknowledged to its
+    /// producer.
     Hollow,
     /// Drawn in grey, because the consumer group has already read the record.
     Read,
     Truncated,
-    /// Drawn without a key. Used for transaction markers, and for batches whose records are unknown.
+    /// The style without a key, for tiles that do not show an ordinary record: transaction markers, and placeholders
+    /// for batches whose records are unknown.
     Control,
 }
 
@@ -60,7 +62,9 @@ impl Chip {
         Self::new(record.key.as_deref(), record.value.as_deref())
     }
 
-    /// Creates the tile of a record. A `value` of `None` is a tombstone, and a serialized value is shown by its schema id.
+    /// Creates the tile (the small box in a diagram) for a record with this key and value. A `value` of `None` is a
+    /// tombstone, shown as `null`. A value in the schema registry's wire format is shown by its schema id, as in
+    /// `schema 1`.
     pub(super) fn new(key: Option<&str>, value: Option<&str>) -> Self {
         let short = |text: &str| text.chars().take(MAX_CHARS).collect();
         let value = value.unwrap_or("null");
@@ -68,7 +72,7 @@ impl Chip {
         Self { key: key.map(short), value, ..Self::default() }
     }
 
-    /// Returns the approximate number of characters with which a tile shows `value`.
+    /// Returns the approximate length, in characters, of the text that a record's tile displays for `value`.
     pub(super) fn value_length(value: &str) -> usize {
         if schema_id(value).is_some() { "schema 1".len() } else { value.len() }
     }
@@ -143,8 +147,9 @@ impl Chip {
     }
 }
 
-/// Returns the schema id of a value in the schema registry's wire format: a zero byte, then the id in four bytes. Views
-/// hold values as text, which preserves only ids below 128.
+/// Returns the schema id if `value` is in the schema registry's wire format: a zero byte, then the id in four bytes.
+/// Otherwise returns `None`. Only ids from 1 to 127 are recognized, because the cluster view holds values as text,
+/// which does not preserve larger bytes.
 fn schema_id(value: &str) -> Option<u8> {
     if let [0, 0, 0, 0, id @ 1..128, ..] = value.as_bytes() { Some(*id) } else { None }
 }
@@ -187,7 +192,8 @@ impl Shape {
 pub(super) struct PlacedProps {
     pub chip: Chip,
     pub rect: Rect,
-    /// The record's identity. If set, the tile is a button that opens the record in the inspector.
+    /// The record's partition, offset and leader epoch. If set, the tile is a button that shows the record's details in
+    /// the inspector panel.
     #[prop_or_default]
     pub id: Option<RecordId>,
     /// Whether the Tab key stops at this record's tile. The arrow keys reach the other records of the same log.

@@ -20,26 +20,32 @@ use crate::{
     },
 };
 
-/// The width, in pixels, below which a box uses short labels.
+/// The width, in pixels, below which the box of an application or a consumer uses short labels. For an application with
+/// retry topics, the limit applies to each of its per-attempt columns.
 const SLIM_BELOW: f64 = 170.0;
-/// The width, in pixels, from which an application's name and state share a line.
+/// The minimum width, in pixels, of an application's box at which its name and state are shown on one line instead of
+/// two.
 const ONE_LINE_FROM: f64 = 330.0;
 
-/// Returns the number of lines for the processors in a box of this width: one if they fit side by side.
+/// Returns the number of text lines used to list an application's processing steps in a box that is `width` pixels
+/// wide. Steps that fit side by side take one line. Otherwise each step takes a line, up to four lines, or three if
+/// `is_narrow`.
 fn lines(client: &Client<'_>, width: f64, is_narrow: bool) -> usize {
     let steps = &client.topology.steps;
     let needed: f64 = steps.iter().map(|step| step.len() as f64 * 6.8 + 30.0).sum();
     if needed <= width - 24.0 { steps.len().min(1) } else { steps.len().min(if is_narrow { 3 } else { 4 }) }
 }
 
-/// Returns the height that a client's box needs at this width, in pixels.
+/// Returns the height, in pixels, that the box of an application or a consumer needs when it is `width` pixels wide.
+/// `is_narrow` selects the layout for narrow screens.
 pub(super) fn height(client: &Client<'_>, width: f64, is_narrow: bool) -> f64 {
     let footer = if width < ONE_LINE_FROM { 42.0 } else { 30.0 };
     let (padding, counters) = if client.stages() > 1 { (22.0, 56.0) } else { (22.0, 30.0) };
     padding + counters + lines(client, width, is_narrow) as f64 * 22.0 + footer - if is_narrow { 10.0 } else { 0.0 }
 }
 
-/// Returns the application's state in a few words, and the CSS class that colours it.
+/// Returns the application's status as (label, CSS class that colours the label). Example labels are "Polling" and
+/// "Backing off".
 fn state(client: &Client<'_>) -> (&'static str, &'static str) {
     let (consumer, topology) = (client.consumer, &*client.topology);
     let is_fenced = client.application.is_some_and(|it| it.producer.transaction == TransactionPhase::Fenced);
@@ -69,7 +75,7 @@ pub(super) fn has_run(client: &Client<'_>) -> bool {
     widgets::has_run(client.consumer) || client.topology.record.is_some() || has_connected
 }
 
-/// Returns the record that the application is processing or is about to retry.
+/// Returns the record that the application is processing or is waiting to retry, or `None` if there is no such record.
 pub(super) fn current<'a>(client: &'a Client<'_>) -> Option<&'a RecordInProgress> {
     let is_busy = matches!(client.phase()?, ApplicationPhase::Processing | ApplicationPhase::BackingOff);
     client.topology.record.as_ref().filter(|record| is_busy && record.step.is_some())
@@ -104,12 +110,14 @@ pub(super) fn draw<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &Client<'a>, ca
     canvas.card(cx, card.named(format!("Application {}", view.name), state).of_node(view.id), content);
 }
 
-/// Returns the CSS class of the box or the processor that is working on `record`.
+/// Returns the CSS class that highlights the part of an application's box where `record` is being processed:
+/// `is-failed` if processing threw an exception, and `is-running` otherwise.
 fn activity(record: &RecordInProgress) -> &'static str {
     if record.exception.is_some() { "is-failed" } else { "is-running" }
 }
 
-/// Returns the attempt box that handles the records of `topic`: 0 for an input, and N for the Nth retry topic.
+/// Returns the index of the column in the application's box that shows the processing of records from `topic`. The
+/// index is N for the application's Nth retry topic, and 0 for any other topic.
 fn stage_of(client: &Client<'_>, topic: &str) -> usize {
     client.topology.retry_topics.iter().position(|(name, _)| name == topic).map_or(0, |index| index + 1)
 }
@@ -135,7 +143,9 @@ fn attempt(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Htm
     }
 }
 
-/// Renders the numbers of successful and failed attempts in one attempt box, and the record that is in it.
+/// Renders an application's counts of successful and failed processing attempts. `stage` selects the attempts: 0 for
+/// records from its input, and N for records from its Nth retry topic. The record in progress is also shown if it came
+/// from there. `is_slim` hides the words beside the counts.
 fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Html {
     let own = client.topology.attempts.iter().filter(|it| stage_of(client, &it.topic) == stage);
     let (succeeded, failed) =
@@ -152,7 +162,8 @@ fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Ht
     }
 }
 
-/// Renders the processors in order. If they do not all fit, those around the running one are shown.
+/// Renders the list of an application's processing steps, in order, for a box that is `width` pixels wide. If the steps
+/// do not all fit, those around the running step are shown.
 fn processors(cx: &Cx<'_>, client: &Client<'_>, width: f64) -> Html {
     let (steps, lines, record) = (&client.topology.steps, lines(client, width, cx.is_narrow()), current(client));
     let (running, shown) = (record.and_then(|record| record.step), if lines > 1 { lines } else { steps.len() });

@@ -17,10 +17,13 @@ use crate::scene::{
     widgets,
 };
 
-/// The headers that the engine adds for its own use. They are listed last.
+/// The names of record headers that the simulated applications add for their own bookkeeping. The box with a record's
+/// details lists them after the other headers.
 const MINOR_HEADERS: [&str; 2] = ["id", "retry-at"];
 
-/// Returns the size available to the scene, and the detail boxes that the lesson step needs.
+/// Returns the input for laying out the diagram: the available size, the size of the lesson step's Java code, and
+/// whether the box with a record's details is required. That box is required if the lesson step highlights a record or
+/// its headers.
 pub(super) fn space(cx: &Cx<'_>, plan: &Plan<'_>) -> Space {
     let size = |snippet: &Snippet| {
         let longest = snippet.text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
@@ -48,7 +51,9 @@ pub(super) fn code(cx: &Cx<'_>, canvas: &mut Canvas, snippet: &Snippet, card: Re
     canvas.card(cx, Card::new("code", card, "sc-card sc-code sc-snippet").named("Java code", ""), content);
 }
 
-/// Returns the newest record in the dead-letter topic of `client`, or else in the last retry topic that has one.
+/// Returns a failed record that the application `client` has forwarded, or `None` if there is none. The dead-letter
+/// topic is searched first, then the retry topics from last to first. The result is the newest record with headers in
+/// the first partition that has one.
 fn forwarded(cx: &Cx<'_>, client: &Client<'_>) -> Option<RecordInProgress> {
     let topology = &client.topology;
     let topics = topology.dead_letter.iter().chain(topology.retry_topics.iter().rev().map(|(name, _)| name));
@@ -60,8 +65,12 @@ fn forwarded(cx: &Cx<'_>, client: &Client<'_>) -> Option<RecordInProgress> {
     })
 }
 
-/// Chooses the record to show, and returns it with the box's title. Highlighted applications come first, then busy
-/// ones. A step that highlights headers gets a forwarded record, since those have the error headers.
+/// Chooses the record for the diagram's record details box. Returns (box title, record), or `None` if no application
+/// has processed a record yet.
+///
+/// If the lesson step highlights headers, a record from a dead-letter or retry topic is preferred, because it has error
+/// headers. Otherwise the result is an application's current or last record. A highlighted application is preferred,
+/// then a busy one, then the most recently active one.
 fn choose(cx: &Cx<'_>, plan: &Plan<'_>) -> Option<(String, RecordInProgress)> {
     if let Some(record) = cx.highlight("headers").and_then(|_| plan.clients.iter().find_map(|it| forwarded(cx, it))) {
         return Some(("Forwarded record".to_owned(), record));

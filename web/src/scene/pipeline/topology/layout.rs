@@ -7,31 +7,35 @@ use super::{
 };
 use crate::scene::geometry::{Rect, rect};
 
-/// The minimum width of a topic, a resource or an attempt box, in pixels. Four fit on a phone.
+/// The minimum width, in pixels, of a column in the diagram. A column holds a topic, a resource such as a database
+/// table, or one processing attempt of an application. Four columns fit on a phone.
 const MIN_COLUMN: f64 = 84.0;
 const MAX_CLIENT_COLUMN: f64 = 420.0;
 const MAX_RESOURCE: f64 = 320.0;
-/// The width, in pixels, that each other box in a row must keep for the code or the record to be placed beside it.
+/// The width, in pixels, that a box such as a database table needs to be comfortable to read. The Java code and the
+/// record details are placed in a row only if the row's other boxes can keep this width.
 const ROOMY_COLUMN: f64 = 170.0;
 
-/// The size available to the scene, and the optional boxes that it should show.
+/// The input for laying out the diagram: the available size in pixels, and whether to show the boxes for Java code and
+/// for a record's details.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Space {
     pub width: f64,
     pub height: f64,
     pub is_narrow: bool,
-    /// The (width, height) that the lesson step's code needs.
+    /// The (width, height), in pixels, of the box for the lesson step's Java code. `None` if there is no code or it is
+    /// too tall to show.
     pub code: Option<(f64, f64)>,
     pub record: Need,
 }
 
-/// The importance of the box that shows the record in progress.
+/// Whether the diagram must include the box that shows a record's key, value and headers.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Need {
-    /// The box is shown only in space that nothing else uses.
+    /// The record details box is shown only if there is spare space for it.
     #[default]
     Optional,
-    /// The box is shown even if it needs a row of its own.
+    /// The record details box is always shown, in an extra row if necessary.
     Required,
 }
 
@@ -40,7 +44,8 @@ pub(super) struct Layout {
     pub topics: Vec<Rect>,
     pub clients: Vec<Rect>,
     pub resources: Vec<Rect>,
-    /// `None` if the code does not fit. The lesson's text then shows it.
+    /// The box for the lesson step's Java code. `None` if there is no code or it does not fit. Code that does not fit
+    /// is shown in the lesson's text instead.
     pub code: Option<Rect>,
     pub record: Option<Rect>,
     pub upper: Channel,
@@ -70,8 +75,9 @@ impl Layout {
         layout
     }
 
-    /// Sets the horizontal extents of the resources, the code and the record. Returns the width that is left for the
-    /// clients, and whether the record's box extends upwards beside them.
+    /// Sets the x positions and widths of the boxes in the diagram's bottom row: resources such as database tables, the
+    /// Java code, and the record details. Returns (width left for the row of clients above, whether the record details
+    /// box extends upwards into that row).
     fn place_bottom_row(&mut self, plan: &Plan<'_>, space: &Space, stages: usize, gap: f64) -> (f64, bool) {
         let (count, side) = (plan.resources.len(), (self.width * 0.235).max(190.0));
         let needed = count as f64 * (if space.is_narrow { 130.0 } else { ROOMY_COLUMN } + gap);
@@ -98,7 +104,8 @@ impl Layout {
         (client_width, is_tall)
     }
 
-    /// Divides `row` among the clients in proportion to their attempt boxes, and gives all the height of the tallest.
+    /// Places the boxes of the applications and consumers side by side in `row`. Each gets one column, plus one per
+    /// retry topic. `stages` is the total number of columns. All boxes get the height of the tallest.
     fn place_clients(&mut self, plan: &Plan<'_>, space: &Space, row: Rect, stages: usize, gap: f64) {
         let (mut first, mut height) = (0, 0.0_f64);
         for client in &plan.clients {
@@ -111,7 +118,8 @@ impl Layout {
         self.clients.iter_mut().for_each(|card| card.h = height);
     }
 
-    /// Sets the vertical positions of all boxes, and the scene's height.
+    /// Sets the vertical positions of the diagram's boxes, and its total height. `topics` is the height of the row of
+    /// topics. If `is_record_tall` is set, the record details box spans both the clients' row and the bottom row.
     fn stack(&mut self, space: &Space, topics: f64, is_record_tall: bool) {
         let clients = self.clients.first().map_or(0.0, |card| card.h);
         let code = self.code.and(space.code).map_or(0.0, |(_, height)| height);
@@ -152,7 +160,7 @@ fn topic_height(plan: &Plan<'_>, space: &Space) -> f64 {
     }
 }
 
-/// Narrows `card` around its centre if it is wider than `width`.
+/// Returns the rectangle `card`, narrowed around its centre to `width` if it is wider than that.
 fn at_most(card: Rect, width: f64) -> Rect {
     Rect::around(card.center(), (card.w.min(width), card.h))
 }
@@ -179,7 +187,8 @@ mod tests {
         }
     }
 
-    /// Returns the stateful application at position `index` of a chain, in which each reads the output of the last.
+    /// Returns the topology of a test application that counts records from `topic-{index}` and writes to the
+    /// next-numbered topic. Applications with consecutive indexes therefore form a chain.
     fn counter(index: usize) -> TopologyView {
         TopologyView {
             inputs: vec![format!("topic-{index}")],

@@ -8,51 +8,58 @@ use lab_core::view::{
 
 use crate::{model, scene::context::Cx};
 
-/// Topics that no client uses are drawn only until the row has this many topics.
+/// The number of topics up to which the diagram adds topics that no application or consumer uses. Topics that are in
+/// use are always drawn.
 const MAX_WITH_UNUSED: usize = 6;
 
 #[derive(Default)]
 pub(super) struct Plan<'a> {
-    /// The name and the number of partitions of each topic, from left to right.
+    /// The (name, partition count) of each topic in the diagram, from left to right.
     pub topics: Vec<(String, usize)>,
     pub clients: Vec<Client<'a>>,
     pub resources: Vec<Resource>,
-    /// The links between clients and topics.
+    /// The connections from applications and consumers to the topics, which are drawn in the row above them.
     pub upper: Vec<Link>,
-    /// The links between clients and resources.
+    /// The connections from applications to resources such as database tables, which are drawn in the row below them.
     pub lower: Vec<Link>,
 }
 
-/// An application or a plain consumer.
+/// A Kafka client in the diagram's middle row: either a simulated application that processes records, or a consumer
+/// that only reads them.
 pub(super) struct Client<'a> {
     pub consumer: &'a ConsumerView,
     pub application: Option<&'a ApplicationView>,
-    /// For a client without processors, only the inputs and outputs are filled in.
+    /// The client's inputs, processing steps and outputs. For a client that is not defined by processing steps, only
+    /// the input and output topics are filled in.
     pub topology: Cow<'a, TopologyView>,
 }
 
-/// Something other than a topic that an application reads or writes.
+/// A data store or service, other than a topic, that an application uses: a database table, a message queue, the schema
+/// registry or a local state store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Resource {
     Table(String),
     Queue(String),
     Registry,
-    /// The state stores of the client with this index.
+    /// The local state stores of one application. Holds the application's index in `Plan::clients`.
     Store(usize),
 }
 
-/// A connection between a client and a topic or a resource.
+/// A connection, drawn as a line, between a client (an application or a consumer) and a topic or a resource such as a
+/// database table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Link {
     pub client: usize,
-    /// The client's attempt box at which the link ends: 0 for its input, and N for its Nth retry topic.
+    /// The column of the client's box that the line is attached to. Column 0 processes the client's input, and column N
+    /// processes its Nth retry topic.
     pub stage: usize,
-    /// The index of the topic or the resource.
+    /// The index of the connected topic in `Plan::topics`, or of the connected resource in `Plan::resources`.
     pub target: usize,
     pub role: Role,
 }
 
-/// The purpose of a link, which determines its label and its direction.
+/// The way in which a client uses a topic or a resource, such as polling it or sending failed records to it. Determines
+/// the label and the direction of the line between them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
     Poll,
@@ -60,7 +67,7 @@ pub(super) enum Role {
     Success,
     Failure,
     Changelog,
-    /// A table source stores its position in a topic.
+    /// An application that reads a database table's changes stores its read position in the connected topic.
     Offsets,
     Write,
     Changes,
@@ -88,7 +95,7 @@ impl Role {
         }
     }
 
-    /// Whether records move towards the client.
+    /// Whether the client receives records over this kind of connection, so that the line's arrow points at the client.
     pub(super) fn is_input(self) -> bool {
         matches!(self, Self::Poll | Self::Changes | Self::Deliver)
     }
@@ -119,12 +126,14 @@ impl<'a> Client<'a> {
         Self { consumer, application, topology }
     }
 
-    /// Returns the number of attempt boxes: one for the input, and one for each retry topic.
+    /// Returns the number of columns in this client's box. One column shows the processing of its input, and one more
+    /// is added for each retry topic.
     pub(super) fn stages(&self) -> usize {
         1 + self.topology.retry_topics.len()
     }
 
-    /// Returns the application's phase, or `None` if it is down or is a plain consumer.
+    /// Returns the application's current activity, such as polling or committing. Returns `None` if the application is
+    /// down, or if this client is only a consumer.
     pub(super) fn phase(&self) -> Option<ApplicationPhase> {
         self.application.filter(|_| self.consumer.process != ProcessState::Down).map(|it| it.phase)
     }
@@ -160,7 +169,9 @@ impl<'a> Plan<'a> {
         plan
     }
 
-    /// Lists the topics and resources of `clients` in the order in which records reach them. The partition counts are 0.
+    /// Creates the diagram's contents from `clients`: the topics and resources that they use, and the connections to
+    /// them. Topics and resources are ordered as records reach them. Every topic's partition count is left at 0 for the
+    /// caller to fill in.
     pub(super) fn linking(clients: Vec<Client<'a>>) -> Self {
         let mut plan = Self::default();
         for (index, client) in clients.iter().enumerate() {

@@ -19,24 +19,24 @@ use crate::{
     },
 };
 
-/// The width, in pixels, below which a box uses short labels.
+/// The width, in pixels, below which the box of a table, queue, state store or schema registry uses short labels.
 const SLIM_BELOW: f64 = 170.0;
 
-/// The contents of a resource's box.
+/// The contents of the box that shows a database table, a queue, a state store or the schema registry.
 pub(super) struct Panel {
-    /// The name by which lessons highlight the box, such as `table:invoices`.
+    /// The identifier by which lessons refer to this box in order to highlight it, such as `table:invoices`.
     pub part: String,
-    /// The accessible name, such as "Table invoices".
+    /// The box's name for screen readers, such as "Table invoices".
     pub name: String,
     pub glyph: &'static str,
     pub title: String,
-    /// The line under the title, which says what kind of thing this is.
+    /// The subtitle that describes the resource, such as "Model of a RabbitMQ queue".
     pub kind: String,
     pub summary: Html,
     pub body: Html,
 }
 
-/// The space for the list in a resource's box.
+/// The space available inside a box for listing its contents, such as a database table's rows or a queue's messages.
 #[derive(Clone, Copy)]
 pub(super) struct Room {
     pub rows: usize,
@@ -50,7 +50,8 @@ impl Room {
     }
 }
 
-/// Draws the resource with this index in `plan`. The first resource of each system has the system's buttons.
+/// Draws `plan.resources[index]`, such as a database table or a queue, in the box `card`. Buttons that act on a whole
+/// external system, such as Kill for the database, appear only on that system's first resource.
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, plan: &Plan<'_>, index: usize, card: Rect) {
     let (resource, is_slim) = (&plan.resources[index], card.w < SLIM_BELOW);
     let (header, row) = cx.pick((104.0, 32.0), (66.0, 24.0));
@@ -94,7 +95,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, plan: &Plan<'_>, index: usi
     canvas.card(cx, Card { node: system.map(|system| system.id), ..card }, content);
 }
 
-/// Returns the tile for a row, a message or a store entry. An empty key stands for no key.
+/// Returns a record-style tile (a small box with key and value) for a table row, a queue message or a state store
+/// entry. An empty `key` means that there is no key.
 pub(super) fn chip(cx: &Cx<'_>, key: &str, value: &str) -> Chip {
     cx.styled(Chip::new(Some(key).filter(|key| !key.is_empty()), Some(value)))
 }

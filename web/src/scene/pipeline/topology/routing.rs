@@ -6,18 +6,22 @@
 use super::plan::{Link, Role, index_of};
 use crate::scene::geometry::{Rect, Wire, rect};
 
-/// The minimum horizontal distance, in pixels, between the wires or labels of different bundles.
+/// The horizontal gap, in pixels, to keep between unrelated connecting lines or their labels. Lines are related if they
+/// have the same target and role.
 const CLEARANCE: f64 = 12.0;
-/// The vertical distance between lanes, in pixels. It leaves room for a label above each lane.
+/// The vertical distance, in pixels, between the horizontal tracks (lanes) that connecting lines follow between two
+/// rows of boxes. It leaves room for a label above each track.
 const LANE: f64 = 19.0;
-/// The space, in pixels, for the arrowheads below the last lane.
+/// The space, in pixels, left for arrowheads below the lowest horizontal section of the connecting lines.
 const BELOW_LANES: f64 = 16.0;
 const LABEL_HEIGHT: f64 = 16.0;
 
-/// The wires between two rows. All x coordinates are final, whereas `top` and `bottom` are set by the caller.
+/// The routes of the connecting lines in the gap between two rows of boxes. `new` computes all x coordinates. The
+/// caller then sets `top` and `bottom`, the y coordinates of the gap's edges.
 #[derive(Default)]
 pub(super) struct Channel {
-    /// For each link, the x coordinate at its client and the index of its bundle.
+    /// One entry per connecting line: (x coordinate at which it leaves its client's box, index in `bundles` of the
+    /// group of lines that it merges into).
     ports: Vec<(f64, usize)>,
     pub bundles: Vec<Bundle>,
     pub top: f64,
@@ -27,16 +31,17 @@ pub(super) struct Channel {
 pub(super) struct Bundle {
     pub target: usize,
     pub role: Role,
-    /// The x coordinate at which the wires meet the target.
+    /// The x coordinate at which this group of merged lines meets the box of its topic or resource.
     x: f64,
     lane: usize,
-    /// The left edge and the width of the label.
+    /// The (left edge, width), in pixels, of the label that this group of lines shares, such as "poll".
     label: (f64, f64),
 }
 
 impl Channel {
-    /// Routes `links` in a scene of the given `width`. `client_box` returns the box at which a link starts, and
-    /// `targets` holds the boxes at which links end. Only the boxes' horizontal extents matter.
+    /// Computes the routes of the connecting lines for `links`, in a diagram that is `width` pixels wide. `client_box`
+    /// returns the box at which a line starts, and `targets` holds the boxes at which lines end. Only the boxes' x
+    /// positions and widths are used.
     pub(super) fn new(links: &[Link], client_box: impl Fn(&Link) -> Rect, targets: &[Rect], width: f64) -> Self {
         let mut keys = Vec::new();
         let port = |link: &Link| {
@@ -58,18 +63,21 @@ impl Channel {
         channel
     }
 
-    /// Returns the x coordinate and the bundle index of every vertical segment that has been placed.
+    /// Returns (x coordinate, index in `bundles`) for each vertical line section routed so far. Each line has a section
+    /// at its client, and each group of merged lines (bundle) has one at its target.
     fn verticals(&self) -> impl Iterator<Item = (f64, usize)> + Clone {
         self.ports.iter().copied().chain(self.bundles.iter().enumerate().map(|(index, bundle)| (bundle.x, index)))
     }
 
-    /// Returns the leftmost and the rightmost x coordinate of a bundle's wires.
+    /// Returns the leftmost and the rightmost x coordinate reached by the group of merged lines at index `bundle`.
     fn extent(&self, bundle: usize) -> (f64, f64) {
         let own = self.verticals().filter(|(_, owner)| *owner == bundle);
         own.fold((f64::MAX, f64::MIN), |(left, right), (x, _)| (left.min(x), right.max(x)))
     }
 
-    /// Chooses the x coordinate at which a bundle meets `target`: as near to one of its clients as other wires allow.
+    /// Returns the x coordinate at which the group of merged lines at index `bundle` should meet the box `target`. The
+    /// point is as near as possible to where one of the lines leaves its client, while keeping clear of other groups'
+    /// lines.
     fn entry(&self, bundle: usize, target: Rect) -> f64 {
         let inset = (target.w / 5.0).min(44.0);
         let own = self.ports.iter().filter(|(_, owner)| *owner == bundle).map(|(x, _)| *x);
@@ -82,7 +90,8 @@ impl Channel {
         cheapest(straight.chain(grid), cost)
     }
 
-    /// Returns the left edge and the width of a bundle's label, at the place where the fewest wires cross it.
+    /// Chooses where to put the label of the group of merged lines at index `bundle`, so that the fewest lines cross
+    /// it. Returns the label's (left edge, width). The label stays within the diagram's width, `scene_width`.
     fn place_label(&self, bundle: usize, scene_width: f64) -> (f64, f64) {
         let ((left, right), text) = (self.extent(bundle), self.bundles[bundle].role.label());
         let width = text.len() as f64 * 6.6 + 4.0;
@@ -96,7 +105,8 @@ impl Channel {
         (cheapest(places.map(|start| start.min(scene_width - width).max(0.0)), cost), width)
     }
 
-    /// Returns the first lane in which a bundle and its label overlap none of the bundles before it.
+    /// Returns the index of the first horizontal track (lane) that is free for the group of merged lines at index
+    /// `bundle`. A track is free if the group's lines and label overlap no earlier group on that track.
     fn free_lane(&self, bundle: usize) -> usize {
         let span = |index: usize| {
             let ((left, right), (start, width)) = (self.extent(index), self.bundles[index].label);
@@ -108,7 +118,8 @@ impl Channel {
         (0..bundle).find(|lane| !taken.contains(lane)).unwrap_or(bundle)
     }
 
-    /// Returns the height that the lanes need, in pixels.
+    /// Returns the height, in pixels, that the gap between the two rows of boxes needs for its lines, labels and
+    /// arrowheads.
     pub(super) fn min_height(&self) -> f64 {
         self.bundles.iter().map(|bundle| (bundle.lane + 1) as f64 * LANE + BELOW_LANES + 2.0).fold(0.0, f64::max)
     }
@@ -118,7 +129,8 @@ impl Channel {
         (self.top + spare / 2.0 + 2.0 + (bundle.lane + 1) as f64 * LANE).round()
     }
 
-    /// Returns the wire of the link with this index, from the y coordinate `client_y` to `target_y`.
+    /// Returns the connecting line for the link at index `link` of the slice passed to `new`. The line runs from the
+    /// client's box, at the y coordinate `client_y`, to the target's box at `target_y`.
     pub(super) fn wire(&self, link: usize, client_y: f64, target_y: f64) -> Wire {
         let (x, bundle) = (self.ports[link].0, &self.bundles[self.ports[link].1]);
         let y = self.lane_y(bundle);

@@ -13,9 +13,9 @@ use crate::{
     scene::{context::Cx, record::Shape},
 };
 
-/// The minimum width of a column of entries, in pixels.
+/// The minimum width, in pixels, of a column of key-value entries in a state store's box.
 const MIN_COLUMN: f64 = 76.0;
-/// The width, in pixels, that an entry needs to show its key in full.
+/// The width, in pixels, that a state store entry needs to show its key in full.
 const FULL_COLUMN: f64 = 128.0;
 
 pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
@@ -85,7 +85,8 @@ fn task(cx: &Cx<'_>, store: &StoreView, window_ms: Option<i64>, room: Room, has_
     }
 }
 
-/// Formats a timestamp in seconds. A Unix time is shortened to the seconds within its hour.
+/// Formats the timestamp `ms`, given in milliseconds, as seconds without trailing zeros, such as `1.5`. A value large
+/// enough to be a Unix time is reduced to the seconds since the start of its hour.
 fn seconds(ms: i64) -> String {
     const HOUR_MS: i64 = 3_600_000;
     let ms = if ms > 1000 * HOUR_MS { ms % HOUR_MS } else { ms };

@@ -16,9 +16,9 @@ use crate::scene::{
 };
 
 const MAX_PARTITIONS: usize = 3;
-/// The width of a topic's box, in pixels, below which its records are listed downwards.
+/// If a topic's box is narrower than this many pixels, its records are listed vertically instead of side by side.
 const LIST_BELOW: f64 = 180.0;
-/// The height of a row of offsets, in pixels.
+/// The height, in pixels, of the offset labels below a partition's records.
 const OFFSETS: f64 = 18.0;
 
 pub(super) struct Topic<'a> {
@@ -28,7 +28,7 @@ pub(super) struct Topic<'a> {
     shelves: Vec<Shelf<'a>>,
 }
 
-/// The drawn part of one partition.
+/// The layout of one partition inside a topic's box: the records to show, and their positions.
 struct Shelf<'a> {
     log: &'a ReplicaView,
     records: Vec<&'a RecordView>,
@@ -98,7 +98,8 @@ impl<'a> Shelf<'a> {
     }
 }
 
-/// Returns the offset of the failing record that an application cannot get past, so that it stays in view.
+/// Returns the offset of a record in partition `name` that an application keeps failing on and has not committed past,
+/// or `None` if there is none. The diagram uses it to keep that record in view.
 fn blocked_at(plan: &Plan<'_>, name: &TopicPartition) -> Option<i64> {
     plan.clients.iter().find_map(|client| {
         let record = client.topology.record.as_ref().filter(|it| it.partition == *name && it.step.is_some())?;
@@ -119,8 +120,8 @@ impl<'a> Topic<'a> {
         Self { name: name.to_owned(), card, partitions: partitions.len(), shelves }
     }
 
-    /// Returns the position in the scene of the record at `offset`, or of the nearest record in view. Returns `None` if
-    /// the partition is not drawn.
+    /// Returns the rectangle, in diagram coordinates, of the record at `offset` in `partition`. If that record is out
+    /// of view, the nearest record position in view is returned. Returns `None` if the partition is not drawn.
     pub(super) fn slot(&self, partition: &TopicPartition, offset: i64) -> Option<Rect> {
         let shelf = self.shelves.iter().find(|shelf| shelf.log.name == *partition)?;
         let index = shelf.records.partition_point(|record| record.offset < offset);

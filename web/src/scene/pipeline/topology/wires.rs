@@ -24,7 +24,8 @@ use crate::scene::{
 /// The maximum number of characters in the label of a message to or from an external system.
 const MAX_LABEL: usize = 28;
 
-/// A link with its wire, which leads from the client to the topic or the resource.
+/// A connection from a client to a topic or a resource, together with the line that is drawn for it. The line starts at
+/// the client.
 struct Wired<'a> {
     link: &'a Link,
     client: &'a Client<'a>,
@@ -77,7 +78,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, plan: &Plan<'_>, layout: &L
     }
 }
 
-/// Pairs each of `links` with its wire. `ends` holds the y coordinates of the clients' edge and of the targets' edge.
+/// Returns each of `links` together with its client and its connecting line, as routed by `channel`. `ends` holds the y
+/// coordinates at which the lines touch (the clients' boxes, the targets' boxes).
 fn wired<'a>(plan: &'a Plan<'a>, links: &'a [Link], channel: &Channel, ends: (f64, f64)) -> Vec<Wired<'a>> {
     let wired = |(index, link): (usize, &'a Link)| Wired {
         link,
@@ -87,7 +89,9 @@ fn wired<'a>(plan: &'a Plan<'a>, links: &'a [Link], channel: &Channel, ends: (f6
     links.iter().enumerate().map(wired).collect()
 }
 
-/// Labels each bundle of `channel` that has a visible wire. `name` makes the labels' keys unique.
+/// Draws the labels, such as "poll", of the connecting lines in `channel`. Lines with the same target and role share
+/// one label, which is drawn only if one of them is visible. `name` identifies the channel, to give the labels unique
+/// element keys.
 fn labels(cx: &Cx<'_>, canvas: &mut Canvas, name: &str, channel: &Channel, wires: &[Wired<'_>]) {
     for (index, bundle) in channel.bundles.iter().enumerate() {
         let mut own = wires.iter().filter(|it| (it.link.target, it.link.role) == (bundle.target, bundle.role));
@@ -103,7 +107,8 @@ fn labels(cx: &Cx<'_>, canvas: &mut Canvas, name: &str, channel: &Channel, wires
     }
 }
 
-/// Animates the records of a Produce request or a Fetch response.
+/// Draws the records of `flight`, a Produce request or a Fetch response, as they travel between a client and their
+/// position in a topic.
 fn records(cx: &Cx<'_>, canvas: &mut Canvas, flight: &Flight, topics: &[Topic<'_>], wires: &[Wired<'_>]) {
     let (payload, is_write) = (&flight.payload, flight.hop == Hop::Produce);
     let Some(target) = topics.iter().position(|topic| topic.name == payload.name.topic) else { return };
@@ -133,8 +138,9 @@ fn from_above(slot: Rect) -> Wire {
     Wire::through(&[(slot.center().0, slot.h / 2.0), slot.center()])
 }
 
-/// Animates a message between an application and an external system. The frame does not name a table or a queue, so it
-/// follows the wires of the running processor, or else the wire of the application's source.
+/// Draws `flight`, a message between an application and an external system such as a database, as it travels along a
+/// connecting line. The message does not name its table or queue. It is therefore drawn on the lines to the tables or
+/// queues that the running processing step names, or else on the application's first line to that system.
 fn call(cx: &Cx<'_>, canvas: &mut Canvas, flight: &Flight, plan: &Plan<'_>, wires: &[Wired<'_>]) {
     let frame = &flight.frame;
     let (node, system): (NodeId, NodeId) = if frame.response { (frame.to, frame.from) } else { (frame.from, frame.to) };
