@@ -43,8 +43,8 @@ pub fn ApplicationCard(props: &ApplicationProps) -> Html {
     }
 }
 
-/// Returns a label that counts the application's side effects outside Kafka (such as payments), and how many of them
-/// were repeated.
+/// Returns the text that reports how many side effects outside Kafka (such as payments) the application `a` has
+/// performed since it started. The text also says how many were duplicates, if any were.
 fn effects(a: &ApplicationView) -> String {
     match a.effects_again {
         0 => format!("External side effects since its start: {}", a.effects),

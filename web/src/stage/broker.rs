@@ -27,7 +27,7 @@ use crate::{
     ui::{Layout, Selection, UiAction, UiDispatcher},
 };
 
-/// The data needed to render a broker.
+/// The data shown on a broker's card, which is the box that represents the broker in the cluster diagram.
 #[derive(Clone, PartialEq)]
 pub struct Card {
     id: NodeId,
@@ -41,18 +41,21 @@ pub struct Card {
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether the selected partition is assigned to this broker. A card without replicas then says that the broker has
-    /// not opened that partition yet.
+    /// Whether this broker is an assigned replica of the partition that the user has selected. If so, and the card has
+    /// no replica to draw, the card says that the broker has not opened that partition yet.
     awaits_picked: bool,
     foot: AttrValue,
     /// The ids of the groups for which this broker is the group coordinator.
     coordinates: Vec<String>,
-    /// The transactional ids that the broker coordinates, each with its state.
+    /// One label for each transactional id whose transaction coordinator is this broker. A label holds the id and its
+    /// transaction state, as in `shop Ongoing`.
     transactions: Vec<String>,
 }
 
-/// Returns the data for drawing the card of broker `node`. `shown` selects which of the cluster's partitions
-/// (`headlines`) appear on it. `foot` is the footer text; pass an empty string to show the broker's activity instead.
+/// Collects the data shown on the card (the box in the cluster diagram) of the broker `node`. `headlines` has a summary
+/// of each partition in the cluster, and `shown` selects the partitions to draw. `foot` is the text at the bottom of
+/// the card. If `foot` is empty, the card shows the broker's delayed Produce requests, or else how many partitions it
+/// leads.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
     let records =
@@ -84,18 +87,20 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
 /// subset.
 pub struct Shown {
     picked: TopicPartition,
-    /// The partitions to draw, as ascending indices into the list of all partitions passed to `Shown::new`.
+    /// The partitions whose replicas are drawn. Each is an index into the `headlines` slice that was passed to
+    /// `Shown::new`. The indices are in ascending order.
     partitions: Vec<usize>,
     unfolded: bool,
     flat: bool,
 }
 
 impl Shown {
-    /// Chooses up to `density.replicas` of the cluster's partitions (`headlines`) to show on the broker cards.
-    /// `unfolded` is whether the user has expanded the cards.
+    /// Chooses which partitions to draw on the brokers' cards. `headlines` lists all partitions, and at most
+    /// `density.replicas` of them are chosen. `unfolded` is whether the user has expanded the cards to show more
+    /// partitions.
     ///
-    /// The order of preference is: the selected partition `picked`, the rest of its topic, other topics, and empty
-    /// internal partitions.
+    /// The partition that the user has selected (`picked`) is preferred, then the rest of its topic, then other topics.
+    /// Empty partitions of internal topics come last.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
             let Headline { partition, log_end_offset, .. } = &headlines[*at];
@@ -110,12 +115,13 @@ impl Shown {
     }
 }
 
-/// The maximum number of partitions listed on a broker's card. If the broker has more, the "+N" button switches to the
-/// Fleet layout, a matrix of partitions and brokers.
+/// The maximum number of partitions that a broker's card shows when the user expands it with the "+N" button. If the
+/// broker hosts more, that button instead switches the diagram to the Fleet layout, a matrix of brokers and partitions.
 pub const MAX_PARTITIONS: usize = 12;
 
-/// Returns the footer text of a healthy broker's card: its delayed Produce requests if it has any, otherwise how many
-/// of its partitions it leads, as in "leads 2 of 3".
+/// Returns the text at the bottom of a healthy broker's card. The text describes the broker's delayed Produce requests,
+/// if it has any. Otherwise it says how many of its partitions the broker leads, as in "leads 2 of 3". The text is
+/// empty if the broker hosts no partition.
 fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
     // Fetch requests wait all the time, so only a waiting producer is worth showing.
@@ -132,8 +138,9 @@ fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     format!("leads {leads} of {holds}").into()
 }
 
-/// Returns, for each unhealthy broker, the footer text of its card: what happened to it and when, in seconds, such as
-/// "killed 12.431, fenced 20.904". Only events up to `now` are considered.
+/// Returns the text at the bottom of each unhealthy broker's card, by broker id. The text says what happened to the
+/// broker and when. For example, "killed 12.431, fenced 20.904" means that the broker was killed at 12.431 s and fenced
+/// at 20.904 s. Events after `now` are ignored.
 pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
     let unwell = model::brokers(view).filter(|(node, _)| model::condition(view, node) != Condition::Alive);
     lab.story(|story| {
@@ -236,8 +243,10 @@ fn empty_text(card: &Card, can_move: bool) -> String {
     }
 }
 
-/// Renders the "+N" or "−" button on a broker's card, which shows or hides the partitions that do not fit. If the
-/// broker has more than `MAX_PARTITIONS`, the button switches to the Fleet layout instead.
+/// Renders the button that expands ("+N") or collapses ("−") the partition lists on the brokers' cards. N is the number
+/// of this broker's partitions that are hidden. If the broker hosts more than `MAX_PARTITIONS`, the button instead
+/// switches the diagram to the Fleet layout, a matrix of brokers and partitions. Renders nothing if there is nothing to
+/// expand or collapse.
 fn more(card: &Card, choose: &UiDispatcher) -> Html {
     if card.more == 0 && !card.unfolded {
         return Html::default();
@@ -299,9 +308,11 @@ fn state_badges(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// Whether to draw the replica on a single line. Ignored for a replica of the selected partition (`big`).
+    /// Whether to save height by drawing the replica's name and log on one line. Ignored if `big` is set, which means
+    /// that the replica belongs to the selected partition.
     pub flat: bool,
-    /// Whether this is the card's first replica, which is the only one that the Tab key stops at.
+    /// Whether this is the first replica on its broker's card. Keyboard navigation with Tab stops only at the first
+    /// replica.
     pub first: bool,
     pub is_narrow: bool,
 }

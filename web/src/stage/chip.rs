@@ -11,7 +11,7 @@ pub struct ChipProps {
     pub api_key: i16,
     pub response: bool,
     pub records: u32,
-    /// Whether to draw this message's marker in its highlighted style.
+    /// Whether to highlight the marker, for example because its request or response is the selected or newest one.
     #[prop_or_default]
     pub hot: bool,
     #[prop_or_default]

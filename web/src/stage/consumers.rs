@@ -54,8 +54,8 @@ struct AnotherProps {
 }
 
 /// The "Add a consumer" button. The new consumer reads the same partitions as the existing consumer whose id is
-/// `props.like`. The button is hidden in lessons, which have a fixed set of consumers, and on real clusters, where
-/// users run their own.
+/// `props.like`. The button is hidden in lessons, because a lesson has a fixed set of consumers. It is also hidden on a
+/// real cluster, where users start their own consumers.
 #[component]
 fn Another(props: &AnotherProps) -> Html {
     let lab = use_lab();
@@ -87,8 +87,8 @@ fn rows(consumer: &ConsumerView) -> Html {
     consumer.positions.iter().enumerate().take(4).map(row).collect()
 }
 
-/// Renders a small gauge of consumer `name`'s lag in one partition. A pin marks its position, a flag marks the high
-/// watermark, and the gap between them is shaded.
+/// Renders a small gauge of the lag of the consumer called `name` in the partition that `p` describes. A pin icon marks
+/// the consumer's position, a flag icon marks the high watermark, and the gap between the two is shaded.
 fn gauge(name: &str, p: &PositionView) -> Html {
     let lag = lag(p);
     let shown = lag.min(6);

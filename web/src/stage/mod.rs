@@ -195,8 +195,9 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     }
 }
 
-/// Renders a card for each broker, grouped by rack. `headlines` summarizes the cluster's partitions, and `feet` holds
-/// the footer text for each unhealthy broker.
+/// Renders one card (a box in the cluster diagram) for each broker, grouped by rack. `headlines` has a summary of each
+/// partition in the cluster. `feet` maps each unhealthy broker to the text at the bottom of its card, such as when it
+/// was killed.
 fn broker_cards(
     view: &ClusterView,
     headlines: &[Headline],
@@ -224,7 +225,8 @@ struct NothingProps {
     snapshot: Rc<Snapshot>,
 }
 
-/// The placeholder that explains why there is no cluster to draw.
+/// The message shown in the cluster diagram while no nodes are known. It shows the connection error, or says that the
+/// page is still connecting.
 #[component]
 fn Nothing(props: &NothingProps) -> Html {
     let trouble = props.snapshot.live.as_ref().and_then(|live| live.trouble.clone());

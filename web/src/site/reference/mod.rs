@@ -11,7 +11,7 @@ use lab_lessons::{Entry, LIST};
 pub(super) use settings::short_default;
 pub(crate) use terms::aliases;
 
-/// The most lessons that one article links to.
+/// The maximum number of related lessons that one reference entry (a glossary term, setting or error) links to.
 const MAX_LESSONS: usize = 3;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,8 +34,8 @@ pub(super) struct Article {
 
 #[derive(Default)]
 pub(super) struct Definition {
-    /// The line shown above the definition, such as a setting's scope (`Topic`) or an error's code. Empty if there is
-    /// none.
+    /// The heading shown above the definition's text, such as `Topic` for a topic setting, or `Code 19 · Retriable` for
+    /// an error. Empty if there is no heading.
     pub label: String,
     pub default: Option<String>,
     pub text: String,
@@ -60,7 +60,8 @@ impl Chapter {
         }
     }
 
-    /// Returns the chapter's articles in alphabetical order. They are built on first use.
+    /// Returns the entries of this reference chapter (the glossary, the settings or the errors) in alphabetical order.
+    /// The entries are built on the first call.
     pub(super) fn articles(self) -> &'static [Article] {
         static TERMS: LazyLock<Vec<Article>> = LazyLock::new(|| sorted(terms::articles()));
         static SETTINGS: LazyLock<Vec<Article>> = LazyLock::new(|| sorted(settings::articles()));
@@ -76,8 +77,8 @@ impl Chapter {
         format!("#handbook={}/{}", self.slug(), article.name.replace(' ', "-"))
     }
 
-    /// Returns the article that `target`, the last part of a handbook URL, refers to. Names are tried before aliases,
-    /// ignoring case.
+    /// Looks up an entry of this reference chapter by `target`, the entry's name as written at the end of a handbook
+    /// URL. Ignores case, and tries aliases if no name matches. Returns `None` if nothing matches.
     pub(super) fn find(self, target: &str) -> Option<&'static Article> {
         let target = target.replace("%20", "-");
         let is_target = |name: &str| name.replace(' ', "-").eq_ignore_ascii_case(&target);

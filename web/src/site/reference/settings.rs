@@ -57,9 +57,10 @@ fn server_default(key: &ConfigKey) -> &'static str {
     }
 }
 
-/// Adds the `default` and the description `text` of the setting `name` to its article, which is created if necessary.
-/// `label` names the setting's scope, such as `Topic`. Scopes with the same default and description are merged into one
-/// definition.
+/// Adds a definition of the config setting `name` to that setting's entry in `articles`, creating the entry if
+/// necessary. The definition consists of the `default` value, the description `text`, and the scope `label`, such as
+/// `Topic`. If the entry already has a definition with the same default and description, the scope is added to that
+/// definition instead.
 fn add(articles: &mut Vec<Article>, name: &'static str, label: &str, default: &str, text: String) {
     let default = readable(name, default).map_or_else(|| default.into(), |short| format!("{default} ({short})"));
     let new = Definition { label: label.into(), default: Some(default), text };

@@ -61,10 +61,12 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     Title = 100,
-    /// An alternative name for the search item: a lesson's key term, or an alias of a glossary term, setting or error.
+    /// The text is another name for the searchable item, such as a key term that a lesson teaches, or an alias of a
+    /// glossary term, setting or error.
     Term = 85,
     Keyword = 50,
-    /// Supporting text, such as a description or the name of the course module that contains a lesson.
+    /// The text only describes the searchable item, like a setting's description or the name of the course module that
+    /// contains a lesson.
     Context = 25,
 }
 
@@ -163,8 +165,9 @@ fn comparison(page: &Page, table: &Comparison) -> Item {
         .with(Source::Context, rows)
 }
 
-/// Builds the search item for an interview question. It includes the model answer once the answers have been
-/// downloaded.
+/// Builds the searchable item for `asked`, one of the site's practice interview questions. If `answers` has a sample
+/// answer to the question, the answer's text is searchable too. `answers` is empty until the browser has downloaded the
+/// answers.
 fn question(asked: &coverage::InterviewQuestion, answers: &[Answer]) -> Item {
     let answer = answers.iter().find(|answer| answer.id == asked.id);
     let texts = answer.into_iter().flat_map(|a| [&a.model, &a.follow_up.question, &a.follow_up.answer]);

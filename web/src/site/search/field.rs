@@ -8,16 +8,16 @@ use yew::prelude::*;
 use super::{MAX_QUERY_CHARS, results::Results};
 use crate::{hooks::use_keys, icon::Glyph, settings::Settings};
 
-/// The CSS selector that matches the pages on which the `/` key focuses the search field. On other pages, that key
-/// opens the console.
+/// A CSS selector for the pages on which the `/` key focuses the search field. On the other pages, `/` opens the
+/// console for typing cluster commands.
 const SLASH_SCREENS: &str = ".hm-page, .ls-frame, .co-page, .hb-page";
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct SearchFieldProps {
     #[prop_or_default]
     pub is_large: bool,
-    /// Called when the user presses a search shortcut while the search field is hidden in the collapsed phone menu. The
-    /// parent should open that menu.
+    /// Called when the user presses a search shortcut, such as Ctrl+K, while the search field is hidden inside the
+    /// header's collapsed menu on a narrow screen. The parent component should then open that menu.
     #[prop_or_default]
     pub on_reveal: Callback<()>,
 }
@@ -67,8 +67,9 @@ pub(crate) fn SearchField(props: &SearchFieldProps) -> Html {
     }
 }
 
-/// Installs the keyboard shortcuts that focus the search field `input`: Ctrl+K, and `/` on pages where that key does
-/// not open the console. Calls `on_reveal` first if the field is hidden.
+/// Installs the keyboard shortcuts that focus the search field `input`. Ctrl+K works on every page, and `/` works only
+/// on the pages that `SLASH_SCREENS` matches. If the field is hidden, a shortcut first calls `on_reveal` so that the
+/// parent component shows the field.
 #[hook]
 fn use_shortcuts(input: &NodeRef, on_reveal: &Callback<()>) {
     // A hidden input cannot take the focus until the menu has been rendered, so an effect moves it.

@@ -14,7 +14,7 @@ use crate::site::reference::rows;
 
 const MAX_HITS: usize = 10;
 const MAX_HITS_PER_KIND: usize = 4;
-/// A hit is dropped if it scores less than this percentage of the best one.
+/// A search result is dropped if its score is less than this percentage of the best result's score.
 const CUTOFF_PERCENT: u32 = 30;
 /// The minimum word length for typo correction. Shorter words are one edit away from too many unrelated words.
 const MIN_TYPO_LENGTH: usize = 5;
@@ -65,8 +65,9 @@ impl Index {
         hits
     }
 
-    /// Expands the query `typed` into the word lists to search for, all without stop words. The first list is the query
-    /// with typos corrected. Each further list replaces one of its phrases with a synonym.
+    /// Returns the alternative queries to search for when the user has entered the words `typed`. The first alternative
+    /// is the user's query with typos corrected. Each further alternative is the corrected query with one phrase
+    /// replaced by a synonym. Stop words such as "the" are removed from all of them.
     fn variants(&self, typed: &[Token]) -> Vec<Vec<Token>> {
         let topical = without_stop_words(typed);
         let correct = |token: &Token| topical.contains(token).then(|| self.correction(token)).flatten();

@@ -11,5 +11,5 @@ mod text;
 
 pub(super) use field::SearchField;
 
-/// The longest query or filter, in characters.
+/// The maximum number of characters that the user can type into the search field, or into the handbook's filter field.
 pub(super) const MAX_QUERY_CHARS: usize = 100;

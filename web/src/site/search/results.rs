@@ -18,7 +18,8 @@ use crate::{
     },
 };
 
-/// The search index without handbook pages and model answers. It is used until those have been downloaded.
+/// The search index used until the browser has downloaded the handbook pages and the sample answers to the interview
+/// questions. It covers everything except those two.
 static BASIC_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, &[], &[]));
 static FULL_INDEX: LazyLock<Index> = LazyLock::new(|| Index::new(LIST, loaded_pages(), answers::all()));
 
