@@ -82,15 +82,17 @@ pub fn quorum_description(view: &ClusterView) -> String {
     format!("{active}, quorum epoch {}, {}{cut}", epoch(view), quorum_status(view))
 }
 
-/// The data needed to render a controller.
+/// The data needed to draw one KRaft controller, which the cluster diagram shows as a hexagon.
 #[derive(Clone, PartialEq)]
 pub struct HexFacts {
     pub id: NodeId,
     pub process: ProcessState,
     pub active: bool,
-    /// The role label, such as `down`, `active`, `voter` or `candidate`.
+    /// The word shown with the controller's hexagon. It is the controller's quorum role (such as `active`, `voter` or
+    /// `candidate`), or its process state (such as `down`) if it is not running.
     pub role: &'static str,
-    /// The number of granted votes and the number of voters, while this controller runs for election.
+    /// The controller's election progress, as (votes granted to it, number of voters in the quorum). `None` unless the
+    /// controller is a candidate or a prospective candidate.
     pub votes: Option<(usize, usize)>,
 }
 

@@ -11,8 +11,8 @@ use yew::prelude::*;
 
 use crate::{context::use_lab, icon::Crown, lab::Snapshot, settings::less_motion};
 
-/// The most simulated milliseconds that may pass between two renders for a leader change to be animated. A longer gap
-/// counts as a jump on the timeline.
+/// A partition leader change is animated only if simulated time advanced by at most this many milliseconds since the
+/// previous render. A larger step is treated as the user skipping ahead.
 const LONGEST_MS: u64 = 3000;
 
 #[derive(Properties, PartialEq)]
@@ -20,8 +20,8 @@ pub struct CrownsProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// The animation of a leader change: the crown icon moves from the old leader's replica to the new one's. Positions are
-/// in pixels within the cluster diagram.
+/// The animation of one partition leader change. The crown icon, which marks the leader replica, moves from the old
+/// leader's replica to the new leader's. Positions are in pixels within the cluster diagram.
 #[derive(Clone, PartialEq)]
 struct Flight {
     event: EventId,
@@ -71,9 +71,9 @@ pub fn Crowns(props: &CrownsProps) -> Html {
     }
 }
 
-/// Returns the animation of the crown icon for the leader change `event`, within the diagram element `world`. The old
-/// leader is looked up in the earlier events, `before`. Returns `None` for other events, or if the old or new leader's
-/// replica is not drawn.
+/// Returns the animation that moves the crown icon, which marks a partition's leader replica, to the new leader that
+/// `event` reports. `before` holds the earlier events, which identify the old leader. `world` is the cluster diagram's
+/// DOM element. Returns `None` if `event` is not a leader change, or if either leader's replica is not drawn.
 fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     let EventKind::BecameLeader { partition, .. } = &event.kind else { return None };
     let previous = before.iter().rev().find_map(|earlier| match &earlier.kind {
@@ -87,8 +87,9 @@ fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     Some(Flight { event: event.id, from, to })
 }
 
-/// Returns the pixel position of the leader's crown icon on `broker`'s replica of `partition`, relative to the cluster
-/// diagram `world`. Returns `None` if that replica is not drawn.
+/// Returns the position at which the crown icon, which marks the leader, is drawn on `broker`'s replica of `partition`.
+/// The position is in pixels relative to `world`, the cluster diagram's DOM element. Returns `None` if that replica is
+/// not drawn.
 fn place_of(world: &Element, broker: NodeId, partition: &TopicPartition) -> Option<(f64, f64)> {
     let replica =
         world.query_selector(&format!("[data-node=\"{broker}\"] [data-partition=\"{partition}\"]")).ok()??;

@@ -24,7 +24,7 @@ pub(crate) const MAX_BROKER_CARDS: usize = 5;
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Editing {
     pub moves_replicas: bool,
-    /// Whether the user may add a broker or slow a consumer, which only the simulator supports.
+    /// Whether the user may add a broker or slow down a consumer. Only a simulated cluster supports these two changes.
     pub changes_simulation: bool,
 }
 
@@ -42,7 +42,7 @@ pub(crate) fn use_editing() -> Editing {
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct AddBrokerProps {
-    /// The new broker's rack. By default it joins the rack with the fewest brokers.
+    /// The rack to which the button adds a broker. If `None`, the new broker joins the rack with the fewest brokers.
     #[prop_or_default]
     pub rack: Option<String>,
 }

@@ -50,7 +50,7 @@ enum Cell {
     /// offset.
     Behind,
     Out,
-    /// The broker's process is down.
+    /// The broker that hosts the replica is down.
     Down,
     /// A reassignment is adding the replica.
     Adding,
@@ -84,8 +84,8 @@ impl Cell {
     }
 }
 
-/// The data for one broker's row in the matrix of brokers and partitions. The row is not rendered again while this
-/// value is unchanged.
+/// The data for one broker's row in the matrix of brokers and partitions. The row is rendered again only when its data
+/// changes.
 #[derive(Clone, PartialEq)]
 struct Line {
     row: usize,
@@ -178,8 +178,9 @@ fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line
     nodes.filter_map(|node| Some((node, node.broker.as_ref()?))).enumerate().map(line).collect()
 }
 
-/// Returns each partition's severity: 0 if healthy, 1 if under-replicated, and 2 if below the minimum ISR or without a
-/// live leader.
+/// Returns a warning level for each partition in `headlines`, in the same order. Level 0 is healthy, and level 1 is
+/// under-replicated. Level 2 means that the ISR is smaller than `min.insync.replicas`, or that the leader is missing or
+/// down.
 fn severities(view: &ClusterView, headlines: &[Headline]) -> Vec<u8> {
     let lives = |leader| view.node(NodeId(leader)).is_some_and(|node| node.process != ProcessState::Down);
     let degree = |h: &Headline| {
@@ -230,7 +231,8 @@ fn Heads(props: &HeadsProps) -> Html {
 struct RowProps {
     line: Line,
     names: Rc<Vec<TopicPartition>>,
-    /// For each column, whether a replica of that partition can be moved to another broker.
+    /// For each partition (matrix column), whether some broker could take over one of the partition's replicas in a
+    /// reassignment.
     movable: Rc<Vec<bool>>,
     picked: Option<usize>,
 }
@@ -278,8 +280,9 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// Renders a bar for each partition in `names` that shows its total consumer lag. Lag is measured from the committed
-/// offset for groups, and from the position for consumers without a group.
+/// Renders the matrix's lag row, with one bar for each partition in `names`. A bar's height shows the partition's lag,
+/// summed over all consumers. A consumer group's lag is measured from its committed offset. The lag of a consumer
+/// without a group is measured from its position.
 fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html {
     let alone = model::without_group(view);
     let of = |name: &TopicPartition| -> i64 {
@@ -302,8 +305,8 @@ fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html 
     }
 }
 
-/// Renders the number of unacknowledged records, whether buffered or in flight, summed over the lab's own producers.
-/// Renders nothing if there is no such producer.
+/// Renders the total number of records that Kafka Lab's built-in producers have buffered or in flight, and that are not
+/// yet acknowledged. External producers are not counted. Renders nothing if there is no built-in producer.
 fn waiting(view: &ClusterView) -> Html {
     // Only the lab's own producers report their buffers.
     let waiting = view.writers().filter(|it| !it.foreign).map(|it| it.waiting as usize).reduce(|a, b| a + b);

@@ -18,16 +18,17 @@ use crate::{context::use_choose, settings::less_motion, ui::UiAction};
 /// The distance from the centre of a message's marker to its text label. All lengths in this file are in pixels.
 const BESIDE: f64 = 24.0;
 const LETTER: f64 = 7.0;
-/// The (horizontal, vertical) distance between centres below which two message markers overlap and hide each other's
-/// letters.
+/// The minimum (horizontal, vertical) distance in pixels between the centres of two markers of in-flight messages.
+/// Markers that are closer in both directions count as overlapping.
 const CHIP: (f64, f64) = (26.0, 14.0);
 
-/// The fraction of its path that a message travels on a cut network link, so that it stops before the scissors icon in
-/// the middle.
+/// The fraction of its path that a message's marker travels when the network link is cut. The marker then stops short
+/// of the scissors icon, which marks the cut at the middle of the path.
 const BEFORE_CUT: f64 = 0.3;
 
-/// The maximum number of in-flight messages drawn. If there are more, older messages are hidden first, starting with
-/// those that repeat a newer one's sender, receiver, API and direction.
+/// The maximum number of in-flight requests and responses drawn at once. If there are more, only the newest message is
+/// kept for each combination of sender, receiver, API and direction. If that still leaves too many, the oldest are
+/// hidden.
 const MAX_CHIPS: usize = 24;
 
 #[derive(Properties, PartialEq)]
@@ -36,7 +37,8 @@ pub struct FlightsProps {
     pub geometry: Rc<Geometry>,
     pub background: bool,
     pub picked: Option<EventId>,
-    /// Extra SVG content, such as latency labels. It is drawn in front of the messages' paths and behind their markers.
+    /// Extra SVG content, such as the labels that show a link's added latency. It is drawn above the lines along which
+    /// messages travel, but below the messages' markers.
     pub children: Html,
 }
 
@@ -142,8 +144,9 @@ fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
     }
 }
 
-/// Returns how far a message has travelled along its path, from 0 to 1; on a cut link it stops at `BEFORE_CUT`. If the
-/// user prefers reduced motion, returns the final value immediately.
+/// Returns how far the message `frame` has travelled along its line in the diagram at the time of `view`, as a fraction
+/// from 0 to 1. If the network link is cut, the fraction stops at `BEFORE_CUT`. If the user prefers reduced motion,
+/// returns the final fraction for the whole flight.
 fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
     let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);
@@ -157,9 +160,9 @@ fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Chooses where to put the label `words` of the message marker at (`x`, `y`). Returns `Some(true)` for the right side,
-/// `Some(false)` for the left, or `None` if neither has space. The label must fit in the diagram's `width` and avoid
-/// the markers centred at `chips`.
+/// Chooses on which side of a message's marker to draw the label text `words`. The marker is at (`x`, `y`). Returns
+/// `Some(true)` for the right side, `Some(false)` for the left, or `None` if neither side has space. The label must fit
+/// within the diagram's `width`, and must not cover any of the markers whose centres `chips` lists.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {

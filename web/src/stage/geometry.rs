@@ -52,7 +52,8 @@ pub(super) fn producers_height(view: &ClusterView) -> f64 {
     CLIENTS_HEIGHT + producers::more_height(view)
 }
 
-/// Returns the card width and the gap between cards with which `count` brokers best fit into `width`.
+/// Returns (card width, gap between cards) in pixels for a row of `count` broker cards that should fit into `width`
+/// pixels. If the row is too wide, the gaps shrink first, and then the cards.
 fn card_spacing(count: f64, width: f64) -> (f64, f64) {
     match ((width - count * CARD_WIDTH) / (count - 1.0)).floor() {
         // The clients' cards need the width of three brokers.
@@ -67,9 +68,11 @@ fn card_spacing(count: f64, width: f64) -> (f64, f64) {
 pub struct Density {
     /// The maximum number of replicas drawn on each broker's card.
     pub replicas: usize,
-    /// Whether each replica, except that of the selected partition, is drawn on a single line.
+    /// Whether to save height on the brokers' cards by drawing each replica's name and log on one line. Replicas of the
+    /// selected partition stay at full size.
     pub flat: bool,
-    /// Whether a consumer group's card uses one line per member instead of one per partition.
+    /// Whether to save height on each consumer group's card by drawing one line per member instead of one line per
+    /// assigned partition.
     pub rows: bool,
     /// The height in pixels of the gap between brokers and clients, where the connection lines are drawn.
     lanes: f64,
@@ -78,8 +81,8 @@ pub struct Density {
 /// The number of replicas drawn on a broker's card when there is enough space and the user has not expanded the cards.
 const DEFAULT_REPLICAS: usize = 3;
 
-/// Returns the candidate layouts of the cluster diagram, from the most detailed to the most compact. `wanted` is the
-/// minimum number of replicas that must fit on each broker's card.
+/// Returns the levels of detail to try for the cluster diagram, from the most detailed to the most compact. Every level
+/// has space for at least `wanted` replicas on each broker's card.
 fn densities(wanted: usize) -> [Density; 6] {
     let (replicas, lanes) = (wanted.max(DEFAULT_REPLICAS), 94.0);
     [
@@ -112,7 +115,8 @@ pub struct Geometry {
     card_gap: f64,
     /// The height of the rack headers, or zero if the cluster has no racks.
     rack_header: f64,
-    /// The brokers from left to right, grouped by rack.
+    /// The broker ids in the order in which their cards are drawn, from left to right. Brokers of the same rack are
+    /// adjacent.
     brokers: Vec<NodeId>,
     controllers: Vec<NodeId>,
     producers: Vec<NodeId>,
@@ -127,8 +131,9 @@ pub struct Lane {
 }
 
 impl Geometry {
-    /// Lays out the cluster diagram with as much detail as fits in `room` (width, height in pixels), with space for at
-    /// least `wanted` replicas per broker. If nothing fits, the most compact layout is used and the diagram scrolls.
+    /// Lays out the cluster diagram with as much detail as fits into `room`, the available (width, height) in pixels.
+    /// Each broker's card gets space for at least `wanted` replicas. If no level of detail fits, the most compact one
+    /// is used and the diagram scrolls.
     pub fn new(view: &ClusterView, groups: &[Group], room: (f64, f64), wanted: usize) -> Self {
         let brokers: Vec<_> = model::rack::racks(view).into_iter().flat_map(|rack| rack.brokers).collect();
         let has_racks = view.nodes.iter().any(|node| node.rack.is_some());
@@ -185,8 +190,9 @@ impl Geometry {
         })
     }
 
-    /// Returns the x position of the vertical line from `broker`'s card to the controllers, which represents the broker
-    /// session. The line is centred on the card, or moved left on a narrow card so that its label fits.
+    /// Returns the x position of the vertical line that joins `broker`'s card to the controllers above it. That line
+    /// represents the broker's heartbeat session. It is centred on a normal card, and moved left on a narrow card so
+    /// that the line's label fits.
     pub(super) fn session_x(&self, broker: NodeId) -> f64 {
         self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
@@ -242,9 +248,10 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position of a point where a connection line attaches to the bottom edge of a broker's card.
-    /// `broker` is the card's index and `slot` is the point's index, both counted from the left. The outer points are
-    /// for other brokers, and the middle ones for clients.
+    /// Returns the x position at which a connection line attaches to the bottom edge of a broker's card. The edge has
+    /// evenly spaced attachment points, and `slot` is the index of one of them. `broker` is the card's index. Both
+    /// indices count from the left. Lines to other brokers use the outer points, and lines from clients use the middle
+    /// ones.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;
@@ -306,8 +313,8 @@ impl Lane {
         self.points.windows(2).map(|p| distance(p[0], p[1])).sum()
     }
 
-    /// Returns the point at fraction `share` (0 to 1) of the line's length, and the part of the line from its start to
-    /// that point.
+    /// Follows the line from its start for the fraction `share` (0 to 1) of its length. Returns the point reached, and
+    /// the points of the path travelled so far.
     pub fn at(&self, share: f64) -> (Point, Vec<Point>) {
         let mut left = self.length() * share.clamp(0.0, 1.0);
         let mut passed = vec![self.points[0]];

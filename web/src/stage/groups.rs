@@ -30,8 +30,9 @@ const PARTITION_WIDTH: f64 = 98.0;
 /// The vertical gap in pixels between the cards of two consumer groups.
 pub const GAP: f64 = 8.0;
 
-/// Returns the height in pixels of a consumer group's card that is `width` wide, including a line reserved for the
-/// rebalance status. `row` selects the compact form, with one line per member.
+/// Returns the height in pixels of the card that shows the consumer `group`, if the card is `width` pixels wide. The
+/// height includes a line reserved for the rebalance status. If `row` is set, the card has the compact form, with one
+/// line per member instead of one per partition.
 pub fn height(group: &Group, row: bool, width: f64) -> f64 {
     let a_line = if row { ((width - MEMBER_WIDTH) / PARTITION_WIDTH).floor().max(1.0) as usize } else { 1 };
     let lines = |shares: usize| shares.div_ceil(a_line).saturating_sub(1) as f64 * NEXT;
@@ -42,7 +43,8 @@ pub fn height(group: &Group, row: bool, width: f64) -> f64 {
     HEAD + STEP + if row { 0.0 } else { NAMES } + rows + unread + END
 }
 
-/// Returns the consumer groups to display, built from the snapshot's cluster state and the events up to its time.
+/// Returns the consumer groups to display. They are built from the cluster state in `snapshot`, and from the events up
+/// to the snapshot's playback position.
 #[hook]
 pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
     use_lab().story(|story| groups(&snapshot.view, story.until(snapshot.now)))
@@ -51,11 +53,12 @@ pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
 #[derive(Properties, PartialEq)]
 pub struct GroupProps {
     pub group: Group,
-    /// Whether this is the first consumer group shown. Only the first group's "Add consumer" button shows the keyboard
-    /// shortcut, and its accessible label omits the group id.
+    /// Whether this is the first consumer group on the page. Only the first group's "Add consumer" button shows the
+    /// keyboard shortcut. The other groups' buttons include the group id in their screen reader label.
     pub first: bool,
-    /// Whether to draw the group compactly, with one line per member instead of one per assigned partition. Used in the
-    /// Partitions and Fleet layouts, on phones, and for groups with many members.
+    /// Whether to draw the group compactly, with one line per member instead of one line per assigned partition. The
+    /// compact form is used where space is short: in the diagram's Partitions and Fleet layouts, on phones, and for
+    /// groups with many members.
     #[prop_or_default]
     pub row: bool,
 }

@@ -9,14 +9,16 @@ use yew::prelude::*;
 use super::geometry::{BROKERS_TOP, CONTROLLERS_HEIGHT, Geometry, Lane, TOP, path};
 use crate::{context::use_lab, model};
 
-/// The data for drawing the connection lines in the cluster diagram. They are not rendered again while this value is
-/// unchanged.
+/// The data for drawing the lines that represent network connections in the cluster diagram. The lines are rendered
+/// again only when this data changes.
 #[derive(Properties, PartialEq, Clone)]
 pub struct LanesProps {
     pub geometry: Rc<Geometry>,
-    /// The initiator, target and state of each connection.
+    /// The network connections to draw, each as (node that opened it, node that accepted it, state such as cut or
+    /// slow).
     pub lanes: Vec<(NodeId, NodeId, State)>,
-    /// The status of each broker's session with the controller, as (broker id, label, whether the label is a warning).
+    /// The status text of each broker's heartbeat session with the controller, as (broker id, text, whether the text is
+    /// styled as a warning).
     pub sessions: Vec<(NodeId, AttrValue, bool)>,
 }
 
@@ -29,11 +31,12 @@ pub enum State {
     Slow(u64),
 }
 
-/// Returns the network connections to draw, as (initiator, target, state). They link followers and clients to partition
-/// leaders, and group members to their coordinator. Cut and slow links are always included.
+/// Returns the network connections to draw, each as (node that opens it, node that accepts it, state). Followers and
+/// clients are connected to partition leaders, and group members to their group coordinator. Links that are cut or
+/// slowed are always included.
 ///
-/// A follower or client is linked to the leader in its own metadata, which may be stale. Without metadata, it is linked
-/// to the actual leader.
+/// A follower or client is connected to the leader that its own metadata names, even if that metadata is stale. If it
+/// has no metadata, it is connected to the actual leader.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
@@ -88,9 +91,9 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns (broker id, label, whether it is a warning) for each broker's session with the controller. The label warns
-/// if the broker is fenced, or if its session is expiring or has expired. Otherwise it shows the broker's metadata
-/// offset.
+/// Returns the status text of each broker's heartbeat session with the controller, as (broker id, text, whether the
+/// text is a warning). The text is a warning if the broker is fenced, or if the broker is down or paused and its
+/// session is expiring or has expired. Otherwise the text shows the broker's offset in the metadata log.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -160,8 +163,9 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Appends the latency label (`x`, `y`, `ms`) to `said`, the list of labels placed so far. The label is moved down to
-/// avoid overlapping another, or omitted if that other label shows the same latency.
+/// Finds a place for a label that shows a link's added latency of `ms` milliseconds, starting at (`x`, `y`). Appends
+/// the label as (x, y, latency) to `said`, the list of labels placed so far. The new label moves down until it overlaps
+/// no other. If it would overlap a label with the same latency, it is not added.
 fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

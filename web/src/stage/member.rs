@@ -54,8 +54,8 @@ pub fn MemberItem(props: &MemberProps) -> Html {
     }
 }
 
-/// Renders a member's committed offset on phones, where there is space for only one number. Renders nothing unless the
-/// member has exactly one partition.
+/// Renders a group member's committed offset for the phone layout, which has space for only one number. Renders nothing
+/// unless the member has exactly one partition, a committed offset for it, and no status text such as `leaving`.
 fn committed(member: &Member) -> Html {
     match &member.shares[..] {
         [share] if share.committed >= 0 && member.words.is_empty() => {
@@ -83,8 +83,9 @@ pub fn member_description(member: &Member) -> String {
     [reads, words, leads].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
-/// Renders a consumer group's progress in one partition as table cells: partition name, committed offset, position,
-/// gauge and lag. `reader` is the owning member's name, or `"none"` to add a warning that the partition is unassigned.
+/// Renders `share`, a consumer group's progress in one partition, as table cells: partition name, committed offset,
+/// position, lag gauge and lag. `reader` is the name of the member that owns the partition. Pass `"none"` for an
+/// unassigned partition, which adds a warning cell.
 pub fn cells(share: &PartitionProgress, reader: &str) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {
@@ -165,8 +166,9 @@ struct MemberButtonsProps {
     member: Member,
 }
 
-/// The buttons that start, resume, slow, stop or kill a consumer group member. External clients and
-/// consume-transform-produce applications get none here.
+/// The buttons that start, resume, slow down, stop or kill a consumer group member. Renders no buttons if the member is
+/// an external client, which Kafka Lab does not control. A consume-transform-produce application gets none either,
+/// because its own card has them.
 #[component]
 fn MemberButtons(props: &MemberButtonsProps) -> Html {
     let lab = use_lab();
