@@ -7,8 +7,8 @@ use lab_core::{
     trace::{Event, EventKind},
 };
 
-/// The number of events that the page retains. Older ones are evicted, except for user actions and cluster decisions
-/// such as fencing a broker. The backend still has all of them.
+/// The number of cluster events that the web page keeps in its history. Older events are evicted, except for user
+/// actions and cluster decisions such as fencing a broker. Eviction affects only the page's copy of the events.
 const MAX_EVENTS: usize = 20_000;
 /// The number of events by which the history may exceed `MAX_EVENTS` before old ones are evicted. It lets eviction run
 /// in batches instead of for every new event.
@@ -18,12 +18,14 @@ const SLACK: usize = 2_000;
 /// reported as a separate cause of the outage.
 const KILL_ENDS_MS: u64 = 1000;
 
-/// The user-visible events of the current timeline branch, oldest first. It includes events after the playback
-/// position, up to the latest time reached.
+/// The page's copy of the cluster's user-visible events, oldest first. If the user has forked the simulation into
+/// alternative histories, it holds only the selected one. After a rewind, it still includes the events that lie ahead
+/// of the playback position.
 #[derive(Default)]
 pub struct EventHistory {
     events: Vec<Event>,
-    /// The number of events read from the backend so far, including those that were filtered out.
+    /// The number of events read so far from the simulator or the real cluster. It includes events that were filtered
+    /// out or evicted.
     taken: usize,
     is_thinned: bool,
     /// A counter that increases whenever `events` changes, so that components know when to render again.
@@ -31,13 +33,15 @@ pub struct EventHistory {
 }
 
 impl EventHistory {
-    /// Returns the number of events read from the backend so far, which is the index of the next one to read.
+    /// Returns the number of events read so far from the simulator or the real cluster. This is also the index of the
+    /// next event to read.
     pub fn taken(&self) -> usize {
         self.taken
     }
 
-    /// Appends the events in `new`, and evicts old ones if there are too many. `count` is the backend's total number of
-    /// events so far. Background events such as heartbeats are dropped unless `background` is set.
+    /// Appends the events in `new`, and evicts old ones if there are too many. `count` is the total number of events
+    /// that the simulator or the real cluster has reported so far. Background events such as heartbeats are dropped
+    /// unless `background` is set.
     pub fn extend(&mut self, new: Vec<Event>, count: usize, background: bool) {
         self.taken = count;
         let before = self.events.len();
@@ -52,7 +56,8 @@ impl EventHistory {
     }
 
     /// Evicts the oldest `surplus` events, except those that may explain later ones: user actions, configuration
-    /// changes, partition changes and broker fencing. At most `MAX_EVENTS / 2` such events are kept, newest first.
+    /// changes, partition changes and broker fencing. If there are more than `MAX_EVENTS / 2` such exceptions, only
+    /// that many of the newest are kept.
     fn prune(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
         let from = old.len().saturating_sub(MAX_EVENTS / 2);
@@ -60,13 +65,14 @@ impl EventHistory {
         self.is_thinned = true;
     }
 
-    /// Whether the history up to `now` has been evicted to save memory, leaving only events that survive eviction, such
-    /// as user actions.
+    /// Whether all ordinary events up to time `now` have been evicted to save memory. Events that are exempt from
+    /// eviction, such as user actions, may remain.
     pub fn is_pruned_until(&self, now: Time) -> bool {
         self.is_thinned && self.until(now).iter().all(survives_pruning)
     }
 
-    /// Removes all events. Called when the user switches to another timeline branch or changes the event filter.
+    /// Removes all events, so that they are read again from the start. Called when the stored events no longer apply,
+    /// for example when the user switches to another fork of the simulation or toggles background traffic.
     pub fn clear(&mut self) {
         self.events.clear();
         self.is_thinned = false;
@@ -112,8 +118,8 @@ impl EventHistory {
     }
 }
 
-/// Whether the event is kept when old events are evicted. User actions, configuration changes, partition changes and
-/// broker fencing are kept, because the inspector may show them as the causes of much later events.
+/// Whether `event` is exempt when old events are evicted from the page's history. User actions, configuration changes,
+/// partition changes and broker fencing are exempt, because the page may show them as the causes of much later events.
 fn survives_pruning(event: &Event) -> bool {
     let kind = &event.kind;
     kind.is_action()

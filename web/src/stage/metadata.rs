@@ -8,8 +8,8 @@ use yew::prelude::*;
 
 use crate::model;
 
-/// The width in pixels of a metadata log record that is labelled with the abbreviation of its type. Unlabelled records
-/// are `NARROW` wide.
+/// The width in pixels of a labelled record in the drawing of the metadata log. The label is an abbreviation of the
+/// record's type. Unlabelled records are `NARROW` pixels wide.
 const WIDE: f64 = 28.0;
 const NARROW: f64 = 8.0;
 /// The number of most recent metadata records, excluding no-ops, that are labelled with the abbreviation of their type.
@@ -132,9 +132,9 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
     active.or_else(|| furthest(true)).or_else(|| furthest(false))
 }
 
-/// Returns a label such as "held by 101, 102" that lists the controllers holding the whole metadata log described by
-/// `log`. A controller qualifies if it is in the same quorum epoch and has reached the same log end offset. The label
-/// is empty if none does.
+/// Returns a label such as "held by 101, 102" with the ids of the controllers that have fully replicated the displayed
+/// metadata log. `log` is the state of the controller whose log is displayed. A controller is listed if it is in the
+/// same quorum epoch and has reached that log's end offset. The label is empty if no controller qualifies.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
     let whole = |n: &&lab_core::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)

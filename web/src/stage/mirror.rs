@@ -38,8 +38,8 @@ pub struct WholeProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// A text version of the cluster for screen readers, used when the diagram is hidden. Unlike `Mirror`, it covers
-/// brokers and consumer groups as well as partitions.
+/// Describes the brokers, consumer groups and partitions as text for screen readers. It is used when the cluster
+/// diagram is hidden. While the diagram is visible, `Mirror` describes only the partitions.
 #[component]
 pub fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;

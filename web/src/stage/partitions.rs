@@ -94,8 +94,8 @@ pub struct ViewProps {
     pub view: Rc<ClusterView>,
 }
 
-/// Renders the controller quorum in a single row: each controller with its process buttons, the quorum epoch, and the
-/// brokers' metadata offsets.
+/// Renders the controller quorum in a single row. The row shows each controller with its buttons (such as Stop and
+/// Kill), the quorum epoch, and the range of metadata log offsets that the brokers have reached.
 #[component]
 pub fn Quorum(props: &ViewProps) -> Html {
     let view = &props.view;
@@ -134,7 +134,8 @@ struct StackedProps {
 const LEFT: f64 = 148.0;
 const ROW: f64 = 88.0;
 const ROWS_TOP: f64 = 56.0;
-/// The height in pixels of each consumer's row above a partition's offset axis.
+/// The height in pixels of the row that shows one consumer's position and lag. These rows are drawn above the
+/// partition's replica logs.
 const READER: f64 = 26.0;
 
 #[component]
@@ -179,9 +180,9 @@ fn Stacked(props: &StackedProps) -> Html {
     }
 }
 
-/// Renders the offset axis shared by the replica logs in `strips`, with a vertical line at the high watermark from the
-/// partition summary `h`. The position and lag of each consumer in `readers` appear above the axis. `height` is the
-/// drawing's total height in pixels.
+/// Renders the offset axis that a partition's replica logs (`strips`) share. A vertical line marks the high watermark,
+/// which is taken from the partition summary `h`. The position and lag of each consumer in `readers` are drawn above
+/// the axis. `height` is the drawing's total height in pixels.
 fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, PositionView)], height: f64) -> Html {
     // Use the replica with the highest log end offset, because one far behind is drawn off the shared axis.
     let Some((_, any)) = strips.iter().max_by_key(|(_, strip)| strip.log_end) else { return Html::default() };

@@ -13,7 +13,8 @@ use crate::{
     model::application::{self, contents, topologies},
 };
 
-/// The height in pixels of a card without its lines of text, including the gap to the next card.
+/// The fixed part of the height, in pixels, of the card that shows an application or a system outside Kafka. It
+/// includes the gap to the next card. Each line of text adds `LINE_HEIGHT`.
 const FRAME_HEIGHT: f64 = 52.0;
 const LINE_HEIGHT: f64 = 20.0;
 /// The height in pixels of an application's card, which has three lines of text.
@@ -24,7 +25,8 @@ pub(super) fn externals_height(view: &ClusterView) -> f64 {
     view.externals.iter().map(|external| FRAME_HEIGHT + contents(external).len() as f64 * LINE_HEIGHT).sum()
 }
 
-/// Renders a card for each application that is built from processors.
+/// Renders a status card for each simulated application that is defined as a chain of processing steps. The card shows
+/// the application's steps, its counters and its last error.
 pub(crate) fn application_cards(view: &ClusterView, lab: &Lab) -> Html {
     let cards = topologies(view).map(|(it, topology)| {
         let consumer = &it.consumer;
@@ -46,7 +48,8 @@ pub(crate) fn application_cards(view: &ClusterView, lab: &Lab) -> Html {
     cards.collect()
 }
 
-/// Returns the exception of the application's latest failed attempt, up to the time of `view`.
+/// Returns the exception from the most recent failed attempt of the application `node` to process a record. Events
+/// after the time of `view` are ignored. Returns `None` if the page's event history has no such failure.
 fn last_exception(lab: &Lab, view: &ClusterView, node: NodeId) -> Option<String> {
     lab.story(|story| {
         story.until(view.at).iter().rev().filter(|event| event.node == node).find_map(|event| match &event.kind {
@@ -56,7 +59,8 @@ fn last_exception(lab: &Lab, view: &ClusterView, node: NodeId) -> Option<String>
     })
 }
 
-/// Renders a card for each of the database, the queue broker and the schema registry that the scenario uses.
+/// Renders a status card for each simulated system outside Kafka that runs beside the cluster: a database, a message
+/// queue broker or a schema registry.
 pub(crate) fn external_cards(view: &ClusterView) -> Html {
     let card = |external: &ExternalView| {
         let (kind, process) = (external.kind.name(), external.process);
@@ -69,13 +73,14 @@ pub(crate) fn external_cards(view: &ClusterView) -> Html {
 #[derive(Properties, PartialEq)]
 struct CardProps {
     node: NodeId,
-    /// The noun used in the labels of the card's buttons, such as `database`.
+    /// The kind of process that the card shows, such as `database`. It appears in the labels of the card's buttons,
+    /// after a verb such as "Kill".
     kind: &'static str,
     process: ProcessState,
-    /// The state as a word, and whether it is a fault.
+    /// The process's status badge, as (text such as `running` or `blocked`, whether the badge is styled as a fault).
     state: (&'static str, bool),
     title: String,
-    /// A short remark after the state.
+    /// The text of an optional second badge after the status badge, such as `transactional`.
     #[prop_or_default]
     tag: Option<&'static str>,
     lines: Vec<String>,

@@ -15,17 +15,18 @@ use crate::{context::use_lab, icon::Icon};
 #[derive(Properties, PartialEq)]
 pub struct ProcessButtonsProps {
     pub node: NodeId,
-    /// The noun used in the button labels, such as `broker`, `controller` or `producer`.
+    /// The kind of process that the buttons control, such as `broker`, `controller` or `producer`. It appears in the
+    /// button labels, as in "Kill broker 1".
     pub kind: &'static str,
     pub process: ProcessState,
-    /// Whether space is short, so that the buttons show only icons.
+    /// Whether to save space by showing only icons. Otherwise a running broker's Kill button also shows its text.
     #[prop_or_default]
     pub narrow: bool,
 }
 
 thread_local! {
-    /// The node whose button (such as Kill or Start) was pressed last. A press replaces that node's buttons, so this is
-    /// used to move the keyboard focus to the new ones.
+    /// The node whose button (such as Kill or Start) was just pressed. A press changes the node's state, which replaces
+    /// its buttons. The new buttons check this value to take over the keyboard focus.
     static PRESSED: Cell<Option<NodeId>> = const { Cell::new(None) };
 }
 

@@ -26,8 +26,9 @@ pub(super) fn move_replica(lab: &Lab, partition: &PartitionView, from: NodeId, t
     }
 }
 
-/// Returns the value of the `data-replica` attribute that makes an element draggable, or `None` if the replica cannot
-/// be moved.
+/// Returns the value for the `data-replica` HTML attribute of the element that shows the replica `strip`. The value is
+/// the partition's name, and the attribute lets the user drag the replica to another broker. Returns `None` if
+/// `editing` forbids moves, or if no broker can take the replica.
 pub(super) fn drag_handle(strip: &Strip, editing: Editing) -> Option<String> {
     (editing.moves_replicas && strip.is_movable).then(|| strip.partition.to_string())
 }
@@ -38,8 +39,8 @@ pub(crate) struct MoveButtonProps {
     pub from: NodeId,
 }
 
-/// Renders the button that opens the reassignment dialog for the replica `strip`. Renders nothing if no broker can take
-/// the replica.
+/// Renders the Move button for the replica that `strip` describes. The button opens a dialog for reassigning the
+/// replica to another broker. Renders nothing if no broker can take the replica.
 pub(crate) fn move_button(strip: &Strip) -> Html {
     html! { if strip.is_movable { <MoveButton partition={strip.partition.clone()} from={strip.broker} /> } }
 }

@@ -13,8 +13,8 @@ pub struct Size {
     /// `pitch` pixels.
     pub narrow: i64,
     pub pitch: f64,
-    /// The number of records drawn for a replica that is too far behind to share the other replicas' offset range. Such
-    /// a replica shows its own newest records.
+    /// The number of records drawn for a replica that lags too far behind to appear on the offset axis that the
+    /// partition's replicas share. The drawing then shows this many of that replica's own newest records.
     pub tail: i64,
     /// The y position of the top edge of the border around the records, in pixels.
     pub top: f64,
@@ -23,8 +23,8 @@ pub struct Size {
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// Log end offsets below this value are labelled with a prefix, as in "LEO 42". Larger ones show only the number,
-    /// to save space.
+    /// The limit below which the log end offset's label has a prefix, as in "LEO 42". From this offset on, the label
+    /// shows only the number, to save space.
     pub word_below: i64,
 }
 
@@ -80,8 +80,8 @@ impl Size {
         ..Self::BIG
     };
 
-    /// Returns these dimensions with one fewer record cell of each kind, so that the log drawing fits a narrow broker
-    /// card.
+    /// Returns a narrower copy of these dimensions, so that the drawing of a log fits a narrow broker card. The record
+    /// counts `wide`, `narrow` and `tail` are each reduced by one.
     pub(super) fn narrowed(self) -> Self {
         Self { wide: self.wide - 1, narrow: self.narrow - 1, tail: self.tail - 1, ..self }
     }
@@ -98,8 +98,8 @@ impl Size {
         if self.is_off_axis(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
     }
 
-    /// Whether the replica log `strip` lags too far behind to be drawn on the offset axis that the partition's replicas
-    /// share. Such a replica shows its own last records instead.
+    /// Whether the replica that `strip` describes lags too far behind to be drawn on the offset axis that the
+    /// partition's replicas share. The drawing of such a replica shows its own newest records instead.
     pub fn is_off_axis(&self, strip: &Strip) -> bool {
         strip.axis_end - strip.log_end > self.cells() - self.tail
     }

@@ -100,9 +100,10 @@ fn bands(strip: &Strip, size: Size) -> Html {
     bands.collect()
 }
 
-/// Returns the x position for a leader epoch's label that is `width` pixels wide, or `None` if it does not fit. The
-/// label must overlap the epoch's records, drawn from `start` to `end`, and avoid the x ranges in `taken`. The position
-/// nearest to `start` wins.
+/// Returns the x position of the left edge of a leader epoch's label, or `None` if the label does not fit. The label is
+/// `width` pixels wide. It must be at least partly above the epoch's records, which are drawn from x = `start` to x =
+/// `end`. It must also avoid the x ranges in `taken`. Of the possible positions, the one nearest to `start` is
+/// returned.
 fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) -> Option<f64> {
     let is_free = |left: &f64| taken.iter().all(|(from, to)| *left <= from - width || left >= to);
     let candidates = taken.iter().flat_map(|(from, to)| [from - width, *to]).chain([start + 1.0]);
@@ -221,8 +222,9 @@ fn transactions(strip: &Strip, size: Size) -> Html {
     html! { <>{ for shown.map(one) }{ stable }</> }
 }
 
-/// Draws a short label, derived from the key, on each of the newest records of a replica's log. `mishaps` lists the
-/// records that were skipped or processed twice, whose labels are styled differently.
+/// Draws a short label, derived from the record's key, on each of the newest records of a replica's log. `mishaps`
+/// lists the records that a consumer group skipped or processed twice. The labels of those records are styled
+/// differently.
 fn record_labels(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     let from = visible_start(strip, size);
     let y = size.top + size.height / 2.0 + 4.0;
@@ -323,8 +325,8 @@ fn truncated_records(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// The space in pixels that the high watermark's label needs to the left of its marker. If the marker is closer to the
-/// left edge, the label is drawn on its right.
+/// The space in pixels that the high watermark's label needs to the left of the flag icon that marks the high
+/// watermark. If the flag is closer than this to the drawing's left edge, the label is drawn to the right of the flag.
 const NO_ROOM_LEFT: f64 = 24.0;
 
 fn flag_x(strip: &Strip, size: Size) -> f64 {
@@ -390,8 +392,8 @@ fn log_end(strip: &Strip, size: Size) -> Html {
 /// one label.
 const LETTER: f64 = 10.0;
 
-/// Draws the consumers' progress above a replica's log: a small triangle with the consumer's name at its position, and
-/// a short bar at its committed offset.
+/// Draws each consumer's progress above a replica's log. A small triangle, labelled with the consumer's name, marks the
+/// consumer's position. A short bar marks its committed offset.
 fn pins(strip: &Strip, size: Size) -> Html {
     // In the layout that draws keys, consumers have their own lines above the axis.
     if !size.labels || size.keys {

@@ -18,7 +18,8 @@ pub struct BarProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// Returns the slider's accessible text, such as "12.431 seconds, event 214 of 226".
+/// Returns the text that screen readers announce for the timeline's slider. It gives the playback position as a time
+/// and as an event number, as in "12.431 seconds, event 214 of 226".
 pub fn slider_text(s: &Snapshot) -> String {
     let ms = s.now.as_ms();
     format!("{}.{:03} seconds, event {} of {}", ms / 1000, ms % 1000, s.position.0, s.position.1)

@@ -21,8 +21,9 @@ pub struct BranchesProps {
     pub width: f64,
 }
 
-/// Renders a selectable row for each timeline branch (an alternative history forked from the simulation), and a Compare
-/// button. Renders nothing if there is only one branch.
+/// Renders one row for each branch of the simulation, and a button that compares two branches. A branch is an
+/// alternative history, created by forking the simulation at some point in time. Clicking a branch's name shows that
+/// branch. Renders nothing if there is only one branch.
 #[component]
 pub fn Branches(props: &BranchesProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());

@@ -70,8 +70,9 @@ pub struct SliderProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// The time slider for keyboard and screen reader users. It ignores the pointer, which seeks on the timeline graphic
-/// instead, because the graphic's time axis is not linear.
+/// The slider with which keyboard and screen reader users move the playback position. It ignores mouse and touch input,
+/// because the slider is linear and the timeline's drawn axis is not. Mouse and touch users click or drag on the drawn
+/// timeline instead.
 #[component]
 pub fn Slider(props: &SliderProps) -> Html {
     let lab = use_lab();
