@@ -29,8 +29,9 @@ impl Layout {
         }
     }
 
-    /// Returns the next more detailed layout (`by` = 1) or the next less detailed one (`by` = -1), in the order Fleet,
-    /// Brokers, Partitions. It stops at either end.
+    /// Returns the layout of the cluster diagram that is one step more detailed (`by` = 1) or less detailed (`by` = -1)
+    /// than this one. From least to most detailed, the layouts are Fleet, Brokers and Partitions. Returns this layout
+    /// if there is no further step.
     pub fn zoom(self, by: isize) -> Self {
         let at = Self::ALL.iter().position(|layout| *layout == self).unwrap_or(1);
         Self::ALL[at.saturating_add_signed(by).min(Self::ALL.len() - 1)]
@@ -59,15 +60,16 @@ pub enum Dialog {
     Words,
     Settings,
     Fidelity,
-    /// The dialog that compares two timeline branches. It is used only on phones, because larger screens show the
-    /// comparison in a panel.
+    /// The dialog that compares two alternative histories (branches) of a forked simulation. It is used only on phones,
+    /// because larger screens show the comparison in a panel.
     Compare,
     Reset,
-    /// The dialog that lists the commands for the current lesson's exercise.
+    /// The "Do it for real" dialog, which lists the shell commands for the current lesson's hands-on exercise.
     Exercise,
-    /// The form that moves this broker's replica of the selected partition.
+    /// The dialog for reassigning a replica of the selected partition to another broker. Holds the id of the broker
+    /// that hosts the replica now.
     Move(NodeId),
-    /// The form that sets this consumer's processing time.
+    /// The dialog that sets how long a consumer takes to process each record. Holds the consumer's id.
     Slow(NodeId),
 }
 
@@ -83,28 +85,32 @@ pub enum Selection {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Ui {
     pub layout: Layout,
-    /// The scene that the user has chosen to see instead of `layout`, if any. A scene is an animated view of one aspect
-    /// of the cluster, such as replication or the quorum.
+    /// The scene that the user has chosen to see instead of the cluster diagram, or `None` to show the diagram. A scene
+    /// is an animated view of one aspect of the cluster, such as replication or the controller quorum.
     pub scene: Option<Scene>,
     pub selection: Selection,
-    /// The partition whose log is drawn large in the cluster diagram. It stays the same while the user selects a node
-    /// or an event.
+    /// The most recently selected partition. The cluster diagram draws its replicas' logs larger than those of other
+    /// partitions. Selecting a node or an event does not change this field.
     pub partition: TopicPartition,
     pub tab: Tab,
-    /// Whether broker cards show all of their partitions.
+    /// Whether the user has expanded the brokers' cards in the cluster diagram to show more partitions than the default
+    /// number.
     pub unfolded: bool,
-    /// The protocol message whose bytes the inspector's Wire tab shows, identified by its event.
+    /// The id of the event in which the selected request or response was sent, if the user has selected one. The Wire
+    /// tab of the inspector (the details panel) shows that message's bytes.
     pub frame: Option<EventId>,
-    /// Whether the inspector's Wire tab, which shows a message's bytes, is expanded over the cluster diagram.
+    /// Whether the Wire tab of the inspector (the details panel) is enlarged to cover the cluster diagram. That tab
+    /// shows the bytes of a request or response.
     pub wide: bool,
     pub dock: Option<Dock>,
     pub dialog: Option<Dialog>,
     pub settings: Settings,
-    /// The tab selected in the bottom panel of the phone layout: the lesson, the inspector or the console.
+    /// The tab selected in the bottom panel of the phone layout. The tabs show the lesson, the details of the selected
+    /// item, and the command console.
     pub sheet: Sheet,
     pub sheet_up: bool,
-    /// Whether the inspector, timeline and console are open on top of a lesson's animated scene. Applies only to
-    /// lessons that show a scene.
+    /// Whether the user has opened the inspection tools (the details panel, the timeline and the console) on a page
+    /// that hides them by default, such as a lesson that shows an animation.
     pub inspecting: bool,
 }
 
@@ -119,17 +125,19 @@ pub enum UiAction {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
-    /// Draws this partition large in the cluster diagram. If the current selection is a partition, this one replaces
-    /// it.
+    /// Makes this the partition whose replicas' logs the cluster diagram draws enlarged. If the details panel is
+    /// showing another partition, it switches to this one.
     Large(TopicPartition),
     Tab(Tab),
     /// Expands the broker cards to show all their partitions (`true`), or collapses them to the default number.
     Unfold(bool),
-    /// Opens the inspector's Wire tab on the bytes of the protocol message with this event id.
+    /// Opens the Wire tab of the inspector (the details panel), which shows the bytes of a request or response. Holds
+    /// the id of the event in which that message was sent.
     Frame(EventId),
-    /// Expands the inspector's Wire tab over the cluster diagram (`true`), or collapses it.
+    /// Enlarges the Wire tab, which shows the bytes of a request or response, to cover the cluster diagram (`true`), or
+    /// restores its normal size (`false`).
     Wide(bool),
-    /// Opens the inspector's Why tab, which shows the causes of this event.
+    /// Selects this event and opens the Why tab of the inspector (the details panel), which shows the event's causes.
     Why(EventId),
     Dock(Option<Dock>),
     Dialog(Option<Dialog>),
@@ -140,7 +148,8 @@ pub enum UiAction {
 }
 
 impl Ui {
-    /// Creates the initial state with this partition enlarged and selected, in the given layout.
+    /// Creates the initial view state. The cluster diagram uses `layout`, and `partition` is selected and drawn
+    /// enlarged.
     pub fn new(partition: TopicPartition, layout: Layout) -> Self {
         Self {
             layout,

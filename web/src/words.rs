@@ -10,7 +10,7 @@ use lab_core::{
 
 use crate::model;
 
-/// The command summary that `help` prints.
+/// The command summary that the web console's `help` command prints.
 pub const HELP: &str = "Kafka's own tools, with their own flags: kafka-topics, kafka-console-producer, kafka-console-consumer,
 kafka-consumer-groups, kafka-configs, kafka-get-offsets, kafka-metadata-quorum and more; Tab completes them
 kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose-rack RACK · slow-disk ID MS · disk-full ID · disk-free ID
@@ -24,7 +24,7 @@ configure ID KEY VALUE: change a client's setting for its next start, as in: con
 produce also takes a table, a queue or an application that serves requests in place of TOPIC
 wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
-/// The command names, for tab completion.
+/// The names of the web console's commands, separated by whitespace. They are used for tab completion.
 pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
                          produce configure load topics admin play wait until help";
 
@@ -137,7 +137,9 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     }
 }
 
-/// Resolves a node id, or the name of a client or of a system outside Kafka. `registry` is short for `schema-registry`.
+/// Returns the id of the node that `word`, an argument of a console command, refers to. `word` may be a numeric id, a
+/// client's name, or the name of a simulated system outside Kafka, such as `database`. `registry` is short for
+/// `schema-registry`. The error is a message that lists the valid broker ids and names.
 pub(crate) fn node_named(word: &str, view: &ClusterView) -> Result<NodeId, String> {
     let names = model::client_names(view);
     let wanted = if word == "registry" { "schema-registry" } else { word };
@@ -149,8 +151,9 @@ pub(crate) fn node_named(word: &str, view: &ClusterView) -> Result<NodeId, Strin
     })
 }
 
-/// Parses the words after `admin` in a console command, and rejects a reassignment that names an unknown or duplicate
-/// broker. The caller prefixes an error with the command line.
+/// Parses `rest`, the words after `admin` in a console command, into an `Action`. Fails on invalid syntax, or if a
+/// reassignment names an unknown broker or the same broker twice. The error message omits the command line, which the
+/// caller puts in front of it.
 fn parse_admin(rest: &[&str], view: &ClusterView) -> Result<Action, String> {
     let command = AdminCommand::parse(rest)?;
     if let AdminCommand::Reassign { replicas, .. } = &command {
@@ -196,7 +199,8 @@ fn create_topic(rest: &[&str]) -> Result<Action, String> {
     })
 }
 
-/// Splits at whitespace, except inside double quotes.
+/// Splits a console command into words at whitespace. Text in double quotes stays in one word, and the quotes are
+/// removed.
 fn split(line: &str) -> Vec<String> {
     let (mut words, mut word, mut quoted, mut any) = (Vec::new(), String::new(), false, false);
     for c in line.chars() {

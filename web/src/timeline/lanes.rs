@@ -23,16 +23,16 @@ pub struct MarksProps {
     pub story: u64,
     pub scale: Rc<Scale>,
     pub partition: TopicPartition,
-    /// The partition's ISR at the current playback position. Its members are drawn for the whole timeline if no event
-    /// changed the ISR.
+    /// The ISR of `partition` at the current playback position. If the event history has no ISR change, the timeline
+    /// shows this ISR along its whole length.
     pub isr: Isr,
-    /// The partition's (leader id, leader epoch) at the current playback position. It is drawn for the whole timeline
-    /// if the event history contains no leader change.
+    /// The (leader id, leader epoch) of `partition` at the current playback position. If the event history has no
+    /// leader change, the timeline shows this leader along its whole length.
     pub leader: (i32, i32),
     /// The consumer group that gets a row on the timeline, as (group id, generation at the current playback position).
     pub group: Option<(String, i32)>,
-    /// The baseline: an earlier simulation run to compare with, if any. Its leader and ISR history are drawn as thin
-    /// lines under those of the current run.
+    /// The earlier simulation run that the current run repeats with a changed setting, if any. For comparison, the
+    /// earlier run's leader and ISR history are drawn as thin lines under those of the current run.
     pub ghost: Option<Rc<Baseline>>,
     /// The display name of each client, by id. Brokers and controllers are labelled with their ids instead.
     pub clients: Vec<(NodeId, String)>,
@@ -219,8 +219,9 @@ fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -
     html! { <>{ for marks }{ for words }</> }
 }
 
-/// Renders `changes`, a list of (start time, label, style), as a row of bars at vertical position `y`. Each bar ends
-/// where the next one starts. If `of` names a partition, that name is prefixed to the labels that have space for it.
+/// Renders a timeline row of labelled bars at vertical position `y`. `changes` holds each bar's (start time, label,
+/// style), and a bar ends where the next one starts. If the parameter `of` holds a partition, the partition's name is
+/// prefixed to each label whose bar is wide enough.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {
@@ -286,9 +287,9 @@ enum Kind {
     None,
 }
 
-/// Returns the leader history of `partition` as timeline bars: (start time, label, style). Each leader and each
-/// unavailable period gets one bar. If `events` has no leader change, the bar shows `now`, the current (leader id,
-/// leader epoch).
+/// Returns the leader history of `partition` as timeline bars, each a (start time, label, style). There is one bar for
+/// each leader, and one for each period without an available leader. `now` is the current (leader id, leader epoch),
+/// which is used if `events` has no leader change.
 fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<(Time, String, Kind)> {
     let leaders = leaders(events.iter(), partition, now);
     let spans = leaders.iter().enumerate().map(|(i, (at, leader))| {
@@ -305,8 +306,9 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     spans.collect()
 }
 
-/// Returns the time at which `partition` first appears on the timeline. This is the start of its leader history,
-/// `leading`. If that history is empty, it is the topic's creation time in `events`, or else zero.
+/// Returns the time at which `partition` first appears on the timeline. This is the start time of the first bar in
+/// `leading`, the partition's leader history. If `leading` is empty, returns the topic's creation time from `events`,
+/// or zero if there is no creation event.
 fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
@@ -314,9 +316,9 @@ fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, St
     leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
-/// Returns the ISR history of `partition` from time `since`, as timeline bars: (start time, label, style). Periods
-/// below `min.insync.replicas` get a warning style. `now` supplies the current ISR and minimum in case `events` lacks
-/// them.
+/// Returns the ISR history of `partition` from time `since` as timeline bars, each a (start time, label, style). A bar
+/// gets a warning style if its ISR is smaller than `min.insync.replicas`. `now` holds the current ISR and
+/// `min.insync.replicas`, which are used where `events` does not give them.
 fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),
@@ -391,8 +393,9 @@ fn group(events: &[Event], scale: &Scale, id: &str, now: i32, y: f64) -> Html {
     spans(changes, scale, y, None)
 }
 
-/// Renders the timeline row of client activity at height `y`: a green tick for an acknowledged batch, and a broken
-/// orange tick for a retry, a failed batch, a refused connection or a processor's exception.
+/// Renders the timeline row of client activity at vertical position `y`. A green stroke marks an acknowledged producer
+/// batch. A broken orange stroke marks a retried or failed batch, a refused connection, or an application's exception
+/// while processing a record.
 fn clients(events: &[Event], scale: &Scale, y: f64) -> Html {
     let (mut good, mut bad) = (String::new(), String::new());
     let (mut last_good, mut last_bad) = (-9.0, -9.0);

@@ -2,13 +2,14 @@
 
 use lab_core::{seam::Time, trace::Event};
 
-/// The minimum duration of a time slice, in microseconds. The timeline's axis is divided into slices of equal duration.
-/// A slice is drawn wider if it contains notable events, and narrower if the cluster was idle.
+/// The minimum duration of a time slice, in microseconds. The timeline's axis is divided into slices of equal duration
+/// but varying width. A slice is drawn wider if it has a notable event, such as an election or a user action, and
+/// narrower if the cluster was idle.
 const SLICE_US: u64 = 50_000;
-/// The time without events, in microseconds, above which that period is compressed on the time axis.
+/// A period without events that lasts longer than this many microseconds is drawn compressed on the timeline's axis.
 const SILENCE_US: u64 = 1_500_000;
-/// The factor by which the timeline's axis shrinks a long period without events, compared with an ordinary period of
-/// the same duration.
+/// The width of a long period without events on the timeline's axis, as a fraction of the width of an ordinary period
+/// of the same duration.
 const FOLDED: f64 = 0.1;
 const PLAIN: f64 = 1.0;
 const NOTABLE_SHARE: f64 = 0.35;
@@ -42,9 +43,10 @@ impl Scale {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Returns the time at the right end of the timeline's axis. Normally this is `head`, the latest time reached,
-    /// rounded up to half a second so that the axis does not shift on every frame. If the playback position `now` would
-    /// then be out of view, an earlier time is returned.
+    /// Returns the time at the right end of the timeline's axis. Normally this is `head`, the latest time that the
+    /// cluster has reached. It is rounded up to the next half second, so that the axis does not shift on every
+    /// animation frame. If the playback position `now` would then be off the left end of the axis, returns an earlier
+    /// time that keeps `now` in view.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {

@@ -97,7 +97,9 @@ fn select(args: &[String]) -> Result<Vec<&'static Application>> {
 }
 
 impl Application {
-    /// Runs the application against a new cluster, and fails unless it succeeds and prints the expected results.
+    /// Runs the example application against a new cluster, which is started with the `kafka-lab` executable at
+    /// `binary`. Returns an error if the application fails, or if its output lacks the expected texts in the expected
+    /// order.
     pub fn check(&self, sh: &Shell, binary: &Path) -> Result<()> {
         let name = self.name;
         print_status(&format!("running examples/{name}"));
