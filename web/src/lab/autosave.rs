@@ -10,8 +10,8 @@ const INTERVAL_MS: u64 = 1000;
 
 pub(super) struct Autosave {
     address: String,
-    /// The Sandbox session (scenario, seed and actions) that was last saved under `address`, encoded as in a share
-    /// link.
+    /// The Sandbox run (scenario, seed and actions) as it was last saved, encoded as in a share link. It is kept so
+    /// that an unchanged run is not saved again.
     session: String,
     checked_at: Time,
 }

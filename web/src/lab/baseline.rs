@@ -9,23 +9,23 @@ use lab_core::{seam::Time, trace::Event, view::ClusterView};
 
 use crate::backend::Backend;
 
-/// The maximum wall-clock time for which a rerun with another setting may block the page. A longer rerun continues
-/// during playback.
+/// The maximum wall-clock time for which the page blocks while it reruns the simulation with a changed setting. If the
+/// rerun needs longer, it continues over the following animation frames.
 pub(super) const MAX_BLOCKING_MS: f64 = 300.0;
 /// The step size for simulating the baseline run, in microseconds of simulated time. The baseline is the original run,
 /// against which a rerun with a changed setting is compared.
 const STRETCH_US: u64 = 1_000_000;
 
-/// The original run that the current run repeats with a changed setting. The charts and the timeline draw it for
-/// comparison.
+/// The original simulation run, when the run on screen repeats it with a changed setting. The charts and the timeline
+/// draw the original for comparison.
 pub struct Baseline {
-    /// The identity of the baseline run, as (timeline branch index, number of actions on that branch). If it changes,
-    /// the cached baseline is discarded.
+    /// Identifies the original run, as (index of its branch in the simulation's history, number of actions on that
+    /// branch). If either number changes, the cached `Baseline` is discarded.
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
-    /// The events of the baseline (comparison) run so far. All `Baseline` values of one run share this list, so that
-    /// advancing the run only appends to it.
+    /// The events of the original run, as far as it has been simulated. All `Baseline` values of one run share this
+    /// list, so that simulating further only appends to it.
     events: Rc<RefCell<Vec<Event>>>,
 }
 
@@ -36,8 +36,8 @@ impl PartialEq for Baseline {
 }
 
 impl Baseline {
-    /// Returns the baseline run's events, oldest first, up to slightly beyond the current time. Background events such
-    /// as heartbeats are omitted.
+    /// Returns the events of the original run, with which the rerun on screen is compared. They are oldest first, and
+    /// extend slightly beyond the current time. Background events such as heartbeats are omitted.
     pub fn events(&self) -> Ref<'_, Vec<Event>> {
         self.events.borrow()
     }

@@ -37,8 +37,8 @@ impl Lab {
         }
     }
 
-    /// Tells playback which lesson diagram is on screen, so that it slows down while that diagram shows a message in
-    /// flight. Pass `None` to restore the Sandbox's pacing.
+    /// Sets the lesson diagram that determines the playback speed: playback slows down while that diagram shows a
+    /// network message in flight. Pass `None` when no lesson diagram is on screen, to use the Sandbox's speeds.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
         self.0.state.borrow_mut().playback.set_scene(scene);
     }
@@ -133,8 +133,8 @@ impl Lab {
         })
     }
 
-    /// Continues a fast-forward to its target time or condition, for at most `most_ms` of wall-clock time. Returns
-    /// `false` if no fast-forward was in progress.
+    /// Continues a fast-forward, which runs the simulation at full speed until a target time or condition. Spends at
+    /// most `most_ms` of wall-clock time. Returns whether a fast-forward was in progress.
     fn fast_forward(&self, most_ms: f64) -> bool {
         let has_target = self.read(|state| state.playback.is_fast_forwarding());
         if has_target {
@@ -152,13 +152,14 @@ impl Lab {
         self.run_beside(|backend| backend.vary(setting))
     }
 
-    /// Replays the same actions on another cluster, given as scenario text, and shows that run.
+    /// Reruns the user's actions on a differently configured cluster, and shows the new run. `text` is the scenario
+    /// that defines that cluster. Returns an error if the rerun cannot start.
     pub fn rebuild(&self, text: &str) -> Result<(), String> {
         self.run_beside(|backend| backend.rebuild(text))
     }
 
-    /// Returns the name of the timeline branch on screen. For a rerun, the name lists how it differs from the first
-    /// run.
+    /// Returns the display name of the simulation run on screen, as the branch selector lists it. For a rerun with
+    /// changed settings, the name lists how it differs from the first run.
     pub fn shown_run(&self) -> String {
         let branches = self.0.state.borrow().backend.branches();
         branches.into_iter().find(|branch| branch.current).map(|branch| branch.name).unwrap_or_default()
@@ -207,8 +208,8 @@ impl Lab {
         });
     }
 
-    /// Starts the current lesson step and plays until its goal is met. In a step that the learner only watches
-    /// (`StepKind::Observe`), this also performs the step's scripted actions.
+    /// Starts the current lesson step and plays until its goal is met. If the learner only watches in this step
+    /// (`StepKind::Observe`), also performs the actions that the lesson defines for the step.
     pub(crate) fn run_step(&self) {
         self.start_step(|kind| *kind == StepKind::Observe);
     }
@@ -228,8 +229,8 @@ impl Lab {
         });
     }
 
-    /// Runs the script of a lesson step's action button, and resumes playback. `lines` is the script, with its commands
-    /// separated by semicolons.
+    /// Handles a press of an action button in the lesson's text pane: runs the button's commands and resumes playback.
+    /// `lines` holds the commands, such as `kill 1`, separated by semicolons.
     pub(crate) fn take_offer(&self, lines: &str) {
         self.change_course(|course| course.queue_offer(lines));
         self.start_step(|_| false);
@@ -248,7 +249,7 @@ impl Lab {
     }
 
     /// Rewinds the cluster to the start of the current lesson step and pauses, so that the learner can try the step
-    /// again on a new branch.
+    /// again. The previous attempt remains as a separate branch of the simulation's history.
     pub(crate) fn replay_step(&self) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
@@ -261,8 +262,8 @@ impl Lab {
         });
     }
 
-    /// Plays one of the lesson's two comparison runs from the lesson's start, in place of the learner's cluster. `run`
-    /// is its index (0 or 1), and `session` holds its scenario, seed and actions.
+    /// Plays one of the two runs that the lesson's summary compares, in place of the learner's cluster. Playback begins
+    /// at the lesson's start. `run` is the run's index (0 or 1), and `session` holds its scenario, seed and actions.
     pub(crate) fn watch(&self, run: usize, session: &Session) {
         self.back_to_my_run();
         let Some(lesson) = self.lesson() else { return };
@@ -276,7 +277,8 @@ impl Lab {
         }
     }
 
-    /// Restores the learner's own cluster if a run of the lesson's what-if comparison is being shown in its place.
+    /// Restores the learner's own cluster if the page is showing one of the two runs that the lesson's summary
+    /// compares.
     fn stop_watching(&self) {
         let what_if = self.0.state.borrow_mut().what_if.take();
         if let Some(what_if) = what_if {
@@ -290,8 +292,8 @@ impl Lab {
 
     // Questions.
 
-    /// Applies `change` to the learner's unfinished answer to the question on screen. Does nothing once the answer is
-    /// locked in.
+    /// Applies `change` to the learner's unfinished answer to the quiz question on screen. Does nothing once the answer
+    /// has been submitted.
     pub fn draft(&self, change: impl FnOnce(&mut Draft)) {
         self.change_course(|course| course.edit_draft(change));
     }
@@ -330,8 +332,8 @@ impl Lab {
         });
     }
 
-    /// Demonstrates the answer to the current quiz question. Forks the simulation, performs the actions that the
-    /// question asks about on the new branch, and starts playback.
+    /// Shows the learner what happens in the current quiz question ("Show me"). Performs the actions that the question
+    /// asks about on a copy of the learner's run, and starts playback.
     pub fn show_me(&self) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
@@ -345,8 +347,8 @@ impl Lab {
         });
     }
 
-    /// Returns to the learner's own run if the page is showing another one: the demonstration of a quiz answer, or a
-    /// what-if comparison run.
+    /// Returns to the learner's own simulation run. This has an effect only while the page is playing out a quiz answer
+    /// ("Show me"), or showing one of the two runs that the lesson's summary compares.
     pub fn back_to_my_run(&self) {
         self.stop_watching();
         let back = self.0.state.borrow_mut().course.as_mut().and_then(Course::end_demonstration);

@@ -24,20 +24,22 @@ use crate::{
 pub struct Course {
     pub(super) lesson: Rc<Lesson>,
     pub(super) progress: Progress,
-    /// The question on screen.
+    /// The quiz question on screen with the learner's answer so far, if there is one.
     pub(super) asked: Option<ActiveQuestion>,
     begin: ClusterView,
-    /// The index of the first event that counts towards the lesson's goals.
+    /// The index of the first cluster event that counts towards the lesson's goals. Earlier events happened before the
+    /// lesson began.
     from: u64,
     branch: usize,
-    /// The (branch index, time) of the learner's own run to return to. Set only while a quiz answer is being
-    /// demonstrated on a separate branch.
+    /// The position in the learner's own run to return to, as (branch index, simulated time). Set only while "Show me"
+    /// plays out a quiz answer on a separate branch of the simulation's history.
     pub(super) back_to: Option<(usize, Time)>,
-    /// The state of a running demonstration of a quiz answer, as (timeline branch index, cluster history observed
-    /// there). It is stored separately so that the demonstration does not count towards the lesson's goals.
+    /// The cluster history observed while "Show me" plays out a quiz answer, with the index of the simulation branch on
+    /// which that happens. It is kept apart from `progress`, so that those events do not count towards the lesson's
+    /// goals.
     aside: Option<(usize, Evidence)>,
-    /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question gets a
-    /// different one.
+    /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question is generated
+    /// from a different seed.
     pub(super) count: u64,
     /// The lesson progress that was last saved to storage. `None` if progress must not be saved, because the lesson was
     /// loaded only to ask an interview question.
@@ -49,7 +51,8 @@ pub struct Course {
     pub(super) stepper: Stepper,
 }
 
-/// The state that the lesson's pane renders.
+/// The state of the current lesson as the page renders it: the title, the current step, the goals and the quiz
+/// question.
 #[derive(Clone, PartialEq)]
 pub struct CourseView {
     pub title: String,
@@ -65,7 +68,7 @@ pub struct CourseView {
     pub asked: Option<ActiveQuestion>,
     /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
     pub questions: Vec<Offered>,
-    /// The partition that the step is about.
+    /// The partition that the current lesson step is about, if any.
     pub about: Option<TopicPartition>,
     /// The records to highlight because a consumer group skipped them or processed them twice. Empty in an incident (a
     /// troubleshooting lesson), where the learner has to find them.
@@ -121,8 +124,8 @@ impl Course {
         }
     }
 
-    /// Saves the learner's position in the lesson for the next page load. Does nothing while a demonstrated answer or a
-    /// rerun with a changed setting is on screen.
+    /// Saves the learner's position in the lesson for the next page load. Does nothing while the page is playing out a
+    /// quiz answer ("Show me") or showing a rerun with a changed setting.
     pub(super) fn save_position(&mut self, backend: &Backend) {
         if backend.original().is_some() {
             // A run with a changed setting is not saved either.
@@ -158,8 +161,8 @@ impl Course {
         &self.lesson
     }
 
-    /// Returns the data against which a console condition, such as `until EXPRESSION`, is evaluated: the lesson's
-    /// variables, and the cluster history observed during the lesson.
+    /// Returns the data needed to evaluate the condition of an `until` command typed in the console: the values of the
+    /// lesson's variables, and the cluster history observed during the lesson.
     pub fn goal_context(&self) -> (Variables, Evidence) {
         (self.progress.variables(&self.lesson), self.progress.evidence.clone())
     }
@@ -170,14 +173,14 @@ impl Course {
         self.predict(backend);
     }
 
-    /// Counts one use of the previous or next event control, because a lesson goal may require the learner to step
-    /// through events.
+    /// Counts one press of the "previous event" or "next event" button. A lesson goal can require the learner to use
+    /// these buttons.
     pub fn note_event_step(&mut self) {
         self.progress.evidence.learner.stepped += 1;
     }
 
-    /// Ends the demonstration of a quiz answer. Returns the (branch index, time) of the learner's own run, or `None` if
-    /// no demonstration was in progress.
+    /// Marks the playback of a quiz answer ("Show me") as ended. Returns the position in the learner's own run to which
+    /// the caller should return, as (branch index, simulated time). Returns `None` if no answer was being played.
     pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
         self.back_to.take()
     }
@@ -218,8 +221,9 @@ impl Course {
         self.revalidate_question(backend, playing);
     }
 
-    /// Tracks the cluster's events while a quiz answer is being demonstrated on a separate branch. They serve only to
-    /// highlight skipped and duplicated records, and do not count towards the lesson's goals.
+    /// Records the cluster's new events while "Show me" plays out a quiz answer. These events are used only to
+    /// highlight records that a consumer group skipped or processed twice. They do not count towards the lesson's
+    /// goals.
     fn observe_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         self.aside.take_if(|(of, _)| *of != branch);
@@ -290,7 +294,8 @@ impl Course {
     }
 }
 
-/// A lesson that is waiting for its live cluster to become ready.
+/// A lesson that was opened on a live (real) cluster and has not started yet. It starts once the cluster has the topics
+/// and clients that it needs.
 #[derive(Default)]
 pub(super) struct PendingLesson(Option<Lesson>);
 
@@ -316,8 +321,9 @@ impl PendingLesson {
     }
 }
 
-/// Returns the number of events before the current timeline branch, or one of its ancestors, first forked. Returns
-/// `u64::MAX` if it never did. The fork can precede the lesson's start, if the learner rewound that far and then acted.
+/// Returns the number of events that happened before the run on screen first diverged from the simulation's initial
+/// run. Returns `u64::MAX` if the initial run is on screen. The divergence can precede the lesson's start, if the
+/// learner rewound that far and then acted.
 fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));

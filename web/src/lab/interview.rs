@@ -46,21 +46,21 @@ pub enum Place {
     Open(String),
     /// A lesson's quiz question, whose answer is computed from a simulated cluster.
     Asking {
-        /// The name of the lesson's module. It is shown instead of the question's concept, which would give the answer
-        /// away.
+        /// The name of the course module that the question belongs to. The page shows it as the topic, because naming
+        /// the exact concept being tested would give the answer away.
         topic: String,
         /// For a follow-up question, a sentence that tells the learner which setting has changed since the original
         /// question. `None` for any other question.
         says: Option<String>,
         asked: Box<ActiveQuestion>,
         sure: Option<bool>,
-        /// Whether the answer is being demonstrated on the cluster.
+        /// Whether the simulated cluster is playing out the question's answer, after the learner pressed "Show me".
         showing: bool,
         /// The kind of diagram to show beside the question and the partition to show in it, or `None` if the cluster is
         /// not shown.
         scene: Option<(Scene, Option<TopicPartition>)>,
     },
-    /// The current question could not be opened.
+    /// The current interview question could not be loaded.
     Unavailable,
     Done,
 }
@@ -124,7 +124,7 @@ impl Interview {
     }
 
     /// Moves to the current question's follow-up if it has one and `wants_follow_up` is true, and otherwise to the next
-    /// question. `course` holds the current question if it is simulation-based.
+    /// question. If the current question comes from a lesson's quiz, `course` is that lesson's state.
     ///
     /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
@@ -211,7 +211,8 @@ impl Interview {
         })
     }
 
-    /// Whether the learner has said how sure they are, which is required to lock in an answer.
+    /// Whether the learner may submit an answer to the current interview question. They must first select "Sure" or
+    /// "Not sure".
     pub fn may_lock(&self) -> bool {
         self.sure.is_some()
     }
@@ -237,9 +238,9 @@ impl Interview {
         answers::get(open)
     }
 
-    /// Stores the result of the current open-ended question in the answer history, which determines when the question
-    /// is due for review. Call it when the learner leaves the question, because they can change their self-assessment
-    /// until then.
+    /// Adds the result of the current open-ended question to the stored answer history, from which spaced-repetition
+    /// reviews are scheduled. Call it only when the learner leaves the question, because they can change their
+    /// self-assessment until then.
     fn schedule_review(&self) {
         let outcome = self.sitting.outcome().filter(|outcome| !outcome.is_follow_up);
         let Some((model, outcome)) = self.model_answer().zip(outcome) else { return };
@@ -273,8 +274,9 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     }
 }
 
-/// Creates an unscored result for the current simulation-based question. It holds the question's text and the correct
-/// options with their explanations. Returns `None` if no such question is on screen.
+/// Creates the initial result, with no point scored, for the current interview question, which must come from the
+/// lesson quiz in `course`. The result holds the question's text and the correct options with their explanations.
+/// Returns `None` if no such question is on screen.
 fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
     let question = course.asked.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();

@@ -13,14 +13,15 @@ use super::{Notification, Snapshot};
 /// How long a live cluster's messages are collected before they are rendered.
 const COALESCE_MS: u32 = 50;
 
-/// The page's callbacks. A callback may send another command, so no borrow is held while one runs.
+/// The callbacks through which the page receives snapshots to render and notifications to show. A callback may call
+/// back into `Lab`, so no `RefCell` borrow is held while one runs.
 #[derive(Default)]
 pub(super) struct Listeners {
     publish: RefCell<Callback<Rc<Snapshot>>>,
     notify: RefCell<Callback<Notification>>,
     is_connected: Cell<bool>,
     is_render_scheduled: Rc<Cell<bool>>,
-    /// Whether the halt of the simulation has been reported.
+    /// Whether the user has already been told that the simulation exceeded a limit and halted.
     was_halted: Cell<bool>,
 }
 
@@ -57,14 +58,16 @@ impl Listeners {
         }
     }
 
-    /// Returns the message to show if the simulation has just halted, so that each halt is reported only once. `halt`
-    /// is the current halt message, if any. Returns `None` if the simulation was also halted at the previous call.
+    /// Ensures that the user is told only once when the simulation exceeds a limit and halts. `halt` is the message
+    /// about the halt, or `None` if the simulation has not halted. Returns that message, unless it was already halted
+    /// at the previous call.
     pub fn new_halt(&self, halt: Option<String>) -> Option<String> {
         let was_halted = self.was_halted.replace(halt.is_some());
         halt.filter(|_| !was_halted)
     }
 
-    /// Makes the page report a halted simulation again, even if the user has already been notified.
+    /// Forgets that the user was told about the simulation's halt, so that the next call to `new_halt` returns the
+    /// message again.
     pub fn reset_halt(&self) {
         self.was_halted.set(false);
     }

@@ -67,30 +67,31 @@ pub struct Snapshot {
     pub view: Rc<ClusterView>,
     pub now: Time,
     pub head: Time,
-    /// The time at the left end of the timeline. It is around the end of the cluster's startup, or earlier if the user
-    /// has stepped back further.
+    /// The simulated time at the left end of the page's timeline bar. It is shortly before the cluster finished
+    /// starting up, or earlier if the user has stepped back further.
     pub from: Time,
-    /// The time from which the page shows actions, normally zero. In a troubleshooting lesson it is the lesson's start,
-    /// which hides the earlier actions that injected the fault.
+    /// The earliest simulated time for which the page shows actions on the cluster, such as killing a broker. It is
+    /// normally zero. A troubleshooting lesson sets it to the lesson's start, to hide the earlier actions that injected
+    /// the fault.
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// The playback speed between messages in a lesson's diagram, as simulated time divided by real time. Playback is
-    /// slower while a message is in flight.
+    /// The playback speed that applies while a lesson's diagram shows no network message in flight, as simulated time
+    /// divided by real time. Playback is slower while a message is in flight.
     pub waiting_speed: f64,
-    /// The index (0 or 1) of the lesson's comparison run that the learner is watching. `None` while the learner's own
-    /// cluster is shown.
+    /// A lesson's summary can compare two simulated runs. This is the index (0 or 1) of the run that the learner is
+    /// watching, or `None` while the learner's own cluster is shown.
     pub watching: Option<usize>,
     pub background: bool,
-    /// A version number that changes whenever the event history does, so that components know when to recompute.
-    /// [`Lab::story`] gives access to the events themselves.
+    /// The version number of the list of cluster events that the page shows. It changes whenever that list does, so
+    /// that components know when to recompute. [`Lab::story`] gives access to the list.
     pub story: u64,
     /// The playback position as (number of events up to the displayed time, total number of events). Hidden events are
     /// not counted.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
-    /// The baseline run, drawn for comparison: the same seed before a setting was changed. `None` unless the current
-    /// run is such a rerun.
+    /// The original run, if the run on screen repeats it with a changed setting. The charts and the timeline draw the
+    /// original for comparison. `None` for any other run.
     pub ghost: Option<Rc<Baseline>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
@@ -98,17 +99,17 @@ pub struct Snapshot {
     pub no_rewind: Option<String>,
     /// The reason why the cluster's processes cannot be stopped or killed, if they cannot.
     pub no_faults: Option<String>,
-    /// A counter that increases whenever the playback position jumps, as on a step or a seek. Listeners use it to
-    /// distinguish jumps from normal playback.
+    /// The number of times that the displayed time has jumped, for example because the user stepped to the next event
+    /// or rewound. Components use it to distinguish such a jump from normal playback.
     pub jumps: u64,
     /// Descriptions of the requests, such as a produce, that the user has made while playback is paused. They take
     /// effect once simulated time advances.
     pub waits: Vec<String>,
-    /// The console's latest Kafka tool command and its output.
+    /// The latest Kafka CLI tool command that the user typed in the page's console, with its output.
     pub typed: Option<Rc<TerminalCommand>>,
     /// Whether playback paused itself because the cluster was idle.
     pub idle: bool,
-    /// Whether the user has produced a record.
+    /// Whether the user has asked the cluster to produce a record. The last step of the guided tour checks this.
     pub produced: bool,
     /// The state of the current lesson, or `None` outside a lesson.
     pub course: Option<Rc<CourseView>>,
@@ -118,8 +119,8 @@ pub struct Snapshot {
     pub mystery: Option<Mystery>,
 }
 
-/// The cluster's backend and the state of each page feature, such as playback or the lesson. Its methods coordinate
-/// several features.
+/// The mutable state behind a `Lab`: the simulated or live cluster (`backend`), and the state of each page feature,
+/// such as playback or the lesson. Operations that involve several features are methods of this type.
 struct State {
     backend: Backend,
     playback: Playback,
@@ -129,8 +130,8 @@ struct State {
     course: Option<Course>,
     pending_lesson: PendingLesson,
     what_if: Option<WhatIf>,
-    /// The current practice interview, if any. If its current question is computed from a simulation, the `course`
-    /// field holds that question's state.
+    /// The current practice interview, if any. If its current question comes from a lesson's quiz, the `course` field
+    /// holds that lesson and the question's state.
     interview: Option<Interview>,
     mystery: Option<Mystery>,
     autosave: Option<Autosave>,
@@ -211,7 +212,9 @@ impl State {
         }
     }
 
-    /// Returns all branches of the simulation's timeline, with client ids in their names replaced by client names.
+    /// Returns the simulation's branches for display. A branch is an alternative history, created for example by
+    /// rewinding and then acting differently. Client ids in the branch names are replaced by client names. While the
+    /// "Find the fault" exercise hides a fault, the names omit the action that started each branch.
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
         let mut branches = self.backend.branches();
         let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
@@ -238,9 +241,9 @@ impl State {
         Ok(())
     }
 
-    /// Performs the lesson's scripted actions that are due, then advances playback by one animation frame. `elapsed_ms`
-    /// is the wall-clock time since the previous frame. Returns an error if a scripted action failed; playback advances
-    /// even then.
+    /// Performs the current lesson step's predefined actions that are due, then advances playback by one animation
+    /// frame. `elapsed_ms` is the wall-clock time since the previous frame. Returns an error if one of those actions
+    /// failed; playback advances even then.
     fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
@@ -254,14 +257,15 @@ impl State {
     }
 
     /// Returns the factor by which the current lesson step speeds up playback. Returns 1 outside a lesson, and while
-    /// the learner is watching one of the lesson's comparison runs.
+    /// the learner is watching one of the two runs that the lesson's summary compares.
     fn step_speed(&self) -> f64 {
         let step = self.course.as_ref().filter(|_| self.what_if.is_none()).map(Course::scene_step);
         f64::from(step.map_or(1, |step| step.speed))
     }
 
-    /// Performs the scripted actions of the current lesson step that are due now. Stops at a wait in the script that
-    /// has not ended, or at the first error.
+    /// Runs the current lesson step's queued commands, such as `kill 1`, up to the first `wait` or `until` command that
+    /// has not ended. Stops and returns the error if a command is invalid, or if an action that is not marked `try`
+    /// fails.
     fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
         while let Some(next) =
@@ -291,8 +295,8 @@ impl State {
         }
     }
 
-    /// Starts the lesson that is waiting for a live cluster, once that cluster is ready. Returns an error if the
-    /// lesson's setup failed.
+    /// Starts the lesson that the user opened on a live (real) cluster, if that cluster now has the topics and clients
+    /// that the lesson needs. Does nothing otherwise. Returns an error if the lesson's setup failed.
     fn begin_live_lesson(&mut self) -> Result<(), String> {
         if let Some(course) = self.pending_lesson.try_begin(&self.backend)? {
             self.course = Some(course);

@@ -103,13 +103,14 @@ impl Mystery {
         self.named == Some((self.broker, self.fault))
     }
 
-    /// Whether to hide `event` because it is the injection of the fault. The fault's consequences stay visible.
+    /// Whether the page must hide `event` because it records the injection of the fault that the user has yet to
+    /// identify. The fault's consequences stay visible.
     pub(super) fn hides(&self, event: &Event) -> bool {
         self.named.is_none() && event.at == self.at && event.kind.is_action()
     }
 
-    /// Removes the hidden fault's direct traces from `view`: the broker's link faults and its paused state, which an
-    /// outside observer could not see. Does nothing once the fault is revealed.
+    /// Edits `view` so that it does not give away the hidden fault: removes the cuts and delays on the faulty broker's
+    /// network links, and shows a paused broker as alive. Does nothing once the fault is revealed.
     pub(super) fn mask(&self, view: &mut ClusterView) {
         if self.named.is_some() {
             return;

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::backend::{Backend, StandInNote};
 
-/// The question on screen and the learner's answer so far.
+/// The quiz question on screen and the learner's answer so far.
 #[derive(Clone, PartialEq)]
 pub struct ActiveQuestion {
     /// The name of the lesson's quiz template from which the question was computed.
@@ -26,14 +26,16 @@ pub struct ActiveQuestion {
     /// The follow-up question after a correct answer, which asks which event decided the outcome. `None` until it has
     /// been computed, or if there is none.
     pub cause: Option<Question>,
-    /// A note that tells the learner that the question was computed on a simulated substitute for the live cluster on
-    /// screen. `None` if the cluster on screen is itself simulated.
+    /// The note shown when the lesson runs on a live (real) cluster. It tells the learner that the question's answer
+    /// was computed on a simulated cluster instead. `None` if the lesson itself runs on a simulation.
     pub instead: Option<StandInNote>,
     /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
-    /// The point in the cluster's history at which the question was asked.
+    /// The point in the cluster's history at which the question was asked. It is used to detect that the cluster has
+    /// changed since, and to play out the answer from that point.
     pub of: HistoryPoint,
-    /// Whether the actions that the question's text assumes (its premise) have been performed on the cluster on screen.
+    /// Whether the cluster on screen has been advanced to the situation that the question's text assumes, by performing
+    /// the actions that set it up.
     pub has_premise: bool,
 }
 
@@ -42,16 +44,16 @@ pub struct ActiveQuestion {
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuestionDelay {
     pub why: String,
-    /// Whether the delay is over, so that the learner can request the question again.
+    /// Whether the reason for withholding the question no longer applies. If so, the "Ask me now" button is enabled.
     pub over: bool,
-    /// The learner's unfinished answer, as (question text, texts of the chosen options, draft). It is saved while
-    /// playback hides the question. On the next pause it is restored, provided that the question's text is unchanged.
+    /// The learner's unfinished answer, kept while the question is hidden during playback, as (question text, texts of
+    /// the chosen options, answer). The answer is restored at the next pause if the question's text is unchanged.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl QuestionDelay {
-    /// Whether the question is waiting for a precondition, which running the cluster may satisfy. False if the question
-    /// can already be asked again, or if it is only hidden during playback.
+    /// Whether the page should suggest letting the simulation run, because the cluster does not yet meet the question's
+    /// precondition. False if the question can already be asked again, or if it is only hidden during playback.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }
@@ -66,7 +68,8 @@ pub struct Offered {
     pub not_now: Option<String>,
 }
 
-/// A position in the cluster's history: the timeline branch, the time, and the number of events up to that time.
+/// A position in the cluster's history: the branch (one of the simulation's alternative histories), the simulated time,
+/// and the number of events up to that time.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct HistoryPoint {
     branch: usize,
@@ -94,7 +97,8 @@ impl Course {
         backend.seed().unwrap_or_default().wrapping_mul(31).wrapping_add(self.count)
     }
 
-    /// Computes a question from `template` for the cluster's current state, and makes it the question on screen.
+    /// Generates a quiz question from `template` for the cluster's current state, and puts it on screen. If the
+    /// question cannot be asked now, the reason is shown instead.
     pub(super) fn ask(&mut self, backend: &Backend, template: &Template) {
         self.count += 1;
         let facts = self.progress.variables(&self.lesson);
@@ -187,7 +191,8 @@ impl Course {
         }
     }
 
-    /// Returns the lesson's questions, each with its unmet precondition, if any.
+    /// Returns the list of the lesson's quiz questions from which the learner can select. An entry includes the reason
+    /// if its question cannot be asked now.
     pub(super) fn questions(&self, backend: &Backend) -> Vec<Offered> {
         let facts = self.progress.variables(&self.lesson);
         let offered = |template: &Template| Offered {
@@ -198,7 +203,7 @@ impl Course {
         self.lesson.quizzes.iter().map(offered).collect()
     }
 
-    /// Asks the lesson's question named `quiz`. Returns whether it exists.
+    /// Puts the lesson's quiz question named `quiz` on screen. Returns `false` if the lesson has no such question.
     pub(super) fn ask_by_name(&mut self, backend: &Backend, quiz: &str) -> bool {
         let lesson = self.lesson.clone();
         let Some(template) = lesson.quiz(quiz) else { return false };
@@ -206,8 +211,8 @@ impl Course {
         true
     }
 
-    /// Applies `edit` to the learner's unfinished answer to the question on screen. Does nothing once the answer is
-    /// locked in.
+    /// Applies `edit` to the learner's unfinished answer to the quiz question on screen. Does nothing once the answer
+    /// has been submitted.
     pub(super) fn edit_draft(&mut self, edit: impl FnOnce(&mut Draft)) {
         if let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked) {
             edit(&mut asked.draft);
@@ -231,7 +236,9 @@ impl Course {
         Some((text, right))
     }
 
-    /// After a correct answer, computes the follow-up question that asks which event decided the outcome.
+    /// If the learner has submitted a correct answer, computes the bonus question that asks which cluster event decided
+    /// the outcome, and stores it in `ActiveQuestion::cause`. Does nothing if the cluster has changed since the quiz
+    /// question was asked.
     pub(super) fn find_cause(&mut self, backend: &Backend) {
         let seed = self.seed(backend);
         let facts = self.progress.variables(&self.lesson);
@@ -245,8 +252,9 @@ impl Course {
         }
     }
 
-    /// Shows the current question's answer by forking the timeline where it was asked and performing the actions that
-    /// it asks about. Returns `false` if there is no question.
+    /// Plays out the current quiz question's answer ("Show me"). Starts a new branch of the simulation's history at the
+    /// point where the question was asked, and performs the actions that the question asks about. Returns `false` if
+    /// there is no question.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.asked else { return Ok(false) };
         let here = (current(backend), backend.now());
@@ -270,7 +278,8 @@ fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     })
 }
 
-/// Performs the actions that reveal a question's answer, running the simulation through the delay before each one.
+/// Performs the actions in `reveal`, which are those that a quiz question asks about. Before each action, advances the
+/// simulation by that action's delay. Returns the error of the first action that fails.
 fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
     for (after_ms, action) in &reveal.actions {
         run_until(backend, backend.now().plus_ms(*after_ms));
@@ -279,7 +288,8 @@ fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
     Ok(())
 }
 
-/// Runs the simulation to `to`, however many events that takes.
+/// Runs the simulation until the time `to`, calling the backend repeatedly because one call may stop short. Returns
+/// early if time no longer advances.
 fn run_until(backend: &mut Backend, to: Time) {
     let mut before = None;
     while backend.now() < to && before != Some(backend.now()) {
