@@ -60,7 +60,8 @@ pub async fn fetch(names: impl IntoIterator<Item = &'static str>) {
     }
 }
 
-/// Downloads the model answers unless they are loaded already. If that fails, `answers::all()` stays empty.
+/// Downloads the model answers for interview questions, unless they are loaded already. If that fails, `answers::all()`
+/// stays empty.
 pub(crate) async fn fetch_answers() {
     if answers::all().is_empty()
         && let Some(address) = files().get(ANSWERS)

@@ -6,7 +6,7 @@ pub fn random_index(of: usize) -> usize {
     (js_sys::Math::random() * of as f64) as usize
 }
 
-/// Returns a random seed, for an incident or an interview.
+/// Returns a random seed for a troubleshooting lesson or a practice interview, so that each attempt differs.
 pub fn seed() -> u64 {
     random_index(u32::MAX as usize) as u64
 }

@@ -26,22 +26,24 @@ const KEY: &str = "kafka-lab.learner";
 /// The name of the DOM event that signals a change to stored progress. Browsers send it only to other tabs, so this tab
 /// dispatches it itself after importing a progress file.
 pub const CHANGED: &str = "storage";
-/// The maximum number of stored answers. The oldest are evicted.
+/// The maximum number of stored answers to interview questions. The oldest are evicted.
 const MAX_STORED_ANSWERS: usize = 400;
-/// The maximum number of saved lesson positions, each of which contains a whole session. The oldest are evicted.
+/// The maximum number of lessons for which the learner's position is saved. Each position includes the simulation's
+/// scenario, seed and actions. The least recently saved positions are evicted.
 const MAX_STORED_PLACES: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Memory {
     /// Progress by lesson name.
     pub lessons: BTreeMap<String, LessonProgress>,
-    /// Interview answers, oldest first.
+    /// The learner's answers to practice interview questions, oldest first. Reviews are scheduled from them.
     pub answers: Vec<Answer>,
     /// The saved position of each lesson, by lesson name.
     pub places: BTreeMap<String, SavedPosition>,
-    /// The current interview, or the last one with its results.
+    /// The practice interview in progress, or else the last finished one with its results.
     pub sitting: Option<Sitting>,
-    /// Stored entries that could not be read. They stay in storage and in saved files, so that they can be repaired.
+    /// Entries of the stored progress that could not be parsed or were invalid. They stay in storage and in exported
+    /// progress files, so that they can be repaired.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unreadable: Vec<Unreadable>,
     /// JSON fields that this release does not know, such as those of a newer one. They are written back unchanged.
@@ -74,7 +76,7 @@ pub struct Answer {
     pub quiz: String,
     pub concept: String,
     pub level: String,
-    /// Whether the question was a follow-up.
+    /// Whether the answered interview question was a follow-up to the previous question.
     pub follow: bool,
     pub right: bool,
     pub sure: bool,
@@ -96,7 +98,8 @@ pub struct SavedPosition {
     pub stepped: i64,
     /// The learner's answers by question name, each as (answer text, whether it was correct).
     pub answers: BTreeMap<String, (String, bool)>,
-    /// Whether all goals were ever met. It is never reset.
+    /// Whether the learner has ever met all of the lesson's goals. It stays true even if the cluster changes
+    /// afterwards.
     pub passed: bool,
 }
 
@@ -130,7 +133,8 @@ impl Memory {
         Storage::Local.get(KEY).map(|text| Self::read(&text)).unwrap_or_default()
     }
 
-    /// Whether the browser stores progress. If not, it lasts until the tab closes.
+    /// Whether the browser can store the learner's progress in local storage. If it cannot, the progress is lost when
+    /// the user leaves the page.
     pub fn persists() -> bool {
         Storage::Local.persists(KEY)
     }
@@ -157,7 +161,7 @@ impl Memory {
         (!Self::persists() && !HAS_WARNED.replace(true)).then(|| warning.into())
     }
 
-    /// Stores the current interview, or clears it.
+    /// Saves `sitting` to local storage as the current practice interview. `None` removes the stored interview.
     pub fn save_sitting(sitting: Option<Sitting>) {
         let memory = Self::load();
         if memory.sitting != sitting {
@@ -198,7 +202,8 @@ impl Memory {
         }
     }
 
-    /// Returns a one-line summary of the progress.
+    /// Returns a one-line summary of the learner's progress, such as `3 lessons done, 1 started, 8 answers in
+    /// interviews`.
     pub fn summary(&self) -> String {
         let passed = self.lessons.values().filter(|taken| taken.passed).count();
         let count = |n: usize, what: &str| format!("{n} {what}{}", if n == 1 { "" } else { "s" });

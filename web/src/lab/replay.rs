@@ -8,8 +8,8 @@ use serde::Serialize;
 pub struct Outcome {
     pub node: i32,
     pub program: &'static str,
-    /// The replay's hash as 16 hexadecimal digits, as `kafka-lab replay` prints it. If the replay diverged from the
-    /// recording, this is the hash at that point.
+    /// The hash of the node's outputs and disk changes during the replay, as 16 hexadecimal digits. `kafka-lab replay`
+    /// prints the same value. If the replay diverged from the recording, the hash covers the replay up to that point.
     pub hash: String,
     pub inputs: u64,
     /// Whether the replayed node handled every input exactly as the recorded node did.
@@ -18,8 +18,9 @@ pub struct Outcome {
     pub why: Option<String>,
 }
 
-/// Replays a real node's base64-encoded recording and reports whether it behaves identically. Returns an error if the
-/// input is not a recording or is corrupt.
+/// Replays in the browser the inputs that a real broker or controller recorded. `base64` is the encoded recording file.
+/// The result says whether the node behaved as it did when recorded. Returns an error if the file is not a recording or
+/// is corrupt.
 pub fn replay(base64: &str) -> Result<Outcome, String> {
     let window = web_sys::window().ok_or("there is no window")?;
     // `atob` returns one character per byte.

@@ -16,7 +16,8 @@ pub(super) struct Requests {
     /// time has not advanced. The list is valid only at the time `pending_at`.
     pending: Vec<String>,
     pending_at: Time,
-    /// The console's latest tool command, shared between snapshots until it changes.
+    /// The latest Kafka CLI tool command typed in the page's console, with its output. It is cached so that successive
+    /// snapshots share one `Rc` until it changes.
     command: Option<Rc<TerminalCommand>>,
 }
 
@@ -36,7 +37,7 @@ impl Requests {
         self.pending.extend(model::needs_time(action));
     }
 
-    /// Whether the user has produced a record.
+    /// Whether the user has asked the cluster to produce a record.
     pub fn has_produced(&self) -> bool {
         self.has_produced
     }
@@ -47,7 +48,7 @@ impl Requests {
         if self.pending_at == now { self.pending.clone() } else { Vec::new() }
     }
 
-    /// Returns the console's latest tool command and its output.
+    /// Returns the latest Kafka CLI tool command typed in the page's console, with its output so far.
     pub fn command(&mut self, backend: &Backend) -> Option<Rc<TerminalCommand>> {
         let command = backend.typed();
         if self.command.as_deref() != command.as_ref() {

@@ -13,15 +13,15 @@ use lab_lessons::{Line, Variables, read_line};
 use super::course::Course;
 use crate::backend::Backend;
 
-/// The interval between checks of the condition, in simulated time.
+/// The simulated time between two checks of an `until` command's condition.
 const CHECK_INTERVAL_MS: u64 = 10;
-/// The maximum simulated time to wait for a condition.
+/// The simulated time after which an `until` command fails if its condition has not been met.
 const MAX_WAIT_MS: u64 = 120_000;
-/// The wall-clock time that fast-forwarding may use per animation frame. It exceeds a normal frame, because smooth
-/// animation does not matter then.
+/// The wall-clock time that a fast-forward may spend simulating per animation frame. It is longer than a normal frame,
+/// because smooth animation does not matter during a fast-forward.
 pub(super) const FRAME_MS: f64 = 30.0;
-/// The wall-clock time that replaying a long shared session may use per animation frame. It is much larger than
-/// `FRAME_MS`, because frequent rendering would otherwise take most of the time.
+/// The wall-clock time spent simulating per animation frame while a long saved or shared run is being replayed to its
+/// saved position. It is much larger than `FRAME_MS`, because frequent rendering would otherwise take most of the time.
 pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
 /// The point at which a fast-forward stops: either a fixed time, or a condition to wait for with a deadline.
@@ -46,8 +46,9 @@ impl RunTarget {
         Self { condition: None, variables: Variables::default(), evidence: Evidence::default(), last: time }
     }
 
-    /// Parses `until EXPRESSION` or `wait 5s` into a fast-forward target. The expression can use the variables of the
-    /// current lesson, `course`. Returns `None` if the condition already holds.
+    /// Parses the console command `line`, such as `until EXPRESSION` or `wait 5s`, into the point at which a
+    /// fast-forward stops. If a lesson is open (`course`), the expression can use its variables. Returns `None` if the
+    /// condition already holds.
     pub fn parse(line: &str, backend: &Backend, course: Option<&Course>) -> Result<Option<Self>, String> {
         let (variables, mut evidence) = match course {
             Some(course) => course.goal_context(),
@@ -69,7 +70,8 @@ impl RunTarget {
         Ok((!target.holds(backend)).then_some(target))
     }
 
-    /// Runs the simulation towards the target for at most `most_ms` of wall-clock time.
+    /// Runs the simulation at full speed towards this target time or condition, for at most `most_ms` of wall-clock
+    /// time. Returns whether the fast-forward has finished, and if so whether it succeeded.
     pub fn run(&mut self, backend: &mut Backend, most_ms: f64) -> RunOutcome {
         let clock = web_sys::window().and_then(|window| window.performance());
         let time = || clock.as_ref().map_or(0.0, web_sys::Performance::now);

@@ -14,7 +14,8 @@ use crate::{
 };
 
 thread_local! {
-    /// The cluster that the Sandbox showed last.
+    /// The cluster that the Sandbox page showed last. It is kept so that the user can visit another page and return to
+    /// the same run.
     static CURRENT: RefCell<Option<Lab>> = const { RefCell::new(None) };
 }
 
@@ -25,12 +26,13 @@ pub(crate) struct Workspace {
     /// The URL fragment with which this Sandbox run started, such as `scenario=groups`; the run is saved under it.
     /// `None` for lessons, interviews and live clusters.
     pub address: Option<String>,
-    /// The simulated time that the shared link points to, if this run was opened from one.
+    /// If this run was opened from a share link, the simulated time at which that link opens it. `None` for a link that
+    /// was created in this browser tab.
     pub shared_at: Option<Time>,
     pub panels: Option<(Layout, Option<Dock>)>,
     pub is_guide_open: Option<bool>,
     pub console: Screen,
-    /// The scenario text as edited in the Build dialog, if the edits have not been applied yet.
+    /// The user's unapplied edits to the scenario text in the Build dialog, where the user defines a cluster.
     pub draft: Option<String>,
 }
 
@@ -39,7 +41,7 @@ impl Lab {
         self.0.workspace.borrow_mut()
     }
 
-    /// Whether the simulation runs the default scenario.
+    /// Whether the cluster is a simulation of the default scenario, the one that the Sandbox page opens with.
     pub(crate) fn is_default_scenario(&self) -> bool {
         self.0.state.borrow().backend.world().is_some_and(|world| world.scenario().name == SANDBOX)
     }
@@ -60,8 +62,9 @@ impl Lab {
         }
     }
 
-    /// Opens the Sandbox for the URL fragment `sandbox`, `scenario=...` or `s=...`. Returns the cluster, and an error
-    /// or warning for the user if there is one.
+    /// Opens the Sandbox for a URL fragment: `sandbox` for the default or last shown run, `scenario=...` for a given
+    /// scenario, or `s=...` for a shared run. Returns the cluster, and an error or warning for the user if there is
+    /// one.
     pub(super) fn open_sandbox(fragment: &str) -> (Self, Option<String>) {
         let opened = match run::to_resume(fragment) {
             Some(address) => Self::resume_run(&address),

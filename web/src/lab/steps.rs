@@ -12,17 +12,20 @@ use crate::backend::Backend;
 /// are (delay with no message in flight, delay while the diagram shows a message in flight).
 const SETTLE_MS: (u64, u64) = (30, 200);
 
-/// The learner's progress through a lesson's steps, and the execution state of the current step's script.
+/// The learner's progress through a lesson's steps, and the progress of the commands, such as `kill 1`, that the
+/// current step runs.
 #[derive(Default)]
 pub(super) struct Stepper {
-    /// The number of steps that have been completed. Rewinding does not lower it.
+    /// The number of lesson steps that the learner has completed. Rewinding the simulation does not lower it.
     completed: usize,
-    /// Whether the current step's action has been started.
+    /// Whether the learner has started the current lesson step, by pressing one of its buttons or by acting on the
+    /// cluster.
     has_started: bool,
-    /// The lines of the current lesson step's script that have not run yet, in order.
+    /// The current lesson step's commands, such as `kill 1` or `wait 5s`, that have not run yet, in order.
     queue: VecDeque<String>,
     wait_until: Option<Time>,
-    /// The time at which the current step's goal was met.
+    /// The simulated time at which the current lesson step's goal was met. During playback, the step completes
+    /// `SETTLE_MS` later.
     met_at: Option<Time>,
     /// The simulated time at which each lesson step was first opened, by step index. Replaying a step rewinds to it.
     starts: BTreeMap<usize, Time>,
@@ -49,24 +52,26 @@ impl Stepper {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StepPhase {
-    /// The lesson step has not started. It is waiting for the learner to press the primary button, act in the diagram,
-    /// or answer a question.
+    /// The lesson step has not started. It is waiting for the learner to press the step's main button, press a button
+    /// in the cluster diagram, or answer a question.
     Ready,
     Started,
     Done,
 }
 
-/// The data needed to render the current lesson step: its diagram, its highlights, its buttons and its phase.
+/// The data needed to render the current lesson step: its kind of diagram, the diagram parts to highlight, its buttons,
+/// and whether it is ready, started or done.
 #[derive(Clone, PartialEq)]
 pub(crate) struct StepView {
     pub scene: Scene,
     pub highlights: Vec<Part>,
     /// The commands, such as `kill` and `start`, that get a button in the lesson's diagram.
     pub verbs: Vec<&'static str>,
-    /// The nodes that the lesson step's script acts on. They determine which kinds of node get buttons in the diagram.
-    /// For example, if one target is a broker, every broker gets buttons.
+    /// The nodes that the lesson step's commands act on, such as broker 1 for `kill 1`. They determine which kinds of
+    /// node get buttons in the diagram. For example, if one of them is a broker, every broker gets buttons.
     pub targets: Vec<NodeId>,
-    /// (label, script) for each action button in the lesson's text pane.
+    /// The action buttons in the lesson's text pane, each as (label, commands that it runs). The commands are separated
+    /// by semicolons.
     pub offers: Vec<(String, String)>,
     /// Whether the learner may switch between diagrams and use all their buttons. True in an incident (a
     /// troubleshooting lesson), and in a lesson whose steps specify no diagram.
@@ -115,8 +120,8 @@ impl Course {
         }
     }
 
-    /// Returns (label, script) for each action button of the current lesson step, omitting those that use an unset
-    /// variable.
+    /// Returns the current lesson step's action buttons, each as (label, commands that it runs). Omits a button if its
+    /// label or commands use a lesson variable that has no value in `variables`.
     fn offers(&self, variables: &Variables) -> Vec<(String, String)> {
         let Some(step) = self.lesson.steps.get(self.progress.step) else { return Vec::new() };
         let key = format!("step.{}", step.name);
@@ -128,11 +133,11 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Completes the current lesson step if its goal is met and its script has finished. Returns whether this call
-    /// completed it.
+    /// Marks the current lesson step as completed if its goal is met and its queued commands have all run. Returns
+    /// whether this call completed it.
     ///
-    /// During playback (`is_playing`), completion is delayed by `SETTLE_MS`. The delay is longer if a message is in
-    /// flight (`is_flying`).
+    /// If `is_playing` is true, completion is delayed by `SETTLE_MS`. The longer delay applies if `is_flying` is true,
+    /// which means that the diagram shows a network message in flight.
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -147,8 +152,9 @@ impl Course {
         has_settled
     }
 
-    /// Removes and returns the next action of the lesson step's queued script, and whether it is optional (`try`).
-    /// Returns an error for an invalid line, and `None` if the queue is empty or a wait has not ended by `now`.
+    /// Takes the next action from the lesson step's queue of commands. Returns the action, and whether its failure
+    /// should be ignored (a `try` command). Returns an error for an invalid command. Returns `None` if the queue is
+    /// empty, or if a `wait` or `until` command has not ended by `now`.
     pub(super) fn next_action(&mut self, now: Time) -> Option<Result<(Action, bool), String>> {
         loop {
             let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
@@ -179,8 +185,9 @@ impl Course {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
 
-    /// Marks the current lesson step as started, and optionally queues its script to run for the learner. The predicate
-    /// `performs` decides from the step's kind whether to queue the script.
+    /// Marks the current lesson step as started. Also queues the step's commands, such as `kill 1`, if the predicate
+    /// `performs` returns true for the step's kind. On a repeated call, they are queued again only for a
+    /// `StepKind::Act` step.
     pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
             self.stepper.queue = self.scene_step().lines.clone().into();
@@ -188,14 +195,15 @@ impl Course {
         self.stepper.has_started = true;
     }
 
-    /// Queues the script of an action button that the learner pressed. `lines` holds its commands, separated by
-    /// semicolons.
+    /// Queues the commands of an action button that the learner pressed in the lesson's text pane. `lines` holds the
+    /// commands, separated by semicolons.
     pub(super) fn queue_offer(&mut self, lines: &str) {
         self.stepper.queue.extend(lines.split("; ").map(str::to_owned));
     }
 
-    /// Rewinds to the start of the current lesson step and forks a new timeline branch, so that the step can be tried
-    /// again. Returns `false`, and does nothing, if its start time is unknown.
+    /// Rewinds to the start of the current lesson step, so that the learner can try it again on a new branch of the
+    /// simulation's history. Returns `true` on success. Returns `false`, and does nothing, if the step's start time is
+    /// unknown.
     pub(super) fn replay_step(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let step = self.progress.step;
         let Some(&start) = self.stepper.starts.get(&step) else { return Ok(false) };

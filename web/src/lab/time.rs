@@ -13,7 +13,8 @@ use crate::{
     scene::Subject,
 };
 
-/// The maximum simulated time that a paused simulation skips so that a Kafka CLI tool in the console can finish.
+/// When the user runs a Kafka CLI tool while playback is paused, the simulation immediately advances by up to this much
+/// simulated time, so that the tool can finish.
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
 
@@ -21,7 +22,8 @@ const TOOL_WAIT_PLAYING_MS: u64 = 100;
 pub(super) struct Playback {
     playing: bool,
     speed: f64,
-    /// The time until which playback is slowed down after an action or a notable event.
+    /// The simulated time until which playback stays in slow motion, so that the user can follow the effects of an
+    /// action or of a notable event such as an election.
     attention_until: Time,
     /// The time of the latest activity, such as a press of Play or an event other than background traffic. Playback
     /// pauses itself if the cluster is quiescent and more than `IDLE_MS` has passed since then.
@@ -31,7 +33,7 @@ pub(super) struct Playback {
     for_tool: bool,
     /// The condition or time that the simulation is fast-forwarding to.
     target: Option<RunTarget>,
-    /// The lesson diagram on screen, if any. Playback slows down while a message that it draws is in flight.
+    /// The lesson diagram on screen, if any. Playback slows down while that diagram shows a network message in flight.
     scene: Option<Subject>,
 }
 
@@ -68,8 +70,9 @@ impl Playback {
         self.playing = false;
     }
 
-    /// Handles a press of the Play button if `playing` is true, or of the Pause button if it is false. Both cancel any
-    /// fast-forward, and stop playback from pausing itself when a CLI tool finishes.
+    /// Handles a press of the Play button if `playing` is true, or of the Pause button if it is false. Either press
+    /// cancels any fast-forward. It also cancels the automatic pause that would follow when a running CLI tool
+    /// finishes.
     pub fn press(&mut self, playing: bool, now: Time) {
         (self.playing, self.for_tool, self.target) = (playing, false, None);
         self.note_activity(now);
@@ -88,13 +91,14 @@ impl Playback {
         }
     }
 
-    /// Restarts the timeout after which an idle cluster pauses.
+    /// Records activity at the time `now`. This restarts the timeout after which playback pauses itself because the
+    /// cluster is idle.
     pub fn note_activity(&mut self, now: Time) {
         self.busy_at = now;
     }
 
-    /// Moves the playback position to `to`, limited to the latest time simulated on this branch. Rewinding pauses
-    /// playback.
+    /// Moves the playback position to the simulated time `to`, but no further than the current run has been simulated.
+    /// Moving backwards pauses playback.
     pub fn seek(&mut self, backend: &mut Backend, to: Time) {
         let to = to.min(backend.head());
         // Rewinding pauses playback, because the user wants to inspect that moment.
@@ -154,8 +158,8 @@ impl Playback {
         if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
     }
 
-    /// Returns the (send, arrival) times of the next in-flight message for which the lesson's diagram slows playback,
-    /// or `None` if there is none.
+    /// Returns the (send time, arrival time) of the next in-flight network message that the lesson's diagram animates
+    /// in slow motion. Returns `None` if there is no such message, or if no lesson diagram is on screen.
     pub fn scene_flight(&self, backend: &mut Backend) -> Option<(Time, Time)> {
         let (scene, brokers) = (self.scene.as_ref()?, backend.brokers());
         backend.flight(&|frame| !frame.background && scene.slows_for(frame, &brokers))
@@ -201,8 +205,8 @@ impl Playback {
         self.target.is_some()
     }
 
-    /// Whether the page is still fast-forwarding a newly opened session to its saved playback position, because it was
-    /// too long to replay at once.
+    /// Whether the page is still fast-forwarding a saved or shared run to its saved playback position. This happens
+    /// when the run is too long to replay while it is being opened.
     pub fn is_replaying(&self, backend: &Backend) -> bool {
         let Backend::Sim(sim) = backend else { return false };
         self.is_fast_forwarding() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)
@@ -213,8 +217,8 @@ impl Playback {
         (self.playing, self.target) = (true, Some(target));
     }
 
-    /// Continues the fast-forward for at most `most_ms` of wall-clock time, and pauses at its target. Returns an error
-    /// if its condition timed out.
+    /// Continues the fast-forward, if there is one, for at most `most_ms` of wall-clock time. Pauses playback when the
+    /// fast-forward ends. Returns an error if it was waiting for an `until` condition that was not met in time.
     pub fn fast_forward(&mut self, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
         let Some(mut target) = self.target.take() else { return Ok(()) };
         match target.run(backend, most_ms) {

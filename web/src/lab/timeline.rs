@@ -11,14 +11,15 @@ use crate::{
 /// How long before the end of the cluster's startup the timeline begins, in microseconds of simulated time. This lets
 /// the user rewind to before an action that they took as soon as the page opened.
 const BEFORE_US: u64 = 1_000_000;
-/// The maximum number of instants that the next or previous event button passes over while searching for an event that
-/// changes the diagram.
+/// The "next event" and "previous event" buttons skip events that do not change the diagram. This is the maximum number
+/// of distinct event times that one press passes over.
 const MAX_SKIPPED_INSTANTS: usize = 100;
-/// The maximum number of events that are checked after stepping to a new instant, to decide whether the diagram changed
-/// there.
+/// After moving to an event's time, the "next event" or "previous event" button checks whether any event at that time
+/// changes the diagram. This is the maximum number of events that it checks.
 const MAX_EVENTS_PER_INSTANT: usize = 200;
 
-/// A cache of the backend's visible events, and the span of time that the page shows.
+/// The data behind the page's timeline: a cache of the cluster events that the user can see, and the simulated time at
+/// which the timeline starts.
 pub(super) struct Timeline {
     start: Time,
     history: EventHistory,
@@ -32,8 +33,8 @@ impl Timeline {
         Self { start: opening(backend), history: EventHistory::default(), background: false, jumps: 0 }
     }
 
-    /// Returns the time at the timeline's left end: when the cluster finished starting up, or earlier if the user has
-    /// stepped back further.
+    /// Returns the simulated time at the timeline's left end. It is shortly before the cluster finished starting up, or
+    /// earlier if the user has stepped back further.
     pub fn start(&self) -> Time {
         self.start
     }
@@ -46,7 +47,8 @@ impl Timeline {
         self.background
     }
 
-    /// Returns how often the playback position has jumped, as on a step or a seek, rather than advanced by playing.
+    /// Returns the number of times that the displayed time has jumped instead of advancing by playback, for example
+    /// because the user stepped to the next event or rewound.
     pub fn jumps(&self) -> u64 {
         self.jumps
     }
@@ -76,8 +78,8 @@ impl Timeline {
         self.jumps += 1;
     }
 
-    /// Records that the page now shows a run with different events, such as another timeline branch. Discards the
-    /// cached events, and counts this as a jump of the playback position.
+    /// Records that the page now shows another run of the same cluster, such as a rerun with a changed setting.
+    /// Discards the cached events, and counts the switch as a jump of the playback position.
     pub fn note_other_run(&mut self) {
         self.note_jump();
         self.invalidate();
@@ -90,8 +92,8 @@ impl Timeline {
         self.note_other_run();
     }
 
-    /// Moves the playback position to the next or previous visible event, as `step` specifies. Returns an error message
-    /// if there is none.
+    /// Moves the playback position to the next or previous event that the page shows, as `step` specifies. Returns an
+    /// error message for the user if there is no such event.
     pub fn step(&mut self, backend: &mut Backend, step: Step) -> Result<(), String> {
         self.note_jump();
         for _ in 0..MAX_SKIPPED_INSTANTS {

@@ -4,8 +4,8 @@ use lab_core::seam::Time;
 
 use crate::backend::{Backend, Sim};
 
-/// A run of a lesson's what-if comparison that is shown in place of the learner's cluster. Holds the learner's cluster
-/// until the run is closed.
+/// A lesson's summary can compare two simulated runs. This is the state while the learner watches one of them. It holds
+/// the learner's own cluster, which is restored afterwards.
 pub(super) struct WhatIf {
     own: Backend,
     run: usize,
@@ -13,8 +13,9 @@ pub(super) struct WhatIf {
 }
 
 impl WhatIf {
-    /// Replaces `backend` with `sim` and keeps the original to restore later. `run` is the index of `sim` in the
-    /// lesson's what-if comparison, and `ends_at` is the time at which that run ends.
+    /// Replaces the learner's cluster, `backend`, with `sim`, and keeps the learner's cluster to restore later. `sim`
+    /// is one of the two runs that the lesson's summary compares. `run` is its index (0 or 1), and `ends_at` is the
+    /// simulated time at which it ends.
     pub fn begin(backend: &mut Backend, sim: Sim, run: usize, ends_at: Time) -> Self {
         Self { own: std::mem::replace(backend, Backend::Sim(Box::new(sim))), run, ends_at }
     }
@@ -23,13 +24,14 @@ impl WhatIf {
         self.run
     }
 
-    /// Whether this comparison run ends after the time `from`, and at or before the time `to`. Used to pause playback
-    /// at the run's end.
+    /// Whether the run that the learner is watching ends after the time `from`, and at or before the time `to`. Used to
+    /// pause playback at the run's end.
     pub fn ends_between(&self, from: Time, to: Time) -> bool {
         from < self.ends_at && self.ends_at <= to
     }
 
-    /// Ends the what-if run and returns the learner's own cluster, which had been set aside.
+    /// Ends the comparison run that the learner is watching. Returns the learner's own cluster, for the caller to show
+    /// again.
     pub fn end(self) -> Backend {
         self.own
     }

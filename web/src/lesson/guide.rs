@@ -22,8 +22,9 @@ pub(super) fn has_tour(lab: &Lab, snapshot: &Snapshot) -> bool {
     snapshot.live.is_some() || lab.workspace().shared_at.is_none() && is_default()
 }
 
-/// A hook that holds whether the Sandbox's guide column is open. Returns that state and a callback that sets it.
-/// Returns `None` while the column cannot be closed, because it shows the "Find the fault" form.
+/// A hook that tracks whether the Sandbox's left column, which holds the guided tour or an overview, is open. Returns
+/// that state and a callback that sets it. Returns `None` while the column must stay open because it shows the "Find
+/// the fault" form.
 #[hook]
 pub(crate) fn use_guide(snapshot: &Snapshot, settings: &Settings) -> Option<(bool, Callback<bool>)> {
     let (lab, choose) = (use_lab(), use_choose());

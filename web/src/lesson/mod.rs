@@ -25,7 +25,8 @@ pub struct LessonProps {
     pub step: usize,
     pub settings: Settings,
     pub snapshot: Rc<Snapshot>,
-    /// The inspector's current tab.
+    /// The open tab of the inspector, the panel that shows details of the selected item. One step of the guided tour
+    /// checks it.
     pub tab: Tab,
 }
 
@@ -43,7 +44,7 @@ pub fn Lesson(props: &LessonProps) -> Html {
     }
 }
 
-/// The guided tour of the Sandbox, shown when there is no lesson.
+/// Renders the Sandbox's guided tour: the current step's text and buttons, and a checklist of all steps.
 #[component]
 fn Tour(props: &LessonProps) -> Html {
     let choose = use_choose();

@@ -15,11 +15,12 @@ use crate::{
 
 pub struct TourStep {
     pub title: &'static str,
-    /// The step's text. `{partition}` stands for a partition whose preferred leader is broker 1.
+    /// The tour step's text. The placeholder `{partition}` is replaced by the name of a partition whose preferred
+    /// leader is broker 1.
     pub text: &'static str,
     /// The text shown instead of `text` when the tour runs on a live cluster.
     pub live: &'static str,
-    /// The label of the button that performs the step.
+    /// The label of the button that performs this tour step's action for the user.
     pub button: &'static str,
 }
 
@@ -88,8 +89,8 @@ pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
     Some(format!("kafka-lab topics create orders --partitions 3 --replication-factor {}{bootstrap}", brokers.min(3)))
 }
 
-/// Whether the tour step with index `step` is complete, judging by the cluster's events and state. `tab` is the
-/// inspector's open tab, which one step checks.
+/// Whether the tour step with index `step` is complete, judging by the cluster's events and state. `tab` is the open
+/// tab of the inspector panel; the "Ask why" step is complete once that is the Why tab.
 pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
     let any = |wanted: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(wanted));
     match step {
@@ -118,8 +119,9 @@ fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Performs the action of the tour step with index `step` for the user. `live` is whether the cluster is real. `back`
-/// is whether the user has already rewound, in which case the Rewind step shuts down broker 1.
+/// Performs the action of the tour step with index `step` for the user. `live` is whether the cluster is real rather
+/// than simulated. `back` is whether the user has already rewound. It matters only in the "Rewind" step, which then
+/// shuts down broker 1 instead of rewinding.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

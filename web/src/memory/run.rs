@@ -53,8 +53,8 @@ pub(crate) fn set_current(address: &str) {
     Storage::Session.set(CURRENT, address.into());
 }
 
-/// Stores the run's URL fragment, `address`, in the browser's current history entry, so that a reload or the Back
-/// button resumes that run.
+/// Stores `address`, the URL fragment under which a Sandbox run is saved, in the browser's current history entry. A
+/// reload or the Back button then resumes that run.
 pub(crate) fn mark_history(address: &str) {
     let _ = gloo::utils::history().replace_state(&address.into(), "");
 }
