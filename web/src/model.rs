@@ -75,7 +75,8 @@ pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
     active.is_some_and(|active| active.brokers.iter().any(|b| b.id == broker && b.fenced))
 }
 
-/// Whether every node is alive and unfenced, every system outside Kafka runs, and no link is cut or slowed.
+/// Whether the cluster has no active fault: every node is alive and unfenced, every external system (such as a
+/// database) is running, and no network link is cut or slowed.
 pub fn is_fault_free(view: &ClusterView) -> bool {
     let runs = |node: &NodeView| node.process == ProcessState::Alive && !fenced(view, node.id);
     view.nodes.iter().all(runs)
@@ -178,8 +179,9 @@ fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
     found
 }
 
-/// Returns the consumers without a group, including killed ones but not those that never ran. An application counts
-/// only if it reads topics.
+/// Returns the consumers that have no consumer group. A consumer that is down is included only if it has a position in
+/// some partition. The same condition applies to an application's consumer, so an application that reads no topics is
+/// omitted.
 pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     let is_application = |c: &ConsumerView| view.applications().any(|it| it.consumer.id == c.id);
     let ran = |c: &ConsumerView| c.process != ProcessState::Down && !is_application(c) || !c.positions.is_empty();
@@ -187,8 +189,8 @@ pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     view.consumers().filter(alone).cloned().collect()
 }
 
-/// Returns (node id, display name) for each client and each system outside Kafka. A name is one word, such as `A` or
-/// `queue-broker`, so that console commands can use it.
+/// Returns (node id, display name) for each client and each simulated external system, such as a database. A name is
+/// one word, such as `A` or `queue-broker`, so that console commands can use it.
 pub fn client_names(view: &ClusterView) -> Vec<(NodeId, String)> {
     let clients = view.clients.iter().map(ClientView::who).map(|client| (client.id, client.name.to_owned()));
     clients.chain(view.externals.iter().map(|it| (it.id, it.kind.name().replace(' ', "-")))).collect()
@@ -204,7 +206,8 @@ pub fn with_names(view: &ClusterView, text: &str) -> String {
     text.split(' ').map(named).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns a label such as `ISR 2/3 ≥ min 2`. Without an active controller the minimum is unknown and omitted.
+/// Returns a label with the partition's ISR size, replica count and `min.insync.replicas`, such as `ISR 2/3 ≥ min 2`.
+/// The minimum is omitted if it is unknown, as it is without an active controller.
 pub fn isr_label(p: &PartitionView) -> String {
     let (isr, all, min) = (p.isr.len(), p.replicas.len(), p.min_insync_replicas);
     match min {
@@ -218,7 +221,8 @@ pub fn list(nodes: &[NodeId], between: &str) -> String {
     nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(between)
 }
 
-/// Formats a number, or "unknown" if it is negative, as for values that an attached cluster does not report.
+/// Formats a number, or returns `unknown` if it is negative. A negative number stands for a value that the cluster does
+/// not report, as can happen when the page is attached to an external cluster.
 pub fn number_or_unknown(number: impl Into<i64>) -> String {
     let number = number.into();
     if number < 0 { "unknown".into() } else { number.to_string() }
@@ -257,7 +261,8 @@ pub fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Head
     words.join(", ")
 }
 
-/// Describes the whole cluster in one paragraph.
+/// Returns a one-paragraph text description of the cluster: how many nodes are up, and the state of each broker and
+/// partition.
 pub fn describe(view: &ClusterView) -> String {
     let headlines = headlines(view);
     let brokers = brokers(view)

@@ -11,19 +11,21 @@ use super::Answer;
 #[serde(default)]
 pub struct Sitting {
     pub rounds: Vec<Turn>,
-    /// The index in `rounds` of the current interview question. It equals the number of rounds once the interview has
-    /// ended.
+    /// The index in `rounds` of the current interview question. It equals `rounds.len()` once the interview has ended.
     pub at: usize,
     pub second: bool,
-    /// The answers to simulation-based questions. Release 0.2.0 stored only these, and no `outcomes`.
+    /// The learner's answers to the interview questions that were computed from a simulated cluster. Release 0.2.0
+    /// stored only this list, so `upgrade` builds `outcomes` from it.
     pub answers: Vec<Answer>,
-    /// The interview's level, as a letter from `LEVELS`. Empty in an interview stored by release 0.2.0.
+    /// The interview's difficulty: `B` (beginner), `I` (intermediate) or `A` (advanced). Empty in an interview stored
+    /// by release 0.2.0.
     pub(crate) level: String,
     pub(crate) outcomes: Vec<Outcome>,
     pub(crate) clock: Option<Clock>,
 }
 
-/// The result of one question or follow-up.
+/// The learner's result for one interview question or follow-up question: the given answer, the expected answer and the
+/// points scored.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Outcome {
@@ -31,16 +33,19 @@ pub(crate) struct Outcome {
     pub round: usize,
     pub is_follow_up: bool,
     pub question: String,
-    /// The learner's answer; empty if it was spoken or skipped.
+    /// The text of the learner's answer. Empty if the learner skipped the question, or answered aloud instead of
+    /// typing.
     pub given: String,
-    /// The model answer, or the correct options with their explanations.
+    /// The expected answer. For an open-ended question, this is the model answer. For a question computed from a
+    /// simulation, it is each correct option with its explanation.
     pub expected: Vec<String>,
     /// The key points that make up the score, as (text, whether the learner's answer covered it). A simulation-based
     /// question or a follow-up is simply right or wrong, so it has one point with empty text.
     pub points: Vec<(String, bool)>,
     pub is_skipped: bool,
     pub was_sure: bool,
-    /// The lesson in which to review the question's topic. `step` names the step, if there is one.
+    /// The name of the lesson that teaches the question's topic, to which the results page links. The `step` field
+    /// names the step within that lesson, if there is one.
     pub lesson: String,
     pub step: Option<String>,
 }
@@ -85,19 +90,20 @@ impl Sitting {
         self.rounds.get(self.at)
     }
 
-    /// Returns the simulation-based question or follow-up that is on screen. Returns `None` if the current question is
-    /// open-ended, or if the interview has ended.
+    /// Returns the current interview question or follow-up, if its answer is computed from a simulated cluster. Returns
+    /// `None` for an open-ended question, and after the interview has ended.
     pub(crate) fn item(&self) -> Option<&Item> {
         let Turn::Computed(round) = self.turn()? else { return None };
         if self.second { round.second.as_ref() } else { Some(&round.first) }
     }
 
-    /// The result of the question on screen, once it is answered.
+    /// Returns the learner's result for the current interview question, or `None` if it has not been answered yet.
     pub(crate) fn outcome(&self) -> Option<&Outcome> {
         self.outcomes.last().filter(|last| (last.round, last.is_follow_up) == (self.at, self.second))
     }
 
-    /// Records the result of the question on screen, replacing an earlier one.
+    /// Records `outcome` as the learner's result for the current interview question, replacing any earlier result for
+    /// that question.
     pub(crate) fn record(&mut self, outcome: Outcome) {
         if self.outcome().is_some() {
             self.outcomes.pop();

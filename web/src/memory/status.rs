@@ -8,8 +8,8 @@ use super::Memory;
 pub(crate) enum Status {
     NotStarted,
     InProgress,
-    /// The learner may skip this unfinished lesson, because they have solved the troubleshooting challenge (incident)
-    /// of its module.
+    /// The learner may skip this unfinished lesson, because they have passed the troubleshooting lesson of the same
+    /// course module.
     TestedOut,
     Done,
 }
@@ -26,7 +26,8 @@ impl Memory {
         }
     }
 
-    /// The lesson to offer next: the unfinished one that was used last, or else the first that was not started.
+    /// Returns the lesson to suggest next among `lessons`: the most recently used one that is in progress, or else the
+    /// first that has not been started. Returns `None` if there is neither.
     pub(crate) fn next_lesson<'a>(&self, lessons: &[&'a Entry]) -> Option<&'a Entry> {
         let with = |status| lessons.iter().copied().filter(move |lesson| self.status(lesson) == status);
         let used_ms = |lesson: &Entry| self.places.get(lesson.name).map_or(0.0, |place| place.at_ms);

@@ -2,7 +2,8 @@
 
 use lab_core::{trace::FrameFacts, view::ExternalKind, wire::api::ApiKey};
 
-/// Returns the system outside Kafka that sent or receives a message, or `None` for a message of Kafka's protocol.
+/// If the network message `facts` was sent by or to a simulated external system, such as a database, returns that
+/// system's kind. Returns `None` for a Kafka protocol message.
 pub fn external_end(facts: &FrameFacts) -> Option<ExternalKind> {
     ExternalKind::ALL.into_iter().find(|kind| facts.api_key < 0 && [facts.from, facts.to].contains(&kind.id()))
 }
@@ -13,7 +14,8 @@ pub fn api_mark(api_key: i16) -> (&'static str, Family) {
     ApiKey::from_code(api_key).and_then(mark).unwrap_or(("··", Family::Data))
 }
 
-/// Returns an API's abbreviation and family, or `None` if no listener serves the API.
+/// Returns the two-character abbreviation and the family that determine how the diagrams draw a message of this API.
+/// Returns `None` for an API that Kafka Lab's brokers and controllers do not serve.
 #[expect(clippy::too_many_lines, reason = "one flat match")]
 fn mark(api: ApiKey) -> Option<(&'static str, Family)> {
     Some(match api {

@@ -10,7 +10,8 @@ use lab_core::{
 
 use super::health::{Health, Level, count};
 
-/// Returns each application that is built from processors, with its topology.
+/// Returns each simulated application that is defined as a chain of processing steps, together with that chain (its
+/// topology).
 pub(crate) fn topologies(view: &ClusterView) -> impl Iterator<Item = (&ApplicationView, &TopologyView)> {
     view.applications().filter_map(|application| Some((application, application.topology.as_deref()?)))
 }
@@ -19,8 +20,9 @@ fn running(view: &ClusterView) -> impl Iterator<Item = (&ApplicationView, &Topol
     topologies(view).filter(|(application, _)| application.consumer.process == ProcessState::Alive)
 }
 
-/// Returns the record that the application is retrying in place, while later records wait. A record that has moved to a
-/// retry topic or back to its queue blocks no input.
+/// Returns the failed record that the application is retrying while the records after it wait. Returns `None` if there
+/// is none. A record that is retried through a retry topic or a queue does not count, because it does not hold up other
+/// input.
 fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
     let (topology, consumer) = (application.topology.as_deref()?, &application.consumer);
     let record = topology.record.as_ref()?;
@@ -35,14 +37,15 @@ fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
     (is_retried && !is_retry_topic && topology.source != SourceKind::Queue).then_some(record)
 }
 
-/// Returns the error that ended the application in the middle of a record, as with `on-error=stop`. A clean shutdown
-/// finishes its records first.
+/// Returns the error that made the application stop while processing a record, as happens with the setting
+/// `on-error=stop`. Returns `None` for an application that is running or that shut down cleanly.
 fn fatal_error(application: &ApplicationView) -> Option<&str> {
     let is_interrupted = application.phase == ApplicationPhase::Closing && application.consumer.working_on.is_some();
     application.consumer.last_error.as_deref().filter(|_| is_interrupted)
 }
 
-/// Returns the application's state as a lowercase word, and whether that state is a fault.
+/// Returns the application's state as a lowercase word, such as `running` or `blocked`, and whether that state
+/// indicates a problem.
 pub(crate) fn state(application: &ApplicationView) -> (&'static str, bool) {
     match application.consumer.process {
         ProcessState::Alive if blocking_record(application).is_some() => ("blocked", true),
@@ -51,7 +54,8 @@ pub(crate) fn state(application: &ApplicationView) -> (&'static str, bool) {
     }
 }
 
-/// Returns a process's state as a lowercase word, and whether that state is a fault.
+/// Returns a process's state as a lowercase word, such as `running`, and whether that state indicates a problem. Only
+/// paused and down do.
 pub(crate) fn process_state(process: ProcessState) -> (&'static str, bool) {
     match process {
         ProcessState::Alive => ("running", false),
@@ -59,7 +63,8 @@ pub(crate) fn process_state(process: ProcessState) -> (&'static str, bool) {
     }
 }
 
-/// Describes an application's source and processors, as in `orders → parse → insert invoices`.
+/// Returns a label with an application's input followed by its processing steps, such as `orders → parse → insert
+/// invoices`.
 pub(crate) fn flow(topology: &TopologyView) -> String {
     let inputs = topology.inputs.join(", ");
     let source = match topology.source {
@@ -71,7 +76,8 @@ pub(crate) fn flow(topology: &TopologyView) -> String {
     topology.steps.iter().filter(|step| !step.is_empty()).fold(source, |flow, step| format!("{flow} → {step}"))
 }
 
-/// Returns the counters of an application's current run, as in `12 processed, 1 failed attempt, 4 keys in state`.
+/// Returns a label with an application's counters since it last started, such as `12 processed, 1 failed attempt, 4
+/// keys in state`. The last part counts the keys in its state stores, and is omitted if it has no store.
 pub(crate) fn counters(topology: &TopologyView) -> String {
     let processed: u64 = topology.attempts.iter().map(|it| it.succeeded).sum();
     let mut text = format!("{processed} processed, {}", count(failed_attempts(topology), "failed attempt"));
@@ -85,7 +91,8 @@ pub(crate) fn failed_attempts(topology: &TopologyView) -> usize {
     topology.attempts.iter().map(|it| it.failed as usize).sum()
 }
 
-/// Summarizes what a system outside Kafka holds: one line for each table or queue, or one for the registry.
+/// Returns text lines that summarize the contents of a simulated external system: one line for each database table, one
+/// for each queue, or a single line for a schema registry.
 pub(crate) fn contents(external: &ExternalView) -> Vec<String> {
     let tables = external.tables.iter().map(|table| {
         let rows = format!("{}: {}", table.name, count(table.rows, "row"));
@@ -101,8 +108,11 @@ pub(crate) fn contents(external: &ExternalView) -> Vec<String> {
     tables.chain(queues).chain(registry).collect()
 }
 
-/// Returns the most serious problem of the applications and the systems outside Kafka. Only its cause names the reason,
-/// because an incident shows the symptom and hides the cause.
+/// Returns the most serious problem among the simulated applications and the external systems that they use, such as a
+/// database. Returns `None` if there is none.
+///
+/// The result's `symptom` must not reveal the reason, because a troubleshooting lesson shows `symptom` and hides
+/// `cause`.
 #[inline(never)]
 pub(super) fn problem(view: &ClusterView) -> Option<Health> {
     let external = unavailable_external(view);
@@ -143,7 +153,8 @@ fn blocked(view: &ClusterView) -> Option<Health> {
     })
 }
 
-/// Reports an application that an error has ended, unless another instance of its group still runs.
+/// Returns an outage for the first application that an error has stopped, or `None` if there is none. An application is
+/// ignored if another instance in its consumer group is still running.
 fn failed(view: &ClusterView) -> Option<Health> {
     topologies(view).find_map(|(application, _)| {
         let (consumer, error) = (&application.consumer, fatal_error(application)?);
@@ -164,7 +175,8 @@ fn restoring(view: &ClusterView) -> Option<Health> {
     Some(Health::new(Level::Outage, format!("Application {} is not processing yet", application.consumer.name), cause))
 }
 
-/// Names an application at the start of a sentence: by its group if it has one, as in `Group billing`.
+/// Returns a capitalized name for an application, to begin a health message with. It is `Group billing` if the
+/// application's consumer group has a name of its own, and otherwise `Application T1`, for example.
 fn subject(application: &ApplicationView) -> String {
     match &application.consumer.group_id {
         Some(group) if *group != application.consumer.name => format!("Group {group}"),
@@ -182,7 +194,8 @@ mod tests {
     const BASE: &str =
         "controllers=1\nbrokers=1\noffsets.topic.num.partitions=1\ntopic orders\ntopic other\ntable rows\nproducer P1";
 
-    /// Returns the distinct health lines of the five seconds after `commands`, for an application with these settings.
+    /// Simulates an application with the given `settings`, runs `commands`, and samples the cluster's health for five
+    /// seconds. Returns the samples as `symptom: cause` lines, without consecutive duplicates.
     fn health_lines(settings: &str, commands: &[&str]) -> Vec<String> {
         let mut sim = Sim::after(&format!("{BASE}\napplication T1 exactly-once=off {settings}"), commands);
         let mut lines = Vec::new();

@@ -9,7 +9,8 @@ use lab_core::{
     view::{ClusterView, ConsumerView, GroupState, GroupView, MemberView, ProcessState},
 };
 
-/// A group according to its coordinator, combined with its consumers' own state where that is available.
+/// A consumer group as the page shows it. It combines the group coordinator's state with each consumer's own state,
+/// where that is available.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Group {
     pub id: String,
@@ -26,14 +27,14 @@ pub struct Group {
     pub members: Vec<Member>,
     /// Partitions that are assigned or have a committed offset, but that no member is reading.
     pub unread: Vec<PartitionProgress>,
-    /// A stopped consumer configured for this group, which the user could start to add a member. Not known for a live
-    /// cluster.
+    /// A stopped consumer that is configured for this group, which the user could start to add a member. `None` if
+    /// there is none, or if this is unknown, as on a live cluster.
     pub spare: Option<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Member {
-    /// The display name, such as `A`.
+    /// The group member's display name: the consumer's name, such as `A`, or else its client id.
     pub name: String,
     /// The node id of the member's consumer process, which the page can stop, kill or start. `None` for an external
     /// client, which the page cannot control.
@@ -42,7 +43,7 @@ pub struct Member {
     /// on the application's box in the diagram, not in the group's member list.
     pub is_application: bool,
     pub process: ProcessState,
-    /// The time that the consumer spends processing each record.
+    /// The time that the consumer spends processing each record, in milliseconds.
     pub processing_ms: u64,
     /// Whether the member is the group leader, which computes the assignment.
     pub leads: bool,
@@ -51,7 +52,7 @@ pub struct Member {
     pub words: String,
 }
 
-/// A partition that a group reads, and the group's progress in it.
+/// A consumer group's progress in one partition: the consumer's position, the committed offset and the high watermark.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PartitionProgress {
     pub partition: TopicPartition,
@@ -71,8 +72,8 @@ impl PartitionProgress {
     }
 }
 
-/// Returns the view model of every consumer group. `events` is the history up to now, used to compute how long a
-/// rebalance or a pause has lasted.
+/// Returns the view model of every consumer group. `events` is the cluster's event history up to now. It is used to
+/// compute how long a rebalance has lasted, and how long a partition has gone unread.
 pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     let coordinated = view.groups();
     let running = view.consumers().filter(|c| c.process != ProcessState::Down);
@@ -102,7 +103,7 @@ pub fn first(view: &ClusterView) -> Option<(String, i32)> {
     Some((first.id.clone(), first.generation))
 }
 
-/// The groups that a broker coordinates.
+/// Returns the ids of the consumer groups whose coordinator is `broker`.
 pub fn coordinated_by(view: &ClusterView, broker: NodeId) -> Vec<String> {
     view.groups().into_iter().filter(|group| group.coordinator == broker).map(|group| group.id).collect()
 }
@@ -272,7 +273,8 @@ impl Reader<'_> {
         all.into_iter().map(share).collect()
     }
 
-    /// Returns the status text of an unread partition, including the time since it was revoked or its consumer stopped.
+    /// Returns the status text for a partition that no group member is reading, such as `not read for 1.2 s`. The
+    /// duration is the time since the partition was revoked or its consumer stopped, and is omitted if unknown.
     fn unread_status(&self, partition: &TopicPartition) -> String {
         let ours = |group: &String, partitions: &[TopicPartition]| {
             self.group.is_none_or(|own| own.id == *group) && partitions.contains(partition)

@@ -11,7 +11,8 @@ use super::{application, brokers, controllers, headlines, is_internal};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Level {
     Healthy,
-    /// Clients are served, with less redundancy than configured.
+    /// Clients can still read and write, but the cluster has a problem, such as an under-replicated partition or a slow
+    /// network link.
     Degraded,
     /// Some reads or writes are not served.
     Outage,
@@ -23,7 +24,8 @@ pub(crate) struct Health {
     /// A short description of the problem's effect on clients, such as `orders-0 is unavailable`.
     pub symptom: String,
     pub cause: String,
-    /// The name of the cluster's next automatic step, such as an election, and the milliseconds until it happens.
+    /// The timeout that the page counts down beside the problem, as (label, milliseconds remaining). The label names
+    /// what happens at the timeout, such as `Election` or `Fencing`.
     pub countdown: Option<(&'static str, u64)>,
     /// A partition that the problem affects, preferably the one on screen. `None` if the problem is not tied to a
     /// partition.
@@ -87,8 +89,8 @@ pub(crate) fn fenced_in_ms(view: &ClusterView, broker: NodeId) -> Option<u64> {
     is_silent.then(|| registration.fences_at.ms_since(view.at))
 }
 
-/// Whether a restarted broker cannot register yet, because the controller still holds the session of its previous
-/// incarnation (KIP-631).
+/// Whether `broker` has restarted but cannot register yet, because the controller still holds the broker session from
+/// before the restart (KIP-631).
 pub(crate) fn is_unregistered(view: &ClusterView, broker: NodeId) -> bool {
     let process = view.node(broker).filter(|node| runs(node)).and_then(|node| node.broker.as_ref());
     let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
@@ -102,7 +104,7 @@ pub(crate) fn is_cut(view: &ClusterView, a: NodeId, b: NodeId) -> bool {
     view.links.iter().any(|link| link.cut && [(link.a, link.b), (link.b, link.a)].contains(&(a, b)))
 }
 
-/// Whether a node's process responds to requests.
+/// Whether a node's process is running, which includes shutting down. False if it is paused or down.
 pub(crate) fn runs(node: &NodeView) -> bool {
     matches!(node.process, ProcessState::Alive | ProcessState::Stopping)
 }
@@ -136,7 +138,8 @@ impl Cluster<'_> {
         self.runs(NodeId(partition.leader))
     }
 
-    /// Returns an in-sync follower that cannot fetch, if there is one. Such a follower holds back the high watermark.
+    /// Returns a member of the partition's ISR that cannot replicate, because its broker is not running or its link to
+    /// the leader is cut. Such a replica holds back the high watermark. Returns `None` if there is none.
     fn silent_follower(&self, partition: &PartitionView) -> Option<NodeId> {
         partition.isr.iter().copied().find(|id| !self.runs(*id) || is_cut(self.view, *id, NodeId(partition.leader)))
     }

@@ -8,7 +8,7 @@ const CLASSES: [&str; 6] = ["key-0", "key-1", "key-2", "key-3", "key-4", "key-5"
 /// The colour and letter with which a record key is drawn.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct KeyStyle {
-    /// The CSS class, which sets the variables `--k` (fill) and `--kd` (outline).
+    /// The CSS class that gives the key its colour. It sets the CSS variables `--k` (fill) and `--kd` (outline).
     pub class: &'static str,
     /// The one or two characters drawn on a record to identify its key, so that colour is never the only cue.
     pub letter: String,

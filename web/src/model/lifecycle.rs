@@ -22,9 +22,9 @@ pub struct LifecycleStage {
 /// it.
 const MAX_CAUSE_DEPTH: usize = 4;
 
-/// Returns the lifecycle stages that the record `id` has passed, from buffering to consumption, oldest first. `story`
-/// is the event history to search. The `event` callback looks up by ID any event that the history omits. Returns an
-/// empty list if the history lacks the record's append.
+/// Returns the lifecycle stages that the record `id` has passed, such as `sent`, `appended` and `read`, oldest first.
+/// `story` is the list of cluster events to search. The `event` callback looks up by ID an event that is missing from
+/// that list. Returns an empty list if `story` lacks the leader's append of the record.
 pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -42,9 +42,9 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// Returns the `buffered` and `sent` stages of the record `id`, as far as they can be found in the event history
-/// `story`. `appended` is the index in `story` at which the leader appended the record. The `event` callback looks up
-/// by ID any event that the history omits.
+/// Returns the two producer-side stages of the record `id`: `buffered` (added to a batch) and `sent`. A stage is
+/// omitted if its event is not found in `story`, the list of cluster events. `appended` is the index in `story` of the
+/// leader's append of the record. The `event` callback looks up by ID an event that is missing from `story`.
 fn sent(
     id: &RecordId,
     story: &[Event],
@@ -78,9 +78,9 @@ fn sent(
     handed_over.into_iter().chain([LifecycleStage { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Traces the append event `appended` back to the Produce request that caused it. Returns (producer's node ID,
-/// request's event ID), or `None` if the request is not found. Each cause is looked up in the earlier events, `before`,
-/// and then through the `event` callback.
+/// Finds the Produce request that caused the leader's append event, `appended`, by following each event's `cause` link.
+/// Returns (producer's node ID, request's event ID), or `None` if the request is not found. Each linked event is looked
+/// up first in `before`, the events preceding the append, and then through the `event` callback.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..MAX_CAUSE_DEPTH {
@@ -104,8 +104,9 @@ struct RecordTracker<'a> {
     /// Whether a later leader reused the offset for another record. Further events for that offset then concern the
     /// other record.
     replaced: bool,
-    /// The commit stages that have already been reported, so that none appears twice. A group id means that the group
-    /// has committed an offset past the record. The empty string means that the high watermark has passed it.
+    /// Prevents the `committed` and `offset committed` stages from being reported twice. Holds the id of each consumer
+    /// group that has committed an offset past the record. Also holds the empty string once the high watermark has
+    /// passed the record.
     seen: BTreeSet<String>,
 }
 

@@ -25,7 +25,8 @@ impl Rack {
     }
 }
 
-/// The racks in alphabetical order, followed by the nodes without a rack.
+/// Returns the cluster's nodes grouped by rack, in alphabetical order of rack name. Nodes without a rack form a last,
+/// unnamed group.
 pub(crate) fn racks(view: &ClusterView) -> Vec<Rack> {
     let names: BTreeSet<_> = view.nodes.iter().map(|node| (node.rack.is_none(), &node.rack)).collect();
     let rack = |(_, name): (bool, &Option<String>)| {
