@@ -12,12 +12,14 @@ use crate::backend::Backend;
 /// motion for a short time after a user action or a notable event.
 pub const HOP_MS: f64 = 450.0;
 pub const ROUTINE_HOP_MS: f64 = 60.0;
-/// The factor by which simulated time runs faster than real time while no message is in flight.
+/// The factor by which simulated time runs faster than real time in the Sandbox while no network message is in flight,
+/// at a playback speed of 1.
 pub const WAITING: f64 = 10.0;
 /// How long playback stays slow after an action or a notable event, in simulated time. During this period, each message
 /// takes `HOP_MS` to cross the screen.
 pub const ATTENTION_MS: u64 = 600;
-/// How long a quiescent cluster may be idle before playback pauses itself.
+/// Playback pauses itself once the cluster has had no pending work and only background traffic, such as heartbeats, for
+/// this much simulated time.
 pub const IDLE_MS: u64 = 10_000;
 /// The largest step, in microseconds of simulated time, by which playback advances while no message is in flight. It is
 /// small enough that playback notices each new message before it arrives.
@@ -46,8 +48,9 @@ impl Pace {
         Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
     }
 
-    /// Returns the playback pace for a lesson's diagram. At a `speed` of 1, a message takes `hop_ms` of wall-clock time
-    /// to cross the screen. Between messages the simulation runs in real time, so that timers can be read.
+    /// Returns the playback pace for a lesson's diagram. `speed` is the playback speed factor. At a speed of 1, a
+    /// network message takes `hop_ms` of wall-clock time to cross the screen, and the time between messages passes in
+    /// real time, so that the learner can read the timers.
     pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
         Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
     }
@@ -83,8 +86,8 @@ impl Pace {
     }
 }
 
-/// Returns a label that compares playback at `speed` with real time: how much slower a message in flight is shown, and
-/// how much faster the time between messages passes.
+/// Returns a label that compares playback at `speed` with real time, such as `a 4 ms hop is shown ×112 slower, waiting
+/// ×10 faster`. The first factor applies while a network message is in flight, and the second between messages.
 pub fn badge(speed: f64) -> String {
     let times = |factor: f64| if factor >= 2.0 { format!("{factor:.0}") } else { format!("{factor:.1}") };
     format!("a 4 ms hop is shown ×{} slower, waiting ×{} faster", times(HOP_MS / 4.0 / speed), times(WAITING * speed))

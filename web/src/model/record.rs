@@ -15,7 +15,7 @@ pub struct RecordId {
     pub epoch: i32,
 }
 
-/// The displayed properties of one record.
+/// The data needed to draw one record in a replica's log, including its tooltip.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Record {
     pub offset: i64,
@@ -61,8 +61,8 @@ impl RecordId {
         format!("Record {} of {}", self.offset, self.partition)
     }
 
-    /// Returns this record's contents from the first replica that lists it, or `None`. The view lists only each
-    /// replica's newest records.
+    /// Returns this record's contents from the first replica that has them in `view`. Returns `None` if none does,
+    /// which is also the case for an older record, because `view` includes only each replica's newest records.
     pub fn find<'a>(&self, view: &'a ClusterView) -> Option<&'a RecordView> {
         let replicas = brokers(view).filter_map(|(_, broker)| broker.replica(&self.partition));
         let is_it = |record: &&RecordView| (record.offset, record.epoch) == (self.offset, self.epoch);
@@ -105,7 +105,8 @@ fn holders(view: &ClusterView, id: &RecordId) -> String {
     format!("{brokers}, {}", if committed { "committed" } else { "not committed" })
 }
 
-/// Names a record's producer. The record carries only a producer id, so the name is looked up in the view.
+/// Returns a label for the producer that wrote `record`, such as `producer P1`. The name is looked up in `view` by the
+/// record's producer id. If no producer matches, the label gives the id, or says that there is none.
 pub fn producer(view: &ClusterView, record: &RecordView) -> String {
     match view.writers().find(|p| p.producer_id == record.producer_id && record.producer_id >= 0) {
         Some(producer) => format!("producer {}", producer.name),
@@ -114,7 +115,8 @@ pub fn producer(view: &ClusterView, record: &RecordView) -> String {
     }
 }
 
-/// Formats a record's timestamp as a UTC time of day, such as `00:00:12.431`. A simulated world starts at midnight.
+/// Formats a record's timestamp as a UTC time of day, such as `00:00:12.431`. The clock of a simulated cluster starts
+/// at midnight.
 pub fn clock(timestamp_ms: i64) -> String {
     if timestamp_ms < 0 {
         return "an unknown time".into();

@@ -10,7 +10,8 @@ use super::{Record, brokers, isr_label, key::KeyStyle, reassign};
 /// The maximum number of records drawn for one replica's log.
 const MAX_DRAWN: usize = 32;
 
-/// A replica's role in its partition, according to the active controller and the state of its broker's process.
+/// A replica's role as the page shows it: leader, in-sync follower, or neither (`Out`). It follows the active
+/// controller's metadata, except that a replica whose broker is down is always `Out`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     Leader,
@@ -48,13 +49,16 @@ pub struct Strip {
     /// The log's newest records, each with its tooltip. Empty if the log is drawn too small for the user to hover over
     /// single records.
     pub tail: Vec<Record>,
-    /// (offset, CSS colour class of its key) for each of the newest records, sorted by offset.
+    /// The colours of the log's newest records, as (offset, CSS class), sorted by offset. A record's colour depends on
+    /// its key.
     pub colours: Vec<(i64, &'static str)>,
-    /// (offset, transaction state) for each transactional record or marker among the newest records, sorted by offset.
+    /// The transaction state of the log's newest records, as (offset, state), sorted by offset. Includes transaction
+    /// markers and omits non-transactional records.
     pub transactions: Vec<(i64, InTransaction)>,
     /// Half-open ranges of recent offsets whose records were removed by compaction.
     pub gaps: Vec<(i64, i64)>,
-    /// The offsets of the records that slow consumers are currently processing.
+    /// The offsets in this partition that consumers are currently processing. Only consumers with a simulated
+    /// processing delay report one.
     pub at_work: Vec<i64>,
     pub isr: String,
     /// `adding` or `removing` if a reassignment is adding or removing this replica.
@@ -70,10 +74,10 @@ pub struct Strip {
 /// A marker for the position of one or more consumers in a log.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Pin {
-    /// The first letter of the name of each consumer at this position, concatenated.
+    /// The marker's label: the initials of the consumers at this position, such as `AB` for consumers A and B.
     pub names: String,
     pub position: i64,
-    /// The committed offset, or -1 if there is none.
+    /// The committed offset of the consumers at this marker, or -1 if there is none.
     pub committed: i64,
 }
 

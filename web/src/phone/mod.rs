@@ -153,7 +153,8 @@ fn More(props: &MoreProps) -> Html {
     }
 }
 
-/// Renders the phone layout's expandable bottom panel, which holds the lesson, the inspector and the console.
+/// Renders the phone layout's expandable bottom panel. It holds the guided tour or overview, the inspector (details of
+/// the selected item), and the command console.
 #[component]
 fn Bottom(props: &PhoneProps) -> Html {
     let choose = use_choose();

@@ -39,8 +39,8 @@ pub struct QuestionFormProps {
     pub is_framed: bool,
 }
 
-/// The props shared by the input components for each kind of answer: the question on screen, and the learner's answer
-/// so far.
+/// The props of the components that take the learner's answer to a quiz question, such as a choice, a number or an
+/// ordering. They hold the question and the learner's answer so far.
 #[derive(Properties, PartialEq)]
 struct AnswerProps {
     asked: ActiveQuestion,
@@ -100,7 +100,8 @@ pub fn QuestionForm(props: &QuestionFormProps) -> Html {
     }
 }
 
-/// Renders a line of tool output so that it wraps between fields, not between a name and its value.
+/// Renders one line of a Kafka CLI tool's output. A line of tab-separated fields wraps only between fields, so that a
+/// field's name stays with its value.
 fn printed_line(line: &str) -> Html {
     if !line.contains('\t') {
         return html! { <span>{ format!("{line}\n") }</span> };
@@ -140,7 +141,7 @@ fn use_focus_after(locked: bool, next: &NodeRef) {
     });
 }
 
-/// Enlarges the partition that the question mentions, if any, in the cluster diagram.
+/// A hook that enlarges, in the cluster diagram, the partition that the quiz question mentions, if any.
 #[hook]
 fn use_subject(asked: &ActiveQuestion) {
     let choose = use_choose();

@@ -12,19 +12,24 @@ use super::{
 use crate::{lesson::filled, quiz::interview::use_heading};
 
 thread_local! {
-    /// The learner's work on each exercise, by name. It is kept while they look at a run in the Sandbox.
+    /// The learner's selections and last result for each system-design exercise, by exercise name. They are kept
+    /// outside the component, so that they survive when the learner opens a run in the Sandbox and returns.
     static ATTEMPTS: RefCell<BTreeMap<&'static str, Attempt>> = RefCell::default();
 }
 
-/// The report of a simulated design, or the reason why it could not run.
+/// The result of simulating the learner's design: a report of which requirements held, or the reason why the simulation
+/// could not run.
 type RunResult = Result<Rc<Report>, String>;
 
-/// The learner's work on one exercise.
+/// The learner's work on one system-design exercise: the options selected so far, and the result of the last
+/// simulation.
 #[derive(Clone, Default, PartialEq)]
 struct Attempt {
-    /// Maps the index of each choice that the learner has made to the index of the selected option.
+    /// The learner's selections. An exercise consists of design decisions, each with several options. This maps a
+    /// decision's index to the index of its selected option, and omits decisions not made yet.
     selected: BTreeMap<usize, usize>,
-    /// The design that ran last, and its result.
+    /// The design that was simulated last, as the index of the selected option for each design decision, and the result
+    /// of that simulation.
     last_run: Option<(Vec<usize>, RunResult)>,
 }
 
@@ -100,7 +105,8 @@ fn brief(exercise: &Exercise) -> Html {
     }
 }
 
-/// Renders the choice with the given `index` as a group of radio buttons.
+/// Renders one design decision of the exercise, `choice`, as a group of radio buttons. `index` is its position in the
+/// exercise. Selecting an option stores it in `attempt`.
 fn choice(index: usize, choice: &Choice, attempt: &UseStateHandle<Attempt>, disabled: bool) -> Html {
     let options = choice.options.iter().enumerate().map(|(option, alternative)| {
         let (checked, attempt) = (attempt.selected.get(&index) == Some(&option), attempt.clone());

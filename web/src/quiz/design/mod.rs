@@ -13,7 +13,7 @@ use yew::prelude::*;
 use super::interview::use_heading;
 use crate::{icon::Glyph, library};
 
-/// The key passed to `library::download` to fetch the files of all exercises.
+/// The name of the downloadable file that contains all system-design exercises, as passed to `library::download`.
 const FILES: &str = "designs/";
 
 pub(crate) fn design_address(listing: &Listing) -> String {
@@ -22,7 +22,7 @@ pub(crate) fn design_address(listing: &Listing) -> String {
 
 #[derive(Properties, PartialEq)]
 pub(crate) struct DesignPageProps {
-    /// The name of the exercise. The page lists all exercises if it is empty or unknown.
+    /// The name of the system-design exercise to show. If the name is empty or unknown, the page lists all exercises.
     pub name: String,
 }
 
@@ -53,7 +53,7 @@ fn Overview(DesignPageProps { name }: &DesignPageProps) -> Html {
     }
 }
 
-/// Renders a sentence that introduces the exercises, and a link to each.
+/// Renders a short introduction to the system-design exercises, and a link to each exercise.
 pub(super) fn exercise_links() -> Html {
     let link = |listing: &Listing| {
         html! {
@@ -73,7 +73,8 @@ struct DownloadProps {
     listing: Listing,
 }
 
-/// Downloads an exercise, and then shows it.
+/// Downloads a system-design exercise and then renders its page. Shows a loading message meanwhile, or an error if the
+/// download fails.
 #[component]
 fn Download(&DownloadProps { listing }: &DownloadProps) -> Html {
     let exercise = use_state(|| None);

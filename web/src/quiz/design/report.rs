@@ -12,9 +12,10 @@ use crate::{icon::Glyph, lesson::filled};
 pub(super) struct ResultsProps {
     pub exercise: Rc<Exercise>,
     pub result: Result<Rc<Report>, String>,
-    /// Whether the learner has changed the design since it ran.
+    /// Whether the learner has changed their selected options since the simulation that produced this result.
     pub is_stale: bool,
-    /// The number of runs since the page opened. The heading gets the focus after each.
+    /// The number of times that the learner has simulated a design since the page opened. Whenever it increases, the
+    /// result's heading gets the keyboard focus.
     pub run_count: usize,
 }
 
@@ -63,7 +64,8 @@ fn row((requirement, verdict): (&Requirement, &Verdict)) -> Html {
     }
 }
 
-/// Renders the reference design and the reasons for it, folded until the learner opens them.
+/// Renders a system-design exercise's model answer in a collapsed section: the recommended option for each design
+/// decision, and the explanation.
 pub(super) fn model_answer(exercise: &Exercise) -> Html {
     let selected = |(choice, option): (&Choice, usize)| {
         html! { <div><dt>{ filled(&choice.title) }</dt><dd>{ filled(&choice.options[option].label) }</dd></div> }

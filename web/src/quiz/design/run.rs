@@ -8,18 +8,21 @@ use yew::prelude::*;
 
 use crate::lesson::filled;
 
-/// The real time for which the simulation runs before the page may handle input and draw.
+/// The wall-clock time for which the design is simulated in one go. The simulation then yields, so that the browser can
+/// handle input and redraw.
 const BUDGET_MS: f64 = 25.0;
 
 #[derive(Properties, PartialEq)]
 pub(super) struct RunProps {
     pub exercise: Rc<Exercise>,
-    /// The index of the selected option of each choice.
+    /// The design to simulate: for each of the exercise's design decisions, the index of the option that the learner
+    /// selected.
     pub design: Vec<usize>,
     pub on_end: Callback<Result<Report, String>>,
 }
 
-/// A progress bar that runs the design while it is mounted.
+/// Simulates the learner's design and renders a progress bar. Passes the result to `on_end`. Unmounting the component
+/// cancels the simulation.
 #[component]
 pub(super) fn Run(RunProps { exercise, design, on_end }: &RunProps) -> Html {
     let elapsed_ms = use_state_eq(|| 0);
@@ -49,7 +52,8 @@ pub(super) fn Run(RunProps { exercise, design, on_end }: &RunProps) -> Html {
     }
 }
 
-/// Advances `trial` until it ends or has used up `BUDGET_MS`.
+/// Continues `trial`, the simulation of a design, for about `BUDGET_MS` of wall-clock time at most. Returns the report
+/// if the simulation has finished, and `None` if it needs more time.
 fn advance(trial: &mut Trial) -> Result<Option<Report>, String> {
     let deadline = js_sys::Date::now() + BUDGET_MS;
     loop {
@@ -60,7 +64,8 @@ fn advance(trial: &mut Trial) -> Result<Option<Report>, String> {
     }
 }
 
-/// Returns the start, in simulated milliseconds, and the description of each phase that has one.
+/// Returns the phases of the exercise's simulation as (start time in simulated milliseconds, description). Phases
+/// without a description are omitted.
 pub(super) fn described_phases(exercise: &Exercise) -> impl Iterator<Item = (u64, &str)> {
     let mut end_ms = 0;
     exercise.phases.iter().filter_map(move |phase| {

@@ -36,7 +36,8 @@ struct CountdownProps {
     clock: Clock,
 }
 
-/// The interview's clock. When time runs out it shows a notice, but the learner can finish the interview.
+/// Renders the interview's countdown with a pause button. When time runs out, it shows "Time is up", but the learner
+/// can still finish the interview.
 #[component]
 fn Countdown(CountdownProps { clock }: &CountdownProps) -> Html {
     let (lab, redraw) = (use_lab(), use_force_update());

@@ -82,7 +82,8 @@ fn system_design() -> Html {
     html! { <section class="ui-card iv-card sd-offer"><h2>{ "System design" }</h2>{ exercise_links() }</section> }
 }
 
-/// The placeholder for a question whose lesson or model answer could not be loaded.
+/// Renders an error card in place of an interview question whose lesson or model answer could not be loaded. The
+/// learner can skip the question.
 #[component]
 fn Unavailable(ViewProps { interview }: &ViewProps) -> Html {
     let heading = use_heading();
@@ -133,8 +134,8 @@ fn Footer(FooterProps { sitting, follow_up, children }: &FooterProps) -> Html {
     }
 }
 
-/// Returns a ref for a screen's heading. When the screen opens, the heading gets the focus and the window scrolls to
-/// the top.
+/// A hook that returns a ref to attach to the page's main heading. When the calling component mounts, the heading gets
+/// the keyboard focus and the window scrolls to the top.
 #[hook]
 pub(super) fn use_heading() -> NodeRef {
     let heading = use_node_ref();
