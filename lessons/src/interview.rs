@@ -21,11 +21,11 @@ pub const MINUTES: [usize; 3] = [5, 12, 30];
 pub const QUESTIONS: usize = 8;
 /// The interview difficulty levels, each as (letter used in question files, display name).
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
-/// The simulated time that passes after a lesson's script has run, before a question about the lesson's end state is
-/// asked.
+/// The simulated time for which the cluster keeps running after a lesson's scripted solution, before a practice
+/// interview asks a question about the lesson's end state.
 const SETTLE_MS: u64 = 1000;
 
-/// The learner's choices for an interview.
+/// The settings of a practice job interview, which determine the questions that the learner is asked.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct InterviewOptions {
     /// The difficulty level, as a letter from [`LEVELS`].
@@ -40,8 +40,8 @@ pub struct InterviewOptions {
     pub due: BTreeMap<String, u32>,
 }
 
-/// An interview question taken from a lesson, with the scenario and seed of the simulated cluster that it is asked
-/// about.
+/// A reference to a lesson's quiz question, as asked in a practice interview. `scenario` (the cluster definition) and
+/// `seed` determine the simulated cluster that the question is about.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Item {
     pub lesson: String,
@@ -62,12 +62,12 @@ pub struct Round {
     pub second: Option<Item>,
 }
 
-/// One question of an interview: either an open question with a model answer, or a lesson's question whose answer the
-/// simulator computes.
+/// One question of a practice interview. It is either an open-ended interview question that has a written model answer,
+/// or a lesson's quiz question about a simulated cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Turn {
-    /// An open question, by its ID in `asked.md`.
+    /// An open-ended interview question. The field `open` is the question's ID in `asked.md`, such as `Q001`.
     Open {
         open: String,
     },
@@ -90,7 +90,8 @@ pub fn modules() -> Vec<&'static str> {
     library::MODULES.iter().map(|(name, ..)| *name).collect()
 }
 
-/// Selects an interview's questions like [`select`], but only from the lessons' quizzes, without any open questions.
+/// Selects a practice interview's questions like [`select`], but only from the lessons' quizzes. The open-ended
+/// questions of `asked.md` are left out.
 pub fn select_computed(lessons: &[Lesson], wish: &InterviewOptions) -> Vec<Round> {
     let round = |turn| match turn {
         Turn::Open { .. } => None,
@@ -117,7 +118,8 @@ pub fn is_about_cluster(lesson: &Lesson, template: &Template) -> bool {
     has_values || has_premise || template.lines.is_empty() || template.kind == Kind::Stage
 }
 
-/// Returns the topic's name if the question's script starts with `create-topic`, and otherwise `None`.
+/// Returns the name of the topic that the quiz question `template` creates for itself, if the question's first command
+/// is `create-topic`. Otherwise returns `None`.
 pub fn own_topic(template: &Template) -> Option<&str> {
     template.lines.first()?.strip_prefix("create-topic ")?.split(' ').next()
 }
@@ -140,8 +142,9 @@ impl Round {
         [Some(self.first), self.second].into_iter().flatten().map(|item| item.lesson)
     }
 
-    /// Builds the interview question for `template`, on the lesson's scenario with `seed`. If the template defines a
-    /// follow-up, adds the same question with one setting changed.
+    /// Creates a practice interview's entry for the quiz question `template`, about the lesson's cluster as simulated
+    /// with `seed`. If the question defines a follow-up, the entry also has that follow-up: the same question with one
+    /// cluster setting changed.
     pub fn of(lesson: &Lesson, template: &Template, seed: u64) -> Self {
         let second = template.follow.as_ref().map(|option| {
             let says = lesson.words.heading(&follow_key(&template.name)).to_owned();
@@ -151,7 +154,9 @@ impl Round {
     }
 }
 
-/// Returns a follow-up to `asked`: the same question with one setting changed, or else the lesson's next question.
+/// Returns a follow-up to the interview question `asked`: the same question with one cluster setting changed, if the
+/// lesson defines that. Otherwise returns the lesson's next quiz question. Returns `None` if `asked` is not a question
+/// of `lesson`.
 #[deprecated(since = "0.2.0", note = "use `Round::of`")]
 pub fn follow_up(lesson: &Lesson, asked: &Item) -> Option<Item> {
     let at = lesson.quizzes.iter().position(|template| template.name == asked.quiz)?;

@@ -9,7 +9,8 @@ use std::{
 
 use crate::Lesson;
 
-/// The unparsed files of a lesson.
+/// The unparsed contents of a lesson's files: `lesson.toml` in `lesson`, `en.md` in `words`, and `quiz.toml` in `quiz`.
+/// `name` is the lesson's directory name.
 #[derive(Clone, Copy, Debug)]
 pub struct LessonFiles {
     pub name: &'static str,
@@ -38,19 +39,22 @@ pub struct Entry {
 include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
 impl Entry {
-    /// Returns the lesson's keywords: the concepts of its questions, and the settings and errors that it names. An
-    /// incident (the troubleshooting challenge that ends a module) has none.
+    /// Returns the keywords by which the web page's search finds this lesson: the concepts that its quiz questions
+    /// test, and the Kafka settings and errors that it mentions. The troubleshooting challenge that ends a module has
+    /// no keywords, because they would reveal its solution.
     pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {
         let index = LIST.iter().position(|entry| entry.name == self.name);
         index.into_iter().flat_map(|index| KEYWORDS[index].split('|')).filter(|keyword| !keyword.is_empty())
     }
 }
 
-/// Lessons registered at run time.
+/// The lessons that were loaded at run time, for example downloaded by the web page or read from disk. Each overrides a
+/// compiled-in lesson of the same name.
 static REGISTERED: Mutex<Vec<LessonFiles>> = Mutex::new(Vec::new());
 
 impl LessonFiles {
-    /// Reads a lesson from a directory. The text is leaked, so it stays in memory.
+    /// Reads a lesson's files from the directory `path`, without parsing them. A missing file is read as empty. The
+    /// contents are leaked to make them `'static`.
     pub fn open(path: &Path) -> io::Result<Self> {
         // The lesson check reports a missing file, with a fix hint.
         let read = |file: &str| match fs::read_to_string(path.join(file)) {
@@ -81,7 +85,7 @@ pub fn is_loaded(name: &str) -> bool {
     folders().iter().any(|folder| folder.name == name)
 }
 
-/// Registers a lesson, replacing any lesson of the same name.
+/// Adds the lesson whose files are in `folder` to the library at run time, replacing any lesson of the same name.
 pub(crate) fn replace(folder: LessonFiles) {
     let mut brought = REGISTERED.lock().unwrap_or_else(PoisonError::into_inner);
     brought.retain(|known| known.name != folder.name);
@@ -95,7 +99,8 @@ pub fn folders() -> Vec<LessonFiles> {
     compiled.chain(brought.iter()).copied().collect()
 }
 
-/// Returns the loaded lessons in teaching order. Invalid lessons are omitted; `check` reports their errors.
+/// Parses all loaded lessons, and returns them in teaching order. Invalid lessons are silently omitted; the `lesson
+/// check` command reports their errors.
 pub fn lessons() -> Vec<Lesson> {
     let mut lessons: Vec<Lesson> = folders().iter().filter_map(|folder| Lesson::read(folder).ok()).collect();
     lessons.sort_by_key(|lesson| lesson.number);

@@ -2,17 +2,18 @@
 
 use lab_core::{goal::Expr, id::NodeId, sim::read_action, view::Action};
 
-/// One parsed command of a lesson script, such as `kill 1` or `wait 5s`. Any `{placeholders}` are filled in before
-/// parsing.
+/// One parsed command of a lesson script, such as `kill 1` or `wait 5s`. Scripts drive the simulated cluster in a
+/// lesson's steps, solutions and quiz questions. Any `{placeholders}` are filled in before parsing.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Line {
     Act(Action),
-    /// An action that is skipped if it is not currently possible, instead of failing the script. This suits a
-    /// question's script, because the learner may already have performed the action.
+    /// The command `try ACTION`. If the action is not currently possible, it is skipped instead of failing the script.
+    /// Quiz questions use this for an action that the learner may already have performed.
     Try(Action),
-    /// Advances time by this many milliseconds.
+    /// Runs the simulation for this many simulated milliseconds.
     Wait(u64),
-    /// Advances time until the condition holds, for at most a minute.
+    /// Runs the simulation until this condition is true. The script fails if the condition is still false after one
+    /// simulated minute.
     Until(Expr),
     /// The script command `step N`, which imitates a learner who single-steps through `N` events. It only adds `N` to a
     /// counter that lesson goals can test. The simulation does not advance.
@@ -52,7 +53,8 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
     }
 }
 
-/// Whether a script line performs an action, as opposed to waiting, observing or answering.
+/// Whether the script command `text` acts on the simulated cluster, as `kill 1` does. Returns `false` for the commands
+/// `wait`, `until`, `step`, `mark` and `answer`.
 pub(crate) fn is_action(text: &str) -> bool {
     !["wait", "until", "step", "mark", "answer"].contains(&text.split_whitespace().next().unwrap_or_default())
 }

@@ -22,7 +22,7 @@ use crate::{
     what_if::WhatIf,
 };
 
-/// The names of the page's panels that a lesson can list under `show` in `lesson.toml`.
+/// The names of the web page's panels that a lesson can make visible by listing them under `show` in `lesson.toml`.
 pub const REGIONS: [&str; 8] =
     ["controllers", "metadata", "faults", "producers", "consumers", "inspector", "timeline", "console"];
 
@@ -37,7 +37,7 @@ pub struct Lesson {
     /// shows mastery of the module.
     pub boss: bool,
     pub sources: Vec<String>,
-    /// The standard terms that the lesson teaches.
+    /// The standard Kafka terms that the lesson teaches, such as "leader election".
     pub terms: Vec<String>,
     pub scenario: String,
     pub seed: u64,
@@ -47,16 +47,18 @@ pub struct Lesson {
     pub live: Vec<(String, Expr)>,
     pub steps: Vec<Step>,
     pub goals: Vec<Goal>,
-    /// A scenario setting, such as `min.insync.replicas=1`, with which the lesson can be replayed on the same seed.
+    /// A cluster setting, such as `min.insync.replicas=1`, that the learner can apply to replay the lesson and see what
+    /// changes. The replay uses the same random seed.
     pub turn: Option<String>,
-    /// The comparison of two simulated runs that the lesson's summary shows, if it has one.
+    /// The "what if" comparison in the lesson's summary, if there is one. It shows the results of two simulation runs
+    /// that differ in a setting or in their actions.
     pub what_if: Option<WhatIf>,
     pub scripts: Vec<Script>,
     pub quizzes: Vec<Template>,
     pub words: Words,
     former: Former,
-    /// The file and line at which each goal, script and question is defined, for diagnostics. Keys have the form
-    /// `goal.NAME`.
+    /// The (file, line number) at which each of the lesson's parts is defined, for diagnostics. The keys name the
+    /// parts, as in `step.NAME`, `goal.NAME`, `script.NAME` and `quiz.NAME`.
     pub(crate) places: BTreeMap<String, (String, usize)>,
 }
 
@@ -65,8 +67,8 @@ pub struct Step {
     pub name: String,
     pub kind: StepKind,
     pub done: Option<Expr>,
-    /// The script commands behind this step's buttons, one entry per button. The labels are in the lesson's text file,
-    /// `en.md`, as list items of the section `step.NAME`.
+    /// The commands, such as `kill 1`, that the learner can run with this step's buttons. There is one entry per
+    /// button. The buttons' labels are in the lesson's text file, `en.md`, as list items of the section `step.NAME`.
     pub offer: Vec<String>,
     /// The name of the partition that the step's diagram focuses on. It may contain placeholders for lesson variables,
     /// as in `orders-{home}`.
@@ -124,7 +126,8 @@ pub struct Template {
     pub draw: Vec<(String, Expr)>,
     pub lets: Vec<(String, Expr)>,
     pub lines: Vec<String>,
-    /// A scenario setting, such as `rf=2`, with which an interview asks this question again as a follow-up.
+    /// A cluster setting, such as `rf=2` (replication factor 2), that defines this question's follow-up. A practice
+    /// interview asks the question again on a cluster with this setting changed.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
     /// An expression for the answer that the question's author expects, and that the written explanation assumes. If
@@ -144,8 +147,8 @@ pub struct Choice {
     pub value: Option<Expr>,
     pub holds: Option<Expr>,
     pub at: Option<Expr>,
-    /// A condition that must hold for this answer option to be shown. It verifies a claim in the option's text, for
-    /// example that a partition is the emptiest.
+    /// A condition that must hold for this answer option to be shown. It keeps the option's text truthful: an option
+    /// that calls a partition "the emptiest", for example, is shown only if that is true of the simulated cluster.
     pub claims: Option<Expr>,
     pub because: String,
 }
@@ -195,7 +198,8 @@ impl Lesson {
         self.quizzes.iter().find(|quiz| quiz.name == name)
     }
 
-    /// Returns the number of actions, excluding waits, in the lesson's shortest correct solution script.
+    /// Returns the number of actions on the cluster, such as killing a broker, in the shortest of the lesson's correct
+    /// scripted solutions. Waits are not counted. This number is the benchmark for the learner's own solution.
     pub fn par(&self) -> usize {
         let acts = |script: &Script| script.lines.iter().filter(|line| line::is_action(line)).count();
         self.scripts.iter().filter(|script| script.fails.is_none()).map(acts).min().unwrap_or_default()

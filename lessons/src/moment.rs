@@ -10,7 +10,8 @@ use crate::{
 
 impl Lesson {
     /// Simulates this lesson up to the start of the step named `step`, as if a learner had performed all earlier steps.
-    /// Returns a session that replays the run.
+    /// Returns the recording (scenario, seed and actions) from which that state can be reproduced, so that a link can
+    /// open the lesson at this step.
     ///
     /// # Errors
     /// Fails if there is no such step, or if a command of an earlier step cannot be performed.

@@ -14,7 +14,8 @@ use lab_core::{
     wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition,
 };
 
-/// A parsed `kafka-topics.sh` or `kafka-consumer-groups.sh` command, whose output a question shows.
+/// A parsed `kafka-topics.sh` or `kafka-consumer-groups.sh` command. A quiz question shows the output that this command
+/// would print for the simulated cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     pub line: String,
@@ -23,11 +24,11 @@ pub struct Command {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Query {
-    /// Partitions of a topic whose ISR is smaller than their list of replicas.
+    /// Lists the named topic's under-replicated partitions: those whose ISR is smaller than their replica list.
     UnderReplicated(String),
-    /// Partitions of a topic whose ISR is smaller than `min.insync.replicas`.
+    /// Lists the named topic's partitions whose ISR is smaller than `min.insync.replicas`.
     UnderMinIsr(String),
-    /// A group's committed offsets and the member assigned to each partition.
+    /// Lists the named consumer group's committed offsets, with the member that is assigned each partition.
     Offsets(String),
     Members(String),
 }
@@ -96,7 +97,8 @@ fn with_group(view: &ClusterView, name: &str, print: impl Fn(&GroupView) -> Stri
     }
 }
 
-/// Formats a group's offsets as a table, sorted by partition.
+/// Returns the table that `kafka-consumer-groups.sh --describe` prints for `group`: each partition's committed offset,
+/// end offset, lag and consumer, sorted by partition.
 fn offsets(view: &ClusterView, group: &GroupView) -> String {
     let members = members(group);
     let committed = group.committed.iter().map(|(partition, _)| partition);
@@ -113,7 +115,8 @@ fn offsets(view: &ClusterView, group: &GroupView) -> String {
     Table::offsets(&group.id, &partitions.into_iter().map(row).collect::<Vec<_>>()).brief().to_string()
 }
 
-/// Returns the leader's high watermark, which is the end offset that ListOffsets reports at the default isolation level.
+/// Returns the high watermark of the leader of `partition`, which is the end offset that ListOffsets reports at the
+/// default isolation level. Returns `None` if the cluster `view` has no leader replica for the partition.
 fn end_offset(view: &ClusterView, partition: &TopicPartition) -> Option<i64> {
     let headline = view.headline().into_iter().find(|headline| headline.partition.name == *partition)?;
     let leader = view.node(NodeId(headline.partition.leader))?.broker.as_ref()?;

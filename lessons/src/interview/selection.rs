@@ -8,8 +8,8 @@ use lab_core::random;
 use super::{InterviewOptions, Round, Turn};
 use crate::{Lesson, Template, answers::Answer};
 
-/// A question that could be selected for an interview: an open question with a model answer, or a lesson's computed
-/// question.
+/// A question that could be selected for a practice interview. `Open` is an open-ended question from `asked.md`, with
+/// its model answer. `Computed` is a lesson's quiz question.
 #[derive(Clone, Copy)]
 enum Candidate<'a> {
     Open(&'a Answer),
@@ -31,8 +31,8 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// Returns the key under which this question is scheduled for review in `InterviewOptions::due`: an open question's
-    /// ID, or a computed question's concept.
+    /// Returns the key that identifies this question's subject in `InterviewOptions::due`, the subjects that are due
+    /// for review. The key is the ID of an open-ended question, or the `concept` of a lesson's quiz question.
     fn concept(self) -> &'a str {
         match self {
             Self::Open(answer) => &answer.id,
@@ -44,15 +44,18 @@ impl<'a> Candidate<'a> {
         matches!(self, Self::Open(_))
     }
 
-    /// Returns how strongly this question is favoured when an interview's questions are selected. The result is the
-    /// highest weight among the entries of `answers` on the same subject, or 1 if there is none. Subjects that are
-    /// common in job interviews have higher weights.
+    /// Returns this question's selection weight. A question with a higher weight is more likely to be asked in a
+    /// practice interview.
+    ///
+    /// Each model answer in `answers` has a weight for how common its question is in job interviews. The result is the
+    /// highest weight among the model answers on this question's subject, or 1 if there is none.
     fn weight(self, answers: &[Answer]) -> u32 {
         let related = answers.iter().filter(|answer| self.overlaps(Candidate::Open(answer)));
         related.map(|answer| answer.weight).max().unwrap_or(1)
     }
 
-    /// Whether the answer to either question would give away the answer to the other.
+    /// Whether this question and `other` are about the same subject, so that the answer to one would give away the
+    /// answer to the other.
     fn overlaps(self, other: Candidate<'_>) -> bool {
         match (self, other) {
             (Self::Open(answer), Candidate::Computed(_, template)) => relates(template, answer),
@@ -76,16 +79,16 @@ fn relates(template: &Template, answer: &Answer) -> bool {
     template.covers.contains(&answer.id) || template.touches.contains(&answer.id)
 }
 
-/// The number of questions in an interview of this length.
+/// Returns the number of questions in a practice interview that lasts `minutes` minutes.
 pub fn question_count(minutes: usize) -> usize {
     minutes * 2 / 3
 }
 
-/// Selects the questions of a practice interview, with the level, modules and duration given in `wish`. Returns them in
-/// the order in which they are asked, without repeats.
+/// Selects the questions of a practice interview, with the level, course modules and duration given in `wish`. Returns
+/// the questions in the order in which they are asked, without repeats.
 ///
-/// Where possible, open questions from `answers` alternate with simulator-computed ones from `lessons`. Questions that
-/// are due for review get priority, but only in the first half of the interview.
+/// Where possible, open-ended questions from `answers` alternate with quiz questions from `lessons`. Subjects that
+/// `wish.due` lists as due for review get priority, but only in the first half of the interview.
 pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -> Vec<Turn> {
     let (mut rng, count) = (Rng::with_seed(wish.seed), question_count(wish.minutes));
     let mut pool = pool(lessons, answers, wish, &mut rng);
@@ -106,7 +109,9 @@ pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -
     selected.into_iter().map(|candidate| candidate.turn(&mut rng)).collect()
 }
 
-/// Returns the questions of the requested level and modules, in a random order that favours those with a high weight.
+/// Returns the candidates for a practice interview: all questions in `lessons` and `answers` that match the level and
+/// course modules in `wish`. The order is random, but questions on subjects that are common in job interviews tend to
+/// come first.
 fn pool<'a>(
     lessons: &'a [Lesson],
     answers: &'a [Answer],

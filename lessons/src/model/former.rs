@@ -9,8 +9,8 @@ use crate::raw::RawFormer;
 /// that release. Each field is `None` if that part is unchanged.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Former {
-    /// Maps each step index of release 0.2.0 to the index of the current step at which to resume. `None` if the
-    /// lesson's steps have not changed since that release.
+    /// For each step index saved by release 0.2.0, the index of the current lesson step at which the learner resumes.
+    /// `None` if the lesson's steps have not changed since that release.
     steps: Option<Vec<usize>>,
     scenario: Option<String>,
     seed: Option<u64>,

@@ -228,8 +228,9 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Parses a table of variable definitions into (name, expression) pairs, ordered so that each uses only earlier
-    /// ones or the names in `known`. A definition that cannot be parsed is reported and omitted.
+    /// Parses `raw`, a TOML table that maps a lesson's variable names to expressions. Returns (name, expression) pairs
+    /// in dependency order: each expression uses only earlier variables or the variables in `known`. A definition that
+    /// cannot be parsed is omitted, and reported as a problem in the file `source`.
     pub(super) fn definitions(
         &mut self,
         source: Source<'_>,
@@ -303,7 +304,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Replaces each placeholder with a dummy value, so that the rest of the line can be parsed.
+/// Returns the script command `text` with each `{placeholder}` replaced by `1`, so that the command's syntax can be
+/// checked before the real values are known.
 fn stub_placeholders(text: &str) -> String {
     let mut shown = text.to_string();
     for hole in placeholders(text) {

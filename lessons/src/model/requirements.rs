@@ -6,8 +6,9 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
 
-/// The keys of the two notes shown below a lesson's summary, which are sections of its text file, `en.md`. Every lesson
-/// needs the `simplified` note, except a module's final challenge (an incident).
+/// The section keys, in the lesson's text file `en.md`, of the two notes shown below the lesson's summary. `simplified`
+/// says what the simulation simplifies, and `for-real` says how to try the lesson on a real cluster. `simplified` is
+/// required, except in the troubleshooting challenge that ends a module.
 const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
@@ -50,9 +51,9 @@ impl Reader<'_> {
     /// Reports unused or missing sections in the lesson's text file, `en.md`. An unused section usually has a
     /// misspelled key.
     ///
-    /// The sections in use are the notes, the keys in `sections`, and those of `steps`, `goals` and the quiz
-    /// `templates`. The first key in `sections` is required. The `simplified` note is also required, unless `boss`
-    /// marks the lesson as a module's final challenge.
+    /// A section is in use if it belongs to one of the `steps`, `goals` or quiz `templates`, or if its key is in
+    /// `sections` or `NOTES`. The first key in `sections` is required. The section `simplified` is also required,
+    /// unless `boss` marks the lesson as the troubleshooting challenge that ends a module.
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],

@@ -17,13 +17,16 @@ use crate::{
 const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
-/// A short wait that is inserted after each completed lesson step when the steps run as a script. It matches the pause
-/// that the web page makes to let records in flight arrive.
+/// The script command that follows each completed lesson step when a lesson is played through without a learner. It
+/// imitates the short pause in which the web page lets records in flight arrive.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
-    /// Reads the visualization settings of each step, in order; all are `None` if the lesson uses no scenes. A step
-    /// that names no scene keeps the previous step's. `names` are the variables that placeholders may use.
+    /// Reads and validates the presentation of each lesson step: its scene (the kind of diagram shown), its highlighted
+    /// elements and its commands. Returns one entry per step, in order.
+    ///
+    /// A step that names no scene keeps the previous step's scene. If the first step names no scene, all entries are
+    /// `None`. `names` lists the variables that placeholders may use.
     pub(super) fn scene_steps(&mut self, lesson: &RawLesson, names: &[String]) -> Vec<Option<SceneStep>> {
         let steps = &lesson.steps;
         for (name, text) in &lesson.code {
@@ -150,7 +153,7 @@ impl Reader<'_> {
     /// Validates a lesson step's text in `en.md`, and reports any problems.
     ///
     /// Each list item must start with a known label, such as `instruction:`. The labels that this kind of step requires
-    /// must be present. Links may refer only to elements that the diagram `scene` can show.
+    /// must be present. A link in the text must point to an element of `scene`, the diagram that the step shows.
     fn step_words(&mut self, step: &RawStep, scene: Scene) {
         let key = format!("step.{}", step.name.get_ref());
         let required: &[&str] = match step.kind.get_ref().as_str() {
@@ -252,8 +255,9 @@ fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
     (!scene.parts().contains(&kind.as_str())).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
 }
 
-/// Returns the script commands that perform the lesson step `step`. If the step has a completion condition, they end by
-/// waiting for it and pausing briefly. The list is empty for a step without a scene (diagram).
+/// Returns the script commands that perform the lesson step `step`, such as `kill 1`. If the step has a completion
+/// condition, the last two commands wait for that condition and then pause briefly. Returns an empty list for a lesson
+/// in the older format, whose steps name no diagram.
 pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     let wait = |scene: &SceneStep| {
         scene.until.clone().into_iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()])
@@ -261,8 +265,9 @@ pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     step.scene.iter().flat_map(|scene| scene.lines.iter().cloned().chain(wait(scene))).collect()
 }
 
-/// Builds a solution script that performs all of a lesson's `steps` in order, and answers each prediction correctly.
-/// `lesson check` runs it to test the same commands that the web page's buttons run.
+/// Builds a scripted solution that performs all of a lesson's `steps` in order, and correctly answers each question
+/// that asks the learner to predict an outcome. `lesson check` runs this script to test the same commands that the web
+/// page's buttons run.
 pub(super) fn walk(steps: &[Step]) -> Script {
     let mut lines = Vec::new();
     for step in steps {

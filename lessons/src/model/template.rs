@@ -142,8 +142,9 @@ impl Reader<'_> {
         })
     }
 
-    /// Reads a question's `[quiz.pinned]` table: one case whose answer was verified against Apache Kafka. `names` are
-    /// the variables that its condition may use. Returns `None` if the condition cannot be parsed.
+    /// Reads a quiz question's `[quiz.pinned]` table. The table records Apache Kafka's answer in one cluster state, and
+    /// a condition that identifies that state. `names` lists the variables that the condition may use, and `options`
+    /// holds the question's answer options. Returns `None` if the condition cannot be parsed.
     fn pinned(&mut self, raw: RawPinned, names: &[String], options: &[Choice]) -> Option<Pinned> {
         for right in &raw.right {
             let known = options.iter().any(|o| o.name == *right.get_ref()) || right.get_ref() == "answer";
