@@ -35,7 +35,7 @@ pub struct Setting {
     pub trade_off: String,
 }
 
-/// A table on a handbook page that compares alternatives side by side, with one column per alternative.
+/// A table on a handbook page that compares alternatives, such as `acks=0`, `acks=1` and `acks=all`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Comparison {
     /// The name that identifies this comparison table in the web page's URL, as in `#handbook=MODULE/NAME`.
