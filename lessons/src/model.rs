@@ -22,7 +22,8 @@ use crate::{
     what_if::WhatIf,
 };
 
-/// The names of the web page's panels that a lesson can make visible by listing them under `show` in `lesson.toml`.
+/// The panel names that are valid under `show` in `lesson.toml`. The `show` key is still accepted, but has no effect on
+/// the web page.
 pub const REGIONS: [&str; 8] =
     ["controllers", "metadata", "faults", "producers", "consumers", "inspector", "timeline", "console"];
 
@@ -47,8 +48,8 @@ pub struct Lesson {
     pub live: Vec<(String, Expr)>,
     pub steps: Vec<Step>,
     pub goals: Vec<Goal>,
-    /// A cluster setting, such as `min.insync.replicas=1`, that the learner can apply to replay the lesson and see what
-    /// changes. The replay uses the same random seed.
+    /// A cluster setting, such as `min.insync.replicas=1`, with which the lesson can be replayed on the same random
+    /// seed to see what changes. The web page does not use it.
     pub turn: Option<String>,
     /// The "what if" comparison in the lesson's summary, if there is one. It shows the results of two simulation runs
     /// that differ in a setting or in their actions.
