@@ -11,9 +11,9 @@ pub struct Word {
     /// the cluster diagram.
     pub also: &'static str,
     pub means: &'static str,
-    /// Whether the term is the name of a Kafka protocol message, such as Produce. The web page explains these terms
-    /// where the cluster diagram shows the message. They are not linked in lesson text, where the same words often have
-    /// their everyday meaning.
+    /// Whether the term is the name of a Kafka protocol message, such as Produce. Such terms explain the messages in
+    /// the web page's cluster diagram. They are not linked in lesson text, where the same words often have their
+    /// everyday meaning.
     pub is_message: bool,
     /// Whether the term may appear in lesson text only after a lesson step has introduced it, for example in bold. The
     /// lesson checker reports any earlier use.
@@ -24,9 +24,8 @@ pub struct Word {
 /// they are used. Terms below it may be used anywhere.
 const FURTHER_TERMS: &str = "\n---\n";
 
-/// The glossary aliases that name symbols in the web page's cluster diagram rather than Kafka concepts: the crown icon
-/// that marks a leader, and `e0`, the label for leader epoch 0. These aliases are omitted when a term's synonyms are
-/// displayed.
+/// The glossary aliases that name symbols in the web page's cluster diagram rather than Kafka concepts, such as the
+/// crown icon that marks a leader. These aliases are omitted when a term's synonyms are displayed.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
 
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
