@@ -96,7 +96,9 @@ pub fn GroupCard(props: &GroupProps) -> Html {
             }
             <ul class="members" aria-label={format!("Members of {}", group.id)}>{ for members }</ul>
             if !props.row {
-                { for group.unread.iter().map(|share| html! { <div key={share.partition.to_string()} class="line unread">{ cells(share, "none") }</div> }) }
+                { for group.unread.iter().map(|share| html! {
+                    <div key={share.partition.to_string()} class="line unread"><span class="warn">{ "none" }</span>{ cells(share) }</div>
+                }) }
             } else if !group.unread.is_empty() {
                 <p class="micro warn unread">{ for group.unread.iter().map(|share| html! { <span key={share.partition.to_string()}>{ format!("{} {}", share.partition, share.words) }</span> }) }</p>
             }

@@ -41,7 +41,7 @@ pub fn MemberItem(props: &MemberProps) -> Html {
             html! {
                 <div key={share.partition.to_string()} class={classes!("line", (i == 0).then_some("first"))}>
                     if i == 0 { { who.clone() } } else { <span></span> }
-                    { cells(share, &member.name) }
+                    { cells(share) }
                     if i == 0 { { buttons.clone() } } else { <span></span> }
                 </div>
             }
@@ -84,13 +84,11 @@ pub fn member_description(member: &Member) -> String {
 }
 
 /// Renders `share`, a consumer group's progress in one partition, as table cells: partition name, committed offset,
-/// position, lag gauge and lag. `reader` is the name of the member that owns the partition. Pass `"none"` for an
-/// unassigned partition, which adds a warning cell.
-pub fn cells(share: &PartitionProgress, reader: &str) -> Html {
+/// position, lag gauge and lag. The caller renders the cell that names the partition's owner.
+pub fn cells(share: &PartitionProgress) -> Html {
     let number = |offset: i64| if offset < 0 { "–".to_owned() } else { offset.to_string() };
     html! {
         <>
-            if reader == "none" { <span class="warn">{ "none" }</span> }
             <PartitionName share={share.clone()} />
             <span class="n" data-word="committed offset">{ number(share.committed) }</span>
             if share.words.is_empty() { <span class="n">{ number(share.position) }</span><span>{ gauge(share) }</span> }
