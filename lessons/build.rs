@@ -56,8 +56,9 @@ fn main() {
     }
     let code = format!(
         "/// Every lesson that is compiled in.\npub const FOLDERS: &[LessonFiles] = &[\n{code}];\n\
-         /// Every lesson there is, in the order in which they are taught.\npub const LIST: &[Entry] = &[\n{list}];\n\
-         /// Name, what leads to it, and lessons.\npub(crate) const MODULES: &[(&str, &[&str], &[&str])] = &[\n{modules}];\n"
+         /// All lessons, in course order.\npub const LIST: &[Entry] = &[\n{list}];\n\
+         /// The modules, as (name, prerequisites, lessons).\n\
+         pub(crate) const MODULES: &[(&str, &[&str], &[&str])] = &[\n{modules}];\n"
     );
     let out = PathBuf::from(env::var("OUT_DIR").expect("cargo sets it"));
     let code = code + &paths(&course) + &search_data(&root, &course) + &interview_questions(&root);

@@ -27,261 +27,267 @@ macro_rules! bugs {
             $($($(#[doc = $what])+ $bug,)+)+
         }
 
-        /// All bugs, each with its component and description.
-        pub const BUGS: &[(Bug, &str, &str)] = &[$($((Bug::$bug, $of, concat!($($what),+)),)+)+];
+        /// All bugs, each with its component and description. The description is the bug's doc comment, without the
+        /// leading `Bug:`.
+        pub const BUGS: &[(Bug, &str, &str)] =
+            &[$($((Bug::$bug, $of, concat!($($what),+).split_at(" Bug:".len()).1),)+)+];
     };
 }
 
 bugs! {
     "raft" {
-        /// A voter grants its vote to the longer log, regardless of its last epoch (KIP-595).
+        /// Bug: A voter grants its vote to the longer log, regardless of its last epoch (KIP-595).
         VoteForLongerLog,
-        /// A voter grants votes to two candidates in the same epoch (KIP-595).
+        /// Bug: A voter grants votes to two candidates in the same epoch (KIP-595).
         SecondVote,
-        /// A restarted voter loses the record of its vote (`FileQuorumStateStore`).
+        /// Bug: A restarted voter loses the record of its vote (`FileQuorumStateStore`).
         VoteForgotten,
-        /// A voter sends its vote before persisting it.
+        /// Bug: A voter sends its vote before persisting it.
         VoteBeforeDisk,
-        /// The quorum leader counts its own records toward the majority before they are fsynced.
+        /// Bug: The quorum leader counts its own records toward the majority before they are fsynced.
         LeaderCountsUnsynced,
-        /// A voter sends its next fetch, which acknowledges its records, before they are fsynced.
+        /// Bug: A voter sends its next fetch, which acknowledges its records, before they are fsynced.
         VoterAcksUnsynced,
-        /// The quorum leader commits records that one voter has, instead of a majority.
+        /// Bug: The quorum leader commits records that one voter has, instead of a majority.
         CommitWithoutMajority,
-        /// The quorum leader commits records of earlier epochs before one of its own epoch is on a majority (Raft,
+        /// Bug: The quorum leader commits records of earlier epochs before one of its own epoch is on a majority (Raft,
         /// figure 8).
         CommitOfOldEpochs,
-        /// The quorum leader does not resign after losing contact with the majority (KAFKA-15489).
+        /// Bug: The quorum leader does not resign after losing contact with the majority (KAFKA-15489).
         NoCheckQuorum,
-        /// A follower grants pre-votes although it is in contact with its leader (KIP-996).
+        /// Bug: A follower grants pre-votes although it is in contact with its leader (KIP-996).
         PreVoteDespiteLeader,
-        /// The quorum leader does not detect that a voter's log has diverged (`validateOffsetAndEpoch`).
+        /// Bug: The quorum leader does not detect that a voter's log has diverged (`validateOffsetAndEpoch`).
         QuorumDivergenceUnnoticed,
-        /// A controller becomes active before it has replayed the records of earlier leaders (KAFKA-17333).
+        /// Bug: A controller becomes active before it has replayed the records of earlier leaders (KAFKA-17333).
         ActiveBeforeReplay,
     }
     "controller" {
-        /// A clean election picks the first replica in ISR order instead of assignment order.
+        /// Bug: A clean election picks the first replica in ISR order instead of assignment order.
         ElectionByIsrOrder,
-        /// An election picks any live replica, even one outside the ISR.
+        /// Bug: An election picks any live replica, even one outside the ISR.
         ElectionOfAnybody,
-        /// The last known leader is elected although the ELR still has an eligible replica (KIP-966).
+        /// Bug: The last known leader is elected although the ELR still has an eligible replica (KIP-966).
         LastLeaderBeforeElr,
-        /// A replica stays in the ELR after the ISR is large enough again (KIP-966).
+        /// Bug: A replica stays in the ELR after the ISR is large enough again (KIP-966).
         ElrForEver,
-        /// A metadata snapshot omits the ELR.
+        /// Bug: A metadata snapshot omits the ELR.
         SnapshotWithoutElr,
-        /// A broker skips the first record of each metadata batch.
+        /// Bug: A broker skips the first record of each metadata batch.
         RecordLeftOut,
-        /// The controller treats a broker that lost power as cleanly shut down (KIP-966).
+        /// Bug: The controller treats a broker that lost power as cleanly shut down (KIP-966).
         UncleanStopTrusted,
-        /// A fenced broker stays in the ISR.
+        /// Bug: A fenced broker stays in the ISR.
         FencedInIsr,
-        /// A leader change does not bump the leader epoch.
+        /// Bug: A leader change does not bump the leader epoch.
         LeaderEpochStays,
-        /// The controller accepts an ISR change with a stale partition epoch (KIP-497).
+        /// Bug: The controller accepts an ISR change with a stale partition epoch (KIP-497).
         OldPartitionEpoch,
-        /// A fenced broker may join the ISR (KAFKA-13916, KIP-841).
+        /// Bug: A fenced broker may join the ISR (KAFKA-13916, KIP-841).
         FencedJoinsIsr,
-        /// A restarted broker may join the ISR based on the progress of its previous incarnation (KAFKA-14139,
+        /// Bug: A restarted broker may join the ISR based on the progress of its previous incarnation (KAFKA-14139,
         /// KIP-903).
         RebornJoinsIsr,
-        /// The controller responds before its metadata records are committed.
+        /// Bug: The controller responds before its metadata records are committed.
         AnswerBeforeCommit,
-        /// A new active controller never fences a broker from which it has received no heartbeat.
+        /// Bug: A new active controller never fences a broker from which it has received no heartbeat.
         DeadBrokerForgotten,
-        /// Two brokers receive the same block of producer IDs (KIP-730).
+        /// Bug: Two brokers receive the same block of producer IDs (KIP-730).
         ProducerIdsTwice,
-        /// The preferred replica becomes leader although it is not in the ISR.
+        /// Bug: The preferred replica becomes leader although it is not in the ISR.
         PreferredOutOfSync,
-        /// A reassignment completes as soon as one of the new replicas is in sync (KIP-455).
+        /// Bug: A reassignment completes as soon as one of the new replicas is in sync (KIP-455).
         ReassignmentEndsEarly,
     }
     "replication" {
-        /// An acks=all request is acknowledged when only the leader has the records.
+        /// Bug: An acks=all request is acknowledged when only the leader has the records.
         AcksAllAtOnce,
-        /// A producer's retry is acknowledged although the first attempt is not replicated yet.
+        /// Bug: A producer's retry is acknowledged although the first attempt is not replicated yet.
         RetryAckedEarly,
-        /// The leader uses its log end offset as the high watermark.
+        /// Bug: The leader uses its log end offset as the high watermark.
         HighWatermarkOfLeader,
-        /// The high watermark advances while the ISR is smaller than `min.insync.replicas` (KIP-966).
+        /// Bug: The high watermark advances while the ISR is smaller than `min.insync.replicas` (KIP-966).
         HighWatermarkBelowMinIsr,
-        /// `min.insync.replicas` is checked against the proposed ISR instead of the committed one.
+        /// Bug: `min.insync.replicas` is checked against the proposed ISR instead of the committed one.
         MinIsrOfAskedIsr,
-        /// A leader's high watermark may decrease.
+        /// Bug: A leader's high watermark may decrease.
         HighWatermarkFalls,
-        /// A follower uses its log end offset as the high watermark.
+        /// Bug: A follower uses its log end offset as the high watermark.
         HighWatermarkOfFollower,
-        /// A restarted replica treats its whole log as committed.
+        /// Bug: A restarted replica treats its whole log as committed.
         RestartCommitsAll,
-        /// A follower joins the ISR at the high watermark, before it reaches the start offset of the leader's epoch
-        /// (KAFKA-7128).
+        /// Bug: A follower joins the ISR at the high watermark, before it reaches the start offset of the leader's
+        /// epoch (KAFKA-7128).
         JoinAtHighWatermark,
-        /// The leader does not wait for a replica that is about to join the ISR (KIP-497).
+        /// Bug: The leader does not wait for a replica that is about to join the ISR (KIP-497).
         JoiningNotAwaited,
-        /// The leader stops waiting for a replica before the controller has removed it from the ISR (KIP-497).
+        /// Bug: The leader stops waiting for a replica before the controller has removed it from the ISR (KIP-497).
         ShrinkAtOnce,
-        /// A lagging replica is never removed from the ISR.
+        /// Bug: A lagging replica is never removed from the ISR.
         LaggardStays,
-        /// A new follower truncates its log to its high watermark (KIP-101).
+        /// Bug: A new follower truncates its log to its high watermark (KIP-101).
         TruncateToHighWatermark,
-        /// A leader does not detect that a follower's log has diverged (KIP-101).
+        /// Bug: A leader does not detect that a follower's log has diverged (KIP-101).
         DivergenceUnnoticed,
-        /// A follower truncates to the end of the leader's epoch, ignoring its own leader epochs (KAFKA-6361, KIP-279).
+        /// Bug: A follower truncates to the end of the leader's epoch, ignoring its own leader epochs (KAFKA-6361,
+        /// KIP-279).
         TruncateByLeaderAlone,
-        /// A fetch from a diverged log counts toward the high watermark (KAFKA-13141).
+        /// Bug: A fetch from a diverged log counts toward the high watermark (KAFKA-13141).
         DivergingFetchCounts,
-        /// A restarted broker acts on metadata meant for its previous incarnation, before it has registered again.
+        /// Bug: A restarted broker acts on metadata meant for its previous incarnation, before it has registered again.
         OldOrdersFollowed,
-        /// Consumers read beyond the high watermark.
+        /// Bug: Consumers read beyond the high watermark.
         ReadUncommitted,
-        /// An incremental fetch response omits a partition if only its high watermark changed (KIP-227).
+        /// Bug: An incremental fetch response omits a partition if only its high watermark changed (KIP-227).
         HighWatermarkUntold,
-        /// A fetch that finds no data gets no response when its wait time expires.
+        /// Bug: A fetch that finds no data gets no response when its wait time expires.
         FetchForgotten,
     }
     "log" {
-        /// An index lookup returns a position past the requested batch.
+        /// Bug: An index lookup returns a position past the requested batch.
         IndexOneLate,
-        /// Retention deletes records that are not committed yet.
+        /// Bug: Retention deletes records that are not committed yet.
         RetentionOfUncommitted,
-        /// Retention deletes a segment as soon as compaction has emptied it, so lagging consumers reset and skip live
-        /// records.
+        /// Bug: Retention deletes a segment as soon as compaction has emptied it, so lagging consumers reset and skip
+        /// live records.
         EmptiedSegmentExpires,
-        /// A segment without timestamps never expires, and blocks retention of all later segments.
+        /// Bug: A segment without timestamps never expires, and blocks retention of all later segments.
         UntimedSegmentStays,
-        /// Duplicate detection covers only a producer's last batch instead of the last five (KIP-98).
+        /// Bug: Duplicate detection covers only a producer's last batch instead of the last five (KIP-98).
         OneBatchRemembered,
-        /// The leader accepts gaps in a producer's sequence numbers.
+        /// Bug: The leader accepts gaps in a producer's sequence numbers.
         AnySequence,
-        /// Followers do not update their producer state from replicated batches.
+        /// Bug: Followers do not update their producer state from replicated batches.
         ProducersUnknownToFollowers,
-        /// Truncated batches stay in the producer state, so a retry is acknowledged but not stored.
+        /// Bug: Truncated batches stay in the producer state, so a retry is acknowledged but not stored.
         TruncatedBatchesRemembered,
-        /// Log recovery after a crash keeps batches with an invalid checksum.
+        /// Bug: Log recovery after a crash keeps batches with an invalid checksum.
         RecoveryWithoutChecksum,
-        /// A flush that started before a truncation also counts for records written after it.
+        /// Bug: A flush that started before a truncation also counts for records written after it.
         FlushOutlivesTruncation,
-        /// Retention measures a segment's age from its oldest record instead of its newest.
+        /// Bug: Retention measures a segment's age from its oldest record instead of its newest.
         RetentionByOldestRecord,
-        /// Retention deletes a segment although the rest of the log is smaller than `retention.bytes`.
+        /// Bug: Retention deletes a segment although the rest of the log is smaller than `retention.bytes`.
         RetentionBelowSizeLimit,
-        /// Truncation leaves the entries of the truncated batches in the time index.
+        /// Bug: Truncation leaves the entries of the truncated batches in the time index.
         TimeIndexNotTruncated,
-        /// Recovery rebuilds the offset index with the position of the following batch.
+        /// Bug: Recovery rebuilds the offset index with the position of the following batch.
         RecoveredIndexOneLate,
-        /// A follower that restarts at its leader's log start offset keeps its producer state.
+        /// Bug: A follower that restarts at its leader's log start offset keeps its producer state.
         RestartKeepsProducers,
-        /// A follower that restarts at its leader's log start offset keeps its leader epochs.
+        /// Bug: A follower that restarts at its leader's log start offset keeps its leader epochs.
         RestartKeepsEpochs,
-        /// A cleaning pass marks the whole dirty range as clean although its key map filled up.
+        /// Bug: A cleaning pass marks the whole dirty range as clean although its key map filled up.
         FullKeyMapIgnored,
     }
     "compaction" {
-        /// Compaction removes the newest value of a key along with the older ones.
+        /// Bug: Compaction removes the newest value of a key along with the older ones.
         NewestValueGoes,
-        /// The first cleaning removes a tombstone, before all consumers could read it (KIP-534).
+        /// Bug: The first cleaning removes a tombstone, before all consumers could read it (KIP-534).
         TombstoneGoesAtOnce,
-        /// Compaction also cleans the records of open transactions, whose outcome is still unknown.
+        /// Bug: Compaction also cleans the records of open transactions, whose outcome is still unknown.
         UndecidedCleaned,
-        /// Compaction removes a producer's last batch entirely, so a new leader rejects its next sequence number
+        /// Bug: Compaction removes a producer's last batch entirely, so a new leader rejects its next sequence number
         /// (KAFKA-5793).
         CleanedProducersForgotten,
-        /// After a crash during a segment swap, the old segments remain alongside the new one.
+        /// Bug: After a crash during a segment swap, the old segments remain alongside the new one.
         CompactedSegmentsStay,
-        /// Compaction treats an aborted value as the newest of its key.
+        /// Bug: Compaction treats an aborted value as the newest of its key.
         AbortedValueCounts,
-        /// If the offset map fills up within a segment, compaction retains later aborted records as if they were
+        /// Bug: If the offset map fills up within a segment, compaction retains later aborted records as if they were
         /// committed.
         AbortedBeyondMap,
-        /// A fetch that starts in a gap at the end of a segment does not report the aborted transactions of the next
-        /// segment.
+        /// Bug: A fetch that starts in a gap at the end of a segment does not report the aborted transactions of the
+        /// next segment.
         AbortedBehindGap,
     }
     "groups" {
-        /// A heartbeat during a rebalance gets a response but does not renew the member's session.
+        /// Bug: A heartbeat during a rebalance gets a response but does not renew the member's session.
         HeartbeatInVain,
-        /// The coordinator accepts offset commits from an older generation.
+        /// Bug: The coordinator accepts offset commits from an older generation.
         OldGenerationCommits,
-        /// The group leader of an older generation may assign the partitions of the current one.
+        /// Bug: The group leader of an older generation may assign the partitions of the current one.
         OldGenerationShares,
-        /// The group coordinator responds before its records are on every in-sync replica.
+        /// Bug: The group coordinator responds before its records are on every in-sync replica.
         GroupAnswersEarly,
-        /// The coordinator returns committed offsets that are not replicated yet, which a failover may lose.
+        /// Bug: The coordinator returns committed offsets that are not replicated yet, which a failover may lose.
         UnsafeOffsetsTold,
-        /// A new coordinator never expires members from which it has received no heartbeat.
+        /// Bug: A new coordinator never expires members from which it has received no heartbeat.
         DeadMemberForgotten,
-        /// The group's metadata record omits the partition assignment.
+        /// Bug: The group's metadata record omits the partition assignment.
         AssignmentNotLogged,
-        /// Committed offsets expire while their group is still active (KAFKA-4682, KIP-211).
+        /// Bug: Committed offsets expire while their group is still active (KAFKA-4682, KIP-211).
         OffsetsOfLivingExpire,
     }
     "transactions" {
-        /// A fenced producer may end the transaction that its successor started (KIP-98).
+        /// Bug: A fenced producer may end the transaction that its successor started (KIP-98).
         FencedProducerEnds,
-        /// A delayed EndTxn ends the next transaction, because both have the same producer epoch (KIP-890).
+        /// Bug: A delayed EndTxn ends the next transaction, because both have the same producer epoch (KIP-890).
         EpochOutlivesTransaction,
-        /// A new coordinator does not send the markers of transactions that its predecessor prepared, so they hang.
+        /// Bug: A new coordinator does not send the markers of transactions that its predecessor prepared, so they
+        /// hang.
         DecisionForgotten,
-        /// A `read_committed` consumer receives records of open transactions.
+        /// Bug: A `read_committed` consumer receives records of open transactions.
         OpenTransactionRead,
-        /// A marker takes effect before every in-sync replica has it (`unreplicatedTxns`).
+        /// Bug: A marker takes effect before every in-sync replica has it (`unreplicatedTxns`).
         MarkerCountsEarly,
-        /// The offsets of an aborted transaction are committed anyway.
+        /// Bug: The offsets of an aborted transaction are committed anyway.
         AbortedOffsetsCount,
-        /// Deleting a group or an offset spares offsets in open transactions, which reappear on commit (KAFKA-14505).
+        /// Bug: Deleting a group or an offset spares offsets in open transactions, which reappear on commit
+        /// (KAFKA-14505).
         DeletedOffsetsReturn,
-        /// OffsetFetch returns an offset that a pending transaction may still change (KIP-447).
+        /// Bug: OffsetFetch returns an offset that a pending transaction may still change (KIP-447).
         UnstableOffsetsTold,
-        /// A leader appends a transaction's first batch regardless of the coordinator's verification, so the
+        /// Bug: A leader appends a transaction's first batch regardless of the coordinator's verification, so the
         /// transaction may hang (KIP-890).
         UnverifiedAppend,
-        /// The coordinator does not resend a marker that a leader failed to write.
+        /// Bug: The coordinator does not resend a marker that a leader failed to write.
         MarkerSentOnce,
-        /// A transaction stays open after its timeout.
+        /// Bug: A transaction stays open after its timeout.
         TimeoutIgnored,
-        /// The coordinator commits a producer's abandoned transaction instead of aborting it.
+        /// Bug: The coordinator commits a producer's abandoned transaction instead of aborting it.
         AbandonedCommitted,
-        /// A fetch reports only the aborted transactions whose markers are in the segment that it reads.
+        /// Bug: A fetch reports only the aborted transactions whose markers are in the segment that it reads.
         AbortedOfOneSegment,
-        /// A producer state snapshot omits open transactions.
+        /// Bug: A producer state snapshot omits open transactions.
         SnapshotWithoutTransactions,
     }
     "clients" {
-        /// A retried batch is queued behind newer ones, so only sequence numbers protect the order.
+        /// Bug: A retried batch is queued behind newer ones, so only sequence numbers protect the order.
         RetryBehindNewer,
-        /// Batches get new sequence numbers while others for the same partition are still in flight (KIP-360).
+        /// Bug: Batches get new sequence numbers while others for the same partition are still in flight (KIP-360).
         RenumberedInFlight,
-        /// A consumer commits offsets of records that it has fetched but not returned to the application (KAFKA-2942).
+        /// Bug: A consumer commits offsets of records that it has fetched but not returned to the application
+        /// (KAFKA-2942).
         CommitOfUnread,
-        /// A consumer whose position is inside a batch returns the whole batch to the application.
+        /// Bug: A consumer whose position is inside a batch returns the whole batch to the application.
         BatchFromItsStart,
-        /// A consumer starts from the beginning, ignoring its group's committed offsets.
+        /// Bug: A consumer starts from the beginning, ignoring its group's committed offsets.
         CommittedIgnored,
-        /// A consumer keeps reading revoked partitions.
+        /// Bug: A consumer keeps reading revoked partitions.
         RevokedReadOn,
-        /// An application continues after an aborted transaction as if it had been committed.
+        /// Bug: An application continues after an aborted transaction as if it had been committed.
         AbortedNotDoneAgain,
-        /// A transaction is committed before the group coordinator has its offsets.
+        /// Bug: A transaction is committed before the group coordinator has its offsets.
         CommittedWithoutOffsets,
-        /// A record that expires while it waits for the next transaction makes the producer treat the current one as
-        /// aborted.
+        /// Bug: A record that expires while it waits for the next transaction makes the producer treat the current one
+        /// as aborted.
         CommitTakenBack,
-        /// A producer waits forever for a coordinator that is no longer in its metadata.
+        /// Bug: A producer waits forever for a coordinator that is no longer in its metadata.
         FencedCoordinatorAwaited,
-        /// The group leader assigns the same partition to several members (`RangeAssignor`).
+        /// Bug: The group leader assigns the same partition to several members (`RangeAssignor`).
         OverlappingShares,
-        /// A partition is assigned to its new owner before the old owner has revoked it (KIP-429).
+        /// Bug: A partition is assigned to its new owner before the old owner has revoked it (KIP-429).
         MoveWithoutRevocation,
     }
     "applications" {
-        /// An application pauses a retry topic without seeking back to the record that is not due yet.
+        /// Bug: An application pauses a retry topic without seeking back to the record that is not due yet.
         DelayedRetrySkipped,
-        /// An application keeps the changes of an aborted transaction in its state store.
+        /// Bug: An application keeps the changes of an aborted transaction in its state store.
         StoreKeptAfterAbort,
-        /// An application restores its state store from aborted changelog records too.
+        /// Bug: An application restores its state store from aborted changelog records too.
         RestoreReadsAborted,
-        /// The database compares a new row only with the last one when it checks a unique constraint.
+        /// Bug: The database compares a new row only with the last one when it checks a unique constraint.
         UniqueAgainstLastRow,
     }
 }
