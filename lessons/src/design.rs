@@ -12,6 +12,10 @@ pub use trial::{Report, Trial, Verdict};
 
 use crate::line::{self, Line};
 
+/// The name of the variable that holds the scenario text of the learner's design. An exercise's expressions search it
+/// to find out which options are selected.
+const SCENARIO: &str = "scenario";
+
 /// The catalog entry of a system-design exercise. The entry is compiled in, so the web page can list the exercise
 /// without downloading its file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,8 +108,20 @@ pub struct Requirement {
     unit: Option<Unit>,
     /// The expression that is true if the design met this requirement. It can refer to the measured value as `value`.
     holds: String,
-    /// The text that explains to the learner which design decisions affect this requirement, and how.
+    /// The text that explains the Kafka behaviour behind this requirement. It is shown for every design, whether or not
+    /// the requirement held.
     pub why: String,
+    #[serde(default, rename = "cause")]
+    causes: Vec<Cause>,
+}
+
+/// One possible reason for a requirement to fail.
+#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Cause {
+    /// The expression that is true if this reason applies. It is evaluated only if the requirement failed.
+    when: String,
+    text: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -126,14 +142,16 @@ impl Exercise {
         if let Some(choice) = exercise.choices.iter().find(|choice| references(choice) != 1) {
             return Err(format!("{}: set `reference = true` on exactly one option", choice.title));
         }
-        let mut names = Vec::new();
+        let mut names = vec![SCENARIO];
         for phase in &exercise.phases {
             phase.values.values().try_for_each(|text| expression(text, &names).map(drop))?;
             names.extend(phase.values.keys().map(String::as_str));
         }
         for requirement in &exercise.requirements {
             expression(&requirement.value, &names)?;
-            expression(&requirement.holds, &[&names[..], &["value"]].concat())?;
+            let names = [&names[..], &["value"]].concat();
+            expression(&requirement.holds, &names)?;
+            requirement.causes.iter().try_for_each(|cause| expression(&cause.when, &names).map(drop))?;
         }
         Ok(exercise)
     }

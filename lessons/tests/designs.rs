@@ -21,16 +21,12 @@ fn run(exercise: &Exercise, design: &[usize], seed: u64) -> Report {
     }
 }
 
-/// Returns every solution to the system-design `exercise` that differs from its reference solution in exactly one
-/// design choice. A solution lists the index of the selected option for each choice.
-fn single_changes(exercise: &Exercise) -> Vec<Vec<usize>> {
-    let (reference, mut designs) = (exercise.reference(), Vec::new());
-    for (index, choice) in exercise.choices.iter().enumerate() {
-        for option in (0..choice.options.len()).filter(|option| *option != reference[index]) {
-            designs.push([&reference[..index], &[option], &reference[index + 1..]].concat());
-        }
-    }
-    designs
+/// Returns every solution to the system-design `exercise` that differs from its reference solution only in the design
+/// choice with this `index`. A solution lists the index of the selected option for each choice.
+fn single_changes(exercise: &Exercise, index: usize) -> Vec<Vec<usize>> {
+    let reference = exercise.reference();
+    let others = (0..exercise.choices[index].options.len()).filter(|option| *option != reference[index]);
+    others.map(|option| [&reference[..index], &[option], &reference[index + 1..]].concat()).collect()
 }
 
 #[test]
@@ -46,14 +42,23 @@ fn the_reference_design_meets_every_requirement() {
 }
 
 #[test]
-fn a_single_change_breaks_each_requirement() {
+fn single_changes_show_that_every_choice_and_requirement_matters() {
     for (name, exercise) in exercises() {
-        let mut unbroken: Vec<_> = exercise.requirements.iter().map(|it| &it.text).enumerate().collect();
-        for design in single_changes(&exercise) {
-            if !unbroken.is_empty() {
-                let report = run(&exercise, &design, exercise.seed);
-                unbroken.retain(|(index, _)| report.verdicts[*index].has_held);
+        let mut unbroken: Vec<&String> = exercise.requirements.iter().map(|it| &it.text).collect();
+        for (index, choice) in exercise.choices.iter().enumerate() {
+            let mut matters = false;
+            for design in single_changes(&exercise, index) {
+                let verdicts = run(&exercise, &design, exercise.seed).verdicts;
+                for (requirement, verdict) in exercise.requirements.iter().zip(verdicts) {
+                    if !verdict.has_held {
+                        let text = &requirement.text;
+                        assert!(!verdict.causes.is_empty(), "{name}, design {design:?}: no cause explains {text:?}");
+                        unbroken.retain(|other| *other != text);
+                        matters = true;
+                    }
+                }
             }
+            assert!(matters, "{name}: no option of {:?} breaks a requirement", choice.title);
         }
         assert!(unbroken.is_empty(), "{name}: no single change breaks {unbroken:?}");
     }

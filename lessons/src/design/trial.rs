@@ -7,7 +7,7 @@ use lab_core::{
     sim::{Scenario, Session, World},
 };
 
-use super::{Exercise, Phase, Requirement, Unit, expression, wait_ms};
+use super::{Exercise, Phase, Requirement, SCENARIO, Unit, expression, wait_ms};
 use crate::{
     Variables,
     fork::{self, Reveal},
@@ -53,6 +53,8 @@ pub struct Verdict {
     /// The value that the requirement measured, formatted for display. `None` if the run produced no value, for example
     /// because the event to be timed never happened.
     pub measured: Option<String>,
+    /// The explanations of the failure that apply to this design and run. Empty if the requirement held.
+    pub causes: Vec<String>,
 }
 
 impl Trial {
@@ -65,11 +67,12 @@ impl Trial {
         let scenario = exercise.scenario(design).ok_or("the design does not select an option of every choice")?;
         let mut world = World::new(Scenario::parse(&scenario)?, seed);
         world.set_checking(false);
+        let variables = Variables([(SCENARIO.into(), scenario.as_str().into())].into());
         Ok(Self {
             scenario,
             evidence: Evidence::begin(&world.view()),
             world,
-            variables: Variables::default(),
+            variables,
             tasks: exercise.phases.iter().flat_map(tasks).collect(),
             requirements: exercise.requirements.clone(),
         })
@@ -118,7 +121,14 @@ impl Trial {
         };
         let mut variables = self.variables.clone();
         variables.0.insert("value".into(), value);
-        Ok(Verdict { has_held: self.evaluate(&requirement.holds, &variables)?.is_true(), measured })
+        let has_held = self.evaluate(&requirement.holds, &variables)?.is_true();
+        let mut causes = Vec::new();
+        for cause in &requirement.causes {
+            if !has_held && self.evaluate(&cause.when, &variables)?.is_true() {
+                causes.push(cause.text.clone());
+            }
+        }
+        Ok(Verdict { has_held, measured, causes })
     }
 
     fn evaluate(&self, text: &str, variables: &Variables) -> Result<Value, String> {
