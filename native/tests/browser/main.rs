@@ -13,6 +13,7 @@ mod build;
 mod console;
 mod contract;
 mod course;
+mod design;
 mod fit;
 mod groups;
 mod handbook;

@@ -3,35 +3,25 @@
 use std::{cell::RefCell, collections::BTreeMap, rc::Rc};
 
 use lab_lessons::design::{Choice, Exercise, Listing, Report};
+use web_sys::HtmlElement;
 use yew::prelude::*;
 
 use super::{
     report::{Results, model_answer},
     run::{Run, described_phases},
+    selection::{self, Selection},
 };
 use crate::{lesson::filled, quiz::interview::use_heading};
 
 thread_local! {
-    /// The learner's selections and last result for each system-design exercise, by exercise name. They are kept
-    /// outside the component, so that they survive when the learner opens a run in the Sandbox and returns.
-    static ATTEMPTS: RefCell<BTreeMap<&'static str, Attempt>> = RefCell::default();
+    /// The learner's last result for each system-design exercise, by exercise name. It is kept outside the component,
+    /// so that it survives when the learner opens a run in the Sandbox and returns.
+    static LAST_RUNS: RefCell<BTreeMap<&'static str, LastRun>> = RefCell::default();
 }
 
-/// The result of simulating the learner's design: a report of which requirements held, or the reason why the simulation
-/// could not run.
-type RunResult = Result<Rc<Report>, String>;
-
-/// The learner's work on one system-design exercise: the options selected so far, and the result of the last
-/// simulation.
-#[derive(Clone, Default, PartialEq)]
-struct Attempt {
-    /// The learner's selections. An exercise consists of design decisions, each with several options. This maps a
-    /// decision's index to the index of its selected option, and omits decisions not made yet.
-    selected: BTreeMap<usize, usize>,
-    /// The design that was simulated last, as the index of the selected option for each design decision, and the result
-    /// of that simulation.
-    last_run: Option<(Vec<usize>, RunResult)>,
-}
+/// The design that was simulated last, as the index of the selected option for each design decision, and its result: a
+/// report of which requirements held, or the reason why the simulation could not run.
+type LastRun = (Vec<usize>, Result<Rc<Report>, String>);
 
 #[derive(Properties, PartialEq)]
 pub(super) struct WorkbenchProps {
@@ -41,13 +31,13 @@ pub(super) struct WorkbenchProps {
 
 #[component]
 pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -> Html {
-    let (heading, name) = (use_heading(), listing.name);
-    let attempt = use_state(|| ATTEMPTS.with_borrow(|attempts| attempts.get(name).cloned().unwrap_or_default()));
-    use_effect_with((*attempt).clone(), move |attempt| {
-        ATTEMPTS.with_borrow_mut(|attempts| attempts.insert(name, attempt.clone()));
+    let (heading, form, name) = (use_heading(), use_node_ref(), listing.name);
+    let selected = use_state(|| selection::load(name, exercise));
+    use_effect_with((exercise.clone(), (*selected).clone()), move |(exercise, selected)| {
+        selection::save(name, exercise, selected);
     });
     let (is_running, run_count) = (use_state(|| false), use_state(|| 0));
-    let design: Vec<usize> = attempt.selected.values().copied().collect();
+    let design: Vec<usize> = selected.values().copied().collect();
     let onsubmit = {
         let is_running = is_running.setter();
         move |event: SubmitEvent| {
@@ -56,15 +46,14 @@ pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -
         }
     };
     let on_end = {
-        let (attempt, design, is_running, run_count) =
-            (attempt.clone(), design.clone(), is_running.setter(), run_count.clone());
+        let (design, is_running, run_count) = (design.clone(), is_running.setter(), run_count.clone());
         move |result: Result<Report, String>| {
-            attempt.set(Attempt { last_run: Some((design.clone(), result.map(Rc::new))), ..(*attempt).clone() });
+            LAST_RUNS.with_borrow_mut(|runs| runs.insert(name, (design.clone(), result.map(Rc::new))));
             run_count.set(*run_count + 1);
             is_running.set(false);
         }
     };
-    let choices = exercise.choices.iter().enumerate().map(|(index, it)| choice(index, it, &attempt, *is_running));
+    let choices = exercise.choices.iter().enumerate().map(|(index, it)| choice(index, it, &selected, *is_running));
     html! {
         <div class="sd-desk">
             <article class="ui-card iv-card sd-brief">
@@ -72,7 +61,7 @@ pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -
                 <h1 ref={heading} tabindex="-1" class="is-long">{ listing.title }</h1>
                 { brief(exercise) }
             </article>
-            <form class="ui-card iv-card sd-form" aria-labelledby="sd-form" {onsubmit}>
+            <form ref={&form} class="ui-card iv-card sd-form" aria-labelledby="sd-form" tabindex="-1" {onsubmit}>
                 <h2 id="sd-form">{ "Your design" }</h2>
                 <div>{ for choices }</div>
                 <footer class="iv-footer">
@@ -84,11 +73,19 @@ pub(super) fn Workbench(WorkbenchProps { listing, exercise }: &WorkbenchProps) -
                     <button class="ui-button is-primary" aria-disabled={is_running.to_string()}>{ "Run the design" }</button>
                 </footer>
             </form>
-            if let Some((ran, result)) = &attempt.last_run {
-                <Results exercise={exercise.clone()} result={result.clone()} is_stale={*ran != design} run_count={*run_count} />
+            if let Some((ran, result)) = LAST_RUNS.with_borrow(|runs| runs.get(name).cloned()) {
+                <Results exercise={exercise.clone()} {result} is_stale={ran != design} run_count={*run_count} on_change={move |()| show(&form)} />
             }
             { model_answer(exercise) }
         </div>
+    }
+}
+
+/// Focuses `form` and scrolls it to the top of the window.
+fn show(form: &NodeRef) {
+    if let Some(form) = form.cast::<HtmlElement>() {
+        let _ = form.focus();
+        form.scroll_into_view();
     }
 }
 
@@ -106,14 +103,14 @@ fn brief(exercise: &Exercise) -> Html {
 }
 
 /// Renders one design decision of the exercise, `choice`, as a group of radio buttons. `index` is its position in the
-/// exercise. Selecting an option stores it in `attempt`.
-fn choice(index: usize, choice: &Choice, attempt: &UseStateHandle<Attempt>, disabled: bool) -> Html {
+/// exercise. Selecting an option stores it in `selected`.
+fn choice(index: usize, choice: &Choice, selected: &UseStateHandle<Selection>, disabled: bool) -> Html {
     let options = choice.options.iter().enumerate().map(|(option, alternative)| {
-        let (checked, attempt) = (attempt.selected.get(&index) == Some(&option), attempt.clone());
+        let (checked, selected) = (selected.get(&index) == Some(&option), selected.clone());
         let onchange = move |_: Event| {
-            let mut changed = (*attempt).clone();
-            changed.selected.insert(index, option);
-            attempt.set(changed);
+            let mut changed = (*selected).clone();
+            changed.insert(index, option);
+            selected.set(changed);
         };
         html! {
             <label>

@@ -3,6 +3,7 @@
 mod form;
 mod report;
 mod run;
+mod selection;
 
 use std::{collections::BTreeMap, rc::Rc};
 

@@ -17,10 +17,12 @@ pub(super) struct ResultsProps {
     /// The number of times that the learner has simulated a design since the page opened. Whenever it increases, the
     /// result's heading gets the keyboard focus.
     pub run_count: usize,
+    /// Called when the learner wants to return to the form.
+    pub on_change: Callback<()>,
 }
 
 #[component]
-pub(super) fn Results(ResultsProps { exercise, result, is_stale, run_count }: &ResultsProps) -> Html {
+pub(super) fn Results(ResultsProps { exercise, result, is_stale, run_count, on_change }: &ResultsProps) -> Html {
     let (section, heading) = (use_node_ref(), use_node_ref());
     use_effect_with((*run_count, section.clone(), heading.clone()), |(run_count, section, heading)| {
         if let (1.., Some(section), Some(heading)) =
@@ -47,6 +49,7 @@ pub(super) fn Results(ResultsProps { exercise, result, is_stale, run_count }: &R
                 Ok(report) => html! { <ol>{ for exercise.requirements.iter().zip(&report.verdicts).map(row) }</ol> },
                 Err(why) => html! { <p>{ format!("Details: {why}") }</p> },
             } }
+            <footer class="iv-footer"><button class="ui-button" onclick={on_change.reform(drop)}>{ "Change the design" }</button></footer>
         </section>
     }
 }
@@ -59,7 +62,10 @@ fn row((requirement, verdict): (&Requirement, &Verdict)) -> Html {
             <span class="sd-verdict"><Glyph name={glyph} />{ word }</span>
             <h3>{ filled(&requirement.text) }</h3>
             <p class="sd-measured">{ filled(&requirement.measure) }{ ": " }<b>{ verdict.measured.as_deref().unwrap_or("never") }</b></p>
-            <p class="sd-why">{ filled(&requirement.why) }</p>
+            <div class="sd-why">
+                { for verdict.causes.iter().map(|text| html! { <p class="sd-cause">{ filled(text) }</p> }) }
+                <p>{ filled(&requirement.why) }</p>
+            </div>
         </li>
     }
 }
