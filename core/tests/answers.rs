@@ -80,11 +80,11 @@ mod transactions;
 /// The principal that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Principal {
-    /// Has all permissions, like the cluster's own nodes.
+    /// A test principal that has all permissions, as the cluster's own nodes do.
     Friend,
-    /// Has all permissions on the cluster and on groups, and none on topics and transactional IDs.
+    /// A test principal that has all permissions on the cluster and on groups, but none on topics or transactional IDs.
     Member,
-    /// Has no permissions.
+    /// A principal that has no ACL permissions.
     Stranger,
 }
 
@@ -167,8 +167,8 @@ fn a_broker_answers_as_kafka_did() {
     files::compare("answers", |text| Ok(run(text).unwrap_or_else(|| text.to_owned())));
 }
 
-/// Pairs of a script command and the API that it calls, for the APIs that no test file names in an `ask` command. The
-/// test that every API has a recorded response uses them to recognize those calls.
+/// Test script commands that call an API without naming it, each with the API that it calls. The test that every API
+/// has a recorded response normally finds the API's name in an `ask` command, and needs this table for the rest.
 const SHORT: &[(&str, ApiKey)] = &[
     ("elect", ApiKey::ElectLeaders),
     ("reassign", ApiKey::AlterPartitionReassignments),
@@ -243,14 +243,15 @@ struct TestClient {
     /// The broker that requests currently go to.
     asked: NodeId,
     who: Principal,
-    /// The last response in `Debug` format. A script command with the flag `whole` prints this instead of its summary.
+    /// The last response, formatted with `Debug`. A test script command normally prints a summary of the response, but
+    /// prints this text if it has the flag `whole`.
     last: String,
     /// The producer ID and epoch of each producer, keyed by the name that the test script gave it.
     producers: BTreeMap<String, (i64, i16)>,
     /// The member ID and generation of each group member, keyed by the name that the test script gave it.
     members: BTreeMap<String, (String, i32)>,
-    /// The (name, ID) of each topic whose ID a script has used, written as `@name`. Used to show topic IDs in responses
-    /// by name.
+    /// The (name, ID) of each topic that a test script has referred to as `@name`, which stands for the topic's ID.
+    /// When a response is printed, these IDs are replaced by the topic names.
     topic_ids: Vec<(String, Uuid)>,
     /// The values that the cluster generated, such as member IDs, as (placeholder name, value) pairs. These values vary
     /// between runs, so the test output shows the placeholder instead.

@@ -194,8 +194,9 @@ impl Cluster {
     }
 }
 
-/// A workload that produces one batch per second, with repeated keys and a tombstone, and then waits for the log
-/// cleaner. Returns the leader's log files with their sizes, and the number of compaction passes.
+/// A test workload that produces one batch per second, with repeated keys and a tombstone, and then waits for the log
+/// cleaner. Returns two strings: one lists the leader's log files with their sizes, and the other gives the number of
+/// compaction passes.
 fn write_records(cluster: &mut Cluster) -> Vec<String> {
     let value: String = (0..1500).map(|n| (n * n % 9973).to_string()).collect();
     let value = Some(value.as_bytes());
@@ -211,9 +212,9 @@ fn write_records(cluster: &mut Cluster) -> Vec<String> {
     vec![cluster.files(), format!("{} cleanings", cleanings.count())]
 }
 
-/// A workload that produces batches that some settings reject: old, future and large batches, a gap in a producer's
-/// sequence numbers, and a transactional batch outside a transaction. Returns the result of each Produce request, then
-/// the leader's log files.
+/// Produces batches that the broker may reject, depending on its settings. They include old, future and large batches,
+/// a gap in a producer's sequence numbers, and a transactional batch outside a transaction. Returns the result of each
+/// Produce request, followed by a listing of the leader's log files.
 fn send_unusual_batches(cluster: &mut Cluster) -> Vec<String> {
     let (small, large) = ([("k", Some(&b"v"[..]))], vec![b'x'; 600_000]);
     let mut seen = Vec::new();

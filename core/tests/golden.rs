@@ -10,8 +10,8 @@ use lab_core::{
 #[cfg(target_arch = "wasm32")]
 use wasm_bindgen_test::wasm_bindgen_test as test;
 
-/// A saved simulator session, in the text form of a link. In it, the cluster loses a partition leader, a follower that
-/// is cut off from the network, and the quorum leader, and then recovers.
+/// A saved simulator session, encoded as in a share link. During the session, the cluster loses a partition leader, has
+/// a follower cut off from the network, and loses the quorum leader. It then recovers.
 const SESSION: &str = include_str!("../testdata/golden/session.txt");
 
 /// The recorded inputs of real node processes, which the test replays. Each recording is prefixed with its length as 8

@@ -9,7 +9,7 @@ use lab_core::{
 
 const BROKERS: u64 = 3;
 /// The number of partitions that a broker handles in one step of a background pass over all its partitions
-/// (`replica/walk.rs`). A step accesses each of them twice: once to list it, and once to visit it.
+/// (`replica/walk.rs`). A step accesses each of its partitions twice: once to list it, and once to process it.
 const STEP: u64 = 500;
 
 /// Simulates an idle cluster with this many `partitions` for a minute, and counts how often the brokers access a

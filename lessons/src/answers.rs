@@ -22,7 +22,7 @@ pub struct Answer {
     pub module: String,
     /// How central the question is, from 1 (specialised) to 3 (asked in most interviews).
     pub weight: u32,
-    /// The model answer: three to five sentences.
+    /// An example of a good answer to the interview question, in three to five sentences.
     pub model: String,
     pub points: Vec<KeyPoint>,
     pub follow_up: FollowUp,
@@ -52,7 +52,7 @@ impl Kind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct KeyPoint {
     pub text: String,
-    /// The place in the course that teaches this point, if any.
+    /// The place in the course that teaches this key point of a model answer, if any.
     pub evidence: Option<Evidence>,
 }
 
@@ -61,20 +61,20 @@ pub struct KeyPoint {
 pub struct Evidence {
     pub kind: EvidenceKind,
     pub lesson: String,
-    /// The name of the lesson step that teaches the point. If `kind` is [`EvidenceKind::Question`], it is the name of a
-    /// quiz question instead.
+    /// The name of the lesson step that teaches a key point of an interview answer. If `kind` is
+    /// [`EvidenceKind::Question`], it is the name of a quiz question instead.
     pub name: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum EvidenceKind {
-    /// A lesson step demonstrates the key point on the simulated cluster.
+    /// A lesson step demonstrates this key point of the model answer on the simulated cluster.
     Simulated,
     /// The lesson states the key point in the text of a step or a side note, without demonstrating it on the simulated
     /// cluster.
     Text,
-    /// The lesson states the key point in one of its quiz questions.
+    /// One of the lesson's quiz questions states this key point of the model answer.
     Question,
 }
 
@@ -92,7 +92,7 @@ pub struct Mistake {
     pub correction: String,
 }
 
-/// A link from an interview question to the lesson step that illustrates it best.
+/// A link from a job interview practice question to the lesson step that best illustrates it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
     pub lesson: String,
@@ -132,7 +132,8 @@ pub fn load(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Parses text in the format of `asked.md`. An error names the question and the line that is wrong.
+/// Parses model answers to job interview questions from `text`, which has the format of `asked.md`. An error message
+/// names the question and the line that is wrong.
 pub fn parse(text: &str) -> Result<Vec<Answer>, String> {
     let words = Words::read(text);
     words.keys().map(|id| answer(&words, id).map_err(|error| format!("asked.md, {id}: {error}"))).collect()

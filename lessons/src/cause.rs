@@ -82,12 +82,11 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Finds the point at which the outcome of a quiz question is decided. Runs the question's script (its actions and
-    /// waits) on a copy of the simulation, and re-evaluates the correct answer as events occur.
+    /// Finds the point at which a quiz question's answer is decided. It replays the question's actions and waits on a
+    /// copy of the simulation, and re-evaluates the answer as events occur.
     ///
-    /// Returns `(count, events)`, where `events` holds all events of the run. The answer is final after the first
-    /// `count` events. Returns `None` if the script fails, the answer never changes, or one of the script's own actions
-    /// decides the answer directly.
+    /// Returns the number of events after which the answer is final, and all events of the run. Returns `None` if the
+    /// replay fails, the answer never changes, or one of the question's own actions decides the answer directly.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();
@@ -126,10 +125,11 @@ impl Fork<'_> {
         Some((world, evidence))
     }
 
-    /// Evaluates the quiz question's correct answer on the observations in `evidence`.
+    /// Computes the quiz question's correct answer from the observations in `evidence`.
     ///
-    /// Returns the value of the question's `answer` expression, followed by each option's `holds` condition (whether
-    /// that option is correct). An expression that fails yields `Value::None`.
+    /// The returned list starts with the value of the question's `answer` expression, if it has one. Then come the
+    /// values of the options' `holds` conditions, which say whether each option is correct. An expression that fails
+    /// yields `Value::None`.
     fn answer(&self, evidence: &Evidence) -> Vec<Value> {
         let scope = self.variables.scope(evidence);
         let holds = self.template.options.iter().filter_map(|option| option.holds.as_ref());
@@ -137,12 +137,12 @@ impl Fork<'_> {
     }
 }
 
-/// Picks the options for the follow-up question "Which event decided the outcome?". Returns (deciding event, wrong
-/// options), where the wrong options are nearby events of other kinds. Returns `None` if no event was decisive or there
-/// are fewer than two wrong options.
+/// Picks the options for the follow-up question "Which event decided the outcome?". Returns the deciding event and the
+/// wrong options, which are nearby events of other kinds. Returns `None` if no event was decisive or there are fewer
+/// than two wrong options.
 ///
-/// `at` is the number of `events` after which the original question's answer was final. `words` is the text of that
-/// question. Events on a partition named in the text are preferred as the deciding event.
+/// The original quiz question's answer was final after the first `at` of the `events`. `words` is that question's text:
+/// if it names a partition, an event on that partition is preferred as the deciding one.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
     // Offer cluster state changes, not the messages or metadata records that caused them.
     let is_told = |event: &Event| {
@@ -187,8 +187,8 @@ mod tests {
         lesson,
     };
 
-    /// Returns (question name, its "Which event decided the outcome?" follow-up) for each of the lesson's first three
-    /// quiz questions that has such a follow-up.
+    /// Builds the follow-up question "Which event decided the outcome?" for each of the lesson's first three quiz
+    /// questions, skipping those that have none. Returns (name of the quiz question, follow-up) pairs.
     fn causes(lesson: &Lesson) -> Vec<(String, Question)> {
         let cause_of = |template: &Template| {
             let (session, progress) = prepare(lesson, &Round::of(lesson, template, 5).first).expect("a cluster");

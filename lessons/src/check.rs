@@ -52,11 +52,11 @@ pub struct Report {
 pub struct Effort {
     /// The number of seeds to run, starting at 1.
     pub seeds: u64,
-    /// The number of simulation states in which to test the lesson's quiz questions, sampled at random from each
-    /// scripted run through the lesson.
+    /// How many simulation states to sample at random from each scripted run through the lesson. The lesson's quiz
+    /// questions are tested in those states.
     ///
-    /// Questions are always tested at the lesson's start or end. Unless this value is 0, the state after each completed
-    /// lesson step is collected too.
+    /// Unless this value is 0, the state after each completed lesson step is collected too. Whatever the value,
+    /// questions are tested at the lesson's start or end.
     pub moments: usize,
 }
 
@@ -117,9 +117,9 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     report
 }
 
-/// The minimum number of random seeds that the lesson checker tries in order to reproduce a quiz question's pinned
-/// case. The pinned case is the cluster state for which Apache Kafka's answer to the question was recorded. The value
-/// matches the default of `lesson check --seeds`.
+/// For some quiz questions, Apache Kafka's real answer was recorded in one particular cluster state (the pinned case).
+/// The lesson checker tries at least this many random seeds to reproduce that state. The value matches the default of
+/// `lesson check --seeds`.
 const PINNED_SEEDS: u64 = 20;
 
 /// The state of validating one lesson: the problems and statistics found on one seed, or merged over all seeds.
@@ -129,13 +129,14 @@ struct Check<'a> {
     /// The problems found in the lesson. Each key is (lesson section, problem text with its digits removed). Removing
     /// the digits merges problems that differ only in their numbers.
     found: BTreeMap<(String, String), Diagnostic>,
-    /// For each quiz question, by index, the number of times that its pinned case occurred. The pinned case is the
-    /// cluster state in which the simulator's answer can be compared with Apache Kafka's recorded answer.
+    /// For each quiz question, by index, how often the simulation reached the situation for which Apache Kafka's answer
+    /// is recorded (the question's `pinned` case). Only in that situation can the simulator's answer be compared with
+    /// Kafka's.
     pinned: Vec<u64>,
     asked: usize,
-    /// The names of the quiz questions whose follow-up has differed from the original question on at least one seed. A
-    /// follow-up repeats the question with one cluster setting changed. The checker reports a follow-up whose text,
-    /// options and answer never differ.
+    /// The names of the quiz questions whose follow-up differed from the original question on at least one seed. A
+    /// follow-up asks the question again with one cluster setting changed. If its text, options and answer are the same
+    /// as the original's on every seed, the checker reports a problem.
     anew: BTreeSet<String>,
     unsaid: UnshownSentences,
 }

@@ -123,8 +123,8 @@ fn read(text: &str) -> Result<Vec<Module>, String> {
 mod tests {
     use super::*;
 
-    /// Tests that the compiled-in course equals `course.toml` as `read` parses it, since the build script uses a less
-    /// strict parser.
+    /// Tests that the course compiled into the crate equals the result of parsing `course.toml` with `read`. The two
+    /// could differ, because the build script that generates the compiled course uses a less strict parser.
     #[test]
     fn what_is_compiled_in_is_what_the_file_says() {
         let read = read(include_str!("../course.toml")).expect("it can be read");

@@ -21,8 +21,8 @@ pub struct InterviewQuestion {
 }
 
 impl InterviewQuestion {
-    /// Returns the course's first quiz question that tests the whole subject of this interview question, or `None` if
-    /// there is none. The result has the form `LESSON/QUESTION`.
+    /// Finds the first quiz question in the course that fully covers this job interview question. Returns its name as
+    /// `LESSON/QUESTION`, or `None` if there is none.
     ///
     /// Troubleshooting lessons (incidents) are skipped. No lesson files need to be loaded.
     pub fn first_covered_by(&self) -> Option<&'static str> {
@@ -30,15 +30,15 @@ impl InterviewQuestion {
     }
 }
 
-/// The extent to which the lessons teach an interview question.
+/// How fully the lessons cover the model answer to a job interview question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
     /// The lessons teach every key point of the model answer, and demonstrate more than half of them on a simulated
     /// cluster.
     Simulated,
-    /// The lessons teach every key point of the model answer, but explain at least half of them only in text, without a
-    /// simulation.
+    /// The lessons cover every key point of an interview question's model answer. But at least half of the points are
+    /// only explained in text, and not shown in a simulation.
     TextOnly,
     /// At least one key point of the model answer is not taught in any lesson, or the answer has no key points.
     Missing,
@@ -54,8 +54,8 @@ impl Status {
     }
 }
 
-/// The key points of model interview answers, counted by how the lessons teach them: demonstrated on a simulated
-/// cluster, stated only in text, or not taught at all.
+/// Counts how well the lessons cover the key points in the model answers to job interview questions. A key point is
+/// either demonstrated on a simulated cluster, stated only in text, or not taught at all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Counts {
     pub simulated: usize,
@@ -103,7 +103,8 @@ pub struct Coverage {
     pub points: Vec<KeyPoint>,
 }
 
-/// Returns all interview questions, without their answers, in the order of `asked.md`.
+/// Returns all the job interview practice questions, without their answers. They are in the same order as in their
+/// source file, `asked.md`.
 pub fn all() -> impl Iterator<Item = InterviewQuestion> {
     crate::library::ASKED.iter().map(|&(id, level, text)| InterviewQuestion { id, level, text })
 }

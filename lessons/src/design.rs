@@ -84,10 +84,12 @@ pub struct Alternative {
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Phase {
-    /// The description of this test phase for the learner. A phase without a description still runs, but is not shown.
+    /// The text that describes this phase of the design's simulated test to the learner. A phase without a description
+    /// still runs, but is not shown.
     pub text: Option<String>,
-    /// The variables that this test phase defines, as a map from name to expression. The expressions are evaluated when
-    /// the phase begins. This phase's commands, later phases and the exercise's requirements can use the variables.
+    /// The variables defined in this phase of the simulation that tests a design, as a map from name to expression.
+    /// They are evaluated when the phase begins. This phase's commands, later phases and the exercise's requirements
+    /// can use them.
     #[serde(default, rename = "let")]
     values: BTreeMap<String, String>,
     #[serde(default, rename = "do")]

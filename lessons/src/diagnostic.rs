@@ -40,8 +40,8 @@ impl Source<'_> {
         Diagnostic { file, line, problem: problem.into(), cure: cure.into() }
     }
 
-    /// Converts an error in a scenario embedded in this lesson file into a diagnostic with the file's line number. `at`
-    /// is the byte offset of the opening quotes of the scenario's TOML string.
+    /// Converts an error in a scenario into a diagnostic that points to the right line of this lesson file. The
+    /// scenario is embedded in the file as a TOML string, and `at` is the byte offset of that string's opening quotes.
     pub fn scenario(&self, at: usize, mistake: &ScenarioError) -> Diagnostic {
         // TOML drops a newline that directly follows the opening triple quotes.
         let begins_below = self.text[at..].get(3..).is_some_and(|text| text.starts_with(['\n', '\r']));

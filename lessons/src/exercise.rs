@@ -70,8 +70,8 @@ struct RawStep {
 /// The contents of the `exercise.toml` files that the web page has downloaded, by lesson name.
 static REGISTERED: Mutex<BTreeMap<String, &'static str>> = Mutex::new(BTreeMap::new());
 
-/// Stores `text` as the `exercise.toml` of `lesson`, for an exercise that is not compiled in. The text is leaked, so it
-/// lives for the rest of the program.
+/// Registers `text` as the `exercise.toml` of `lesson` at run time, for an exercise that is not embedded in the binary.
+/// The text is leaked, so it lives for the rest of the program.
 pub fn register(lesson: &str, text: String) {
     REGISTERED.lock().unwrap_or_else(PoisonError::into_inner).insert(lesson.into(), text.leak());
 }

@@ -16,14 +16,14 @@ use crate::{
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
-    /// The point in the recording at which the quiz question's setup ends, as (number of setup actions, milliseconds
-    /// after the last of them). The setup is the part of the script before the line `mark premise`. `None` if the
-    /// script has no such line.
+    /// The point in this recording at which the quiz question's setup ends, as (number of setup actions, milliseconds
+    /// after the last one). The setup is everything before the line `mark premise` in the question's script. `None` if
+    /// the script has no such line.
     premise: Option<(usize, u64)>,
 }
 
-/// The argument in the script line `mark premise`, which ends a quiz question's setup. The question's text presents the
-/// commands before that line as having already happened.
+/// The name used in the script line `mark premise`. In a quiz question's script, that line ends the setup: the
+/// question's text presents all earlier commands as having already happened.
 pub(crate) const PREMISE_MARK: &str = "premise";
 
 impl Reveal {
@@ -46,7 +46,7 @@ impl Reveal {
 /// The simulated time after which a script's `until CONDITION` line fails if the condition is still false.
 const UNTIL_MS: u64 = 60_000;
 const POLL_MS: u64 = 50;
-/// The simulated time between calls to a script's observer callback while the script waits.
+/// How often, in simulated time, the callback that watches a running lesson script is called while the script waits.
 const OBSERVE_INTERVAL_MS: u64 = 250;
 
 /// A callback that watches a lesson script (a list of commands) as it runs. It receives the simulation and the cluster
@@ -56,8 +56,8 @@ pub(crate) type Observer<'a> = &'a mut dyn FnMut(&World, &Evidence);
 /// Runs the commands in `lines` on a copy of the simulation `world`, to find out a quiz question's outcome without
 /// changing the learner's cluster. Placeholders in the commands are filled from `variables`.
 ///
-/// Returns (the cluster observations made during the run, a recording of the actions for replay to the learner). Events
-/// from before the copy are not observed, so they cannot affect the answer.
+/// Returns what was observed of the cluster during the run, and a recording of the actions for replay to the learner.
+/// The observations exclude events from before the copy was made, so that those events cannot affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
     let (mut world, mut evidence) = copy(world);
     let mut reveal = Reveal::default();

@@ -24,8 +24,8 @@ pub struct Word {
 /// they are used. Terms below it may be used anywhere.
 const FURTHER_TERMS: &str = "\n---\n";
 
-/// The glossary aliases that name symbols in the web page's cluster diagram rather than Kafka concepts, such as the
-/// crown icon that marks a leader. These aliases are omitted when a term's synonyms are displayed.
+/// The glossary aliases that name a symbol in the web page's cluster diagram, not a Kafka concept. For example, `crown`
+/// is the icon that marks a leader. These aliases are omitted when a term's synonyms are displayed.
 const STAGE_SYMBOLS: [&str; 2] = ["crown", "e0"];
 
 static WORDS: LazyLock<Vec<Word>> = LazyLock::new(|| {
@@ -47,8 +47,8 @@ pub fn word(form: &str) -> Option<&'static Word> {
 }
 
 impl Word {
-    /// Whether this glossary term may be used in the lesson with the number `lesson`. A term that needs an introduction
-    /// must be introduced by that lesson or an earlier one.
+    /// Whether this glossary term may be used in the lesson with the number `lesson`. Returns true if the term needs no
+    /// introduction, or if that lesson or an earlier one introduces it.
     pub fn is_known_in(&self, lesson: u32) -> bool {
         let mut explained =
             crate::LIST.iter().filter(|entry| entry.number <= lesson).flat_map(|entry| entry.introduces);
@@ -115,8 +115,9 @@ pub fn find<'a>(text: &'a str, known: &mut Vec<&'static str>) -> Vec<Piece<'a>> 
     pieces
 }
 
-/// Finds the longest glossary term, in any of its spellings, with which `text` starts as a whole word, ignoring ASCII
-/// case. Returns (the length of the match in bytes, the term).
+/// Finds the longest glossary term at the start of `text`. Any spelling of a term matches, ignoring ASCII case, but the
+/// match must end at a word boundary. Returns (the length of the match in bytes, the term), or `None` if no term
+/// matches.
 fn longest(text: &str) -> Option<(usize, &'static Word)> {
     let fits = |form: &str| {
         let begins = text.get(..form.len()).is_some_and(|start| start.eq_ignore_ascii_case(form));

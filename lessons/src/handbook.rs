@@ -41,7 +41,7 @@ pub struct Comparison {
     /// The name that identifies this comparison table in the web page's URL, as in `#handbook=MODULE/NAME`.
     pub name: String,
     pub title: String,
-    /// Paragraphs that precede the table.
+    /// The paragraphs of text that the handbook page shows above this comparison table.
     pub notes: Vec<String>,
     pub columns: Vec<String>,
     /// Each row's heading and its cells, one per column.

@@ -21,22 +21,23 @@ pub const MINUTES: [usize; 3] = [5, 12, 30];
 pub const QUESTIONS: usize = 8;
 /// The interview difficulty levels, each as (letter used in question files, display name).
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
-/// The simulated time for which the cluster keeps running after a lesson's scripted solution, before a practice
-/// interview asks a question about the lesson's end state.
+/// How long the cluster keeps running after a lesson's scripted solution has finished, in simulated milliseconds. A
+/// practice interview then asks its question about the resulting state.
 const SETTLE_MS: u64 = 1000;
 
 /// The settings of a practice job interview, which determine the questions that the learner is asked.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct InterviewOptions {
-    /// The difficulty level, as a letter from [`LEVELS`].
+    /// The difficulty level: `B` (beginner), `I` (intermediate) or `A` (advanced), as listed in [`LEVELS`].
     pub level: String,
     /// The names of the course modules from which questions are selected.
     pub modules: BTreeSet<String>,
     /// The interview's duration, one of [`MINUTES`].
     pub minutes: usize,
     pub seed: u64,
-    /// The subjects that are due for review, each mapped to its urgency. More urgent subjects are asked first. A
-    /// subject is the `concept` of a lesson's quiz question, or the ID of an interview question in `asked.md`.
+    /// The subjects that the learner is due to review, each mapped to its urgency. A practice interview asks about more
+    /// urgent subjects first. A subject is named by a quiz question's `concept` field, or by the ID of an interview
+    /// question in `asked.md`.
     pub due: BTreeMap<String, u32>,
 }
 
@@ -50,12 +51,13 @@ pub struct Item {
     pub level: String,
     pub scenario: String,
     pub seed: u64,
-    /// For a follow-up question, the text that tells the learner which setting changed. `None` for a first question.
+    /// For a follow-up question, the text that tells the learner which setting has changed since the question that it
+    /// follows. `None` if this question is not a follow-up.
     pub says: Option<String>,
 }
 
-/// A lesson's question (`first`) and its optional follow-up (`second`), which repeats it with one cluster setting
-/// changed.
+/// One question of a practice interview (`first`), taken from a lesson, with an optional follow-up (`second`). The
+/// follow-up asks the same question with one cluster setting changed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Round {
     pub first: Item,
@@ -75,8 +77,8 @@ pub enum Turn {
 }
 
 impl Turn {
-    /// Returns the names of the lessons that must be loaded before this interview question can be asked. The list is
-    /// empty for a question that does not come from a lesson.
+    /// Returns the names of the lessons that must be loaded before this question of a practice interview can be asked.
+    /// The list is empty if the question does not come from a lesson.
     pub fn into_lessons(self) -> Vec<String> {
         match self {
             Self::Open { .. } => Vec::new(),
@@ -124,11 +126,11 @@ pub fn own_topic(template: &Template) -> Option<&str> {
     template.lines.first()?.strip_prefix("create-topic ")?.split(' ').next()
 }
 
-/// Returns the kind of diagram to show with the quiz question `template`: that of the lesson step that asks the
-/// question.
+/// Returns the kind of diagram to show with the quiz question `template`, which is taken from the lesson step that asks
+/// the question.
 ///
-/// If no step asks the question, the first step is used. A question about the lesson's end state uses the last step
-/// instead. If the step has no diagram, returns the replication diagram.
+/// If no step asks it, the last step is used for a question about the lesson's end state, and the first step for any
+/// other. If the step has no diagram, returns the replication diagram.
 pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
     let asking = lesson.steps.iter().find(|step| step.kind == StepKind::Predict(template.name.clone()));
     let step = asking.or(if template.at_end { lesson.steps.last() } else { lesson.steps.first() });
@@ -142,9 +144,9 @@ impl Round {
         [Some(self.first), self.second].into_iter().flatten().map(|item| item.lesson)
     }
 
-    /// Creates a practice interview's entry for the quiz question `template`, about the lesson's cluster as simulated
-    /// with `seed`. If the question defines a follow-up, the entry also has that follow-up: the same question with one
-    /// cluster setting changed.
+    /// Creates one round of a practice job interview from the quiz question `template`. The question is about the
+    /// lesson's cluster, simulated with `seed`. If `template` defines a follow-up, the round asks the question a second
+    /// time with one cluster setting changed.
     pub fn of(lesson: &Lesson, template: &Template, seed: u64) -> Self {
         let second = template.follow.as_ref().map(|option| {
             let says = lesson.words.heading(&follow_key(&template.name)).to_owned();
@@ -154,9 +156,9 @@ impl Round {
     }
 }
 
-/// Returns a follow-up to the interview question `asked`: the same question with one cluster setting changed, if the
-/// lesson defines that. Otherwise returns the lesson's next quiz question. Returns `None` if `asked` is not a question
-/// of `lesson`.
+/// Returns the question to ask after `asked` in a practice job interview, or `None` if `asked` is not from `lesson`. It
+/// is the same question with one cluster setting changed, if the lesson defines such a variant. Otherwise it is the
+/// lesson's next quiz question.
 #[deprecated(since = "0.2.0", note = "use `Round::of`")]
 pub fn follow_up(lesson: &Lesson, asked: &Item) -> Option<Item> {
     let at = lesson.quizzes.iter().position(|template| template.name == asked.quiz)?;
@@ -178,7 +180,8 @@ pub(crate) fn item(lesson: &Lesson, template: &Template, scenario: String, seed:
     }
 }
 
-/// Returns the key of the `en.md` section that describes the follow-up to the question named `quiz`.
+/// Returns the key of the section in the lesson's text file (`en.md`) that describes the follow-up question to the quiz
+/// question named `quiz`.
 pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }

@@ -20,7 +20,8 @@ pub enum Line {
     Step(i64),
     /// Saves a snapshot of the cluster's state under this name, so that later expressions can refer to it.
     Mark(String),
-    /// Records the learner as having answered the question named `quiz`, correctly if `right` is true.
+    /// Marks the quiz question named `quiz` as answered by the learner. `right` says whether the answer counts as
+    /// correct.
     Answer {
         quiz: String,
         right: bool,

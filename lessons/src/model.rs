@@ -117,8 +117,8 @@ pub struct Template {
     pub concept: String,
     pub level: String,
     pub at_end: bool,
-    /// The IDs of the interview questions in `asked.md` that this quiz question tests in full. The field `touches`
-    /// lists those that it tests only in part.
+    /// The IDs of the job interview questions, from the list in `asked.md`, whose subject this quiz question fully
+    /// covers. The field `touches` lists those that it covers only in part.
     pub covers: Vec<String>,
     pub touches: Vec<String>,
     /// The condition that the cluster must meet for the question to be asked. The section `quiz.NAME.when` of `en.md`
@@ -127,8 +127,8 @@ pub struct Template {
     pub draw: Vec<(String, Expr)>,
     pub lets: Vec<(String, Expr)>,
     pub lines: Vec<String>,
-    /// A cluster setting, such as `rf=2` (replication factor 2), that defines this question's follow-up. A practice
-    /// interview asks the question again on a cluster with this setting changed.
+    /// The cluster setting to change for a follow-up question, such as `rf=2` (replication factor 2). In a practice job
+    /// interview, the learner gets the same question again on a cluster with this setting.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
     /// An expression for the answer that the question's author expects, and that the written explanation assumes. If
@@ -148,8 +148,9 @@ pub struct Choice {
     pub value: Option<Expr>,
     pub holds: Option<Expr>,
     pub at: Option<Expr>,
-    /// A condition that must hold for this answer option to be shown. It keeps the option's text truthful: an option
-    /// that calls a partition "the emptiest", for example, is shown only if that is true of the simulated cluster.
+    /// The condition under which this answer option is shown. It keeps the option's text true of the simulated cluster.
+    /// For example, an option that calls a partition "the emptiest" is shown only if that partition really is the
+    /// emptiest.
     pub claims: Option<Expr>,
     pub because: String,
 }

@@ -26,7 +26,8 @@ pub struct Command {
 enum Query {
     /// Lists the named topic's under-replicated partitions: those whose ISR is smaller than their replica list.
     UnderReplicated(String),
-    /// Lists the named topic's partitions whose ISR is smaller than `min.insync.replicas`.
+    /// A `kafka-topics` command that lists the partitions of this topic whose ISR is smaller than
+    /// `min.insync.replicas`.
     UnderMinIsr(String),
     /// Lists the named consumer group's committed offsets, with the member that is assigned each partition.
     Offsets(String),

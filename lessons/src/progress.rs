@@ -34,8 +34,8 @@ pub struct GoalState {
 }
 
 impl Progress {
-    /// Creates the progress of a learner who starts `lesson` now, at its first step. `view` is the cluster's current
-    /// state, from which the lesson's `[facts]` variables are evaluated.
+    /// Creates the progress of a learner who starts `lesson` now, at its first step. The variables that the lesson
+    /// defines in its `[facts]` table are evaluated on `view`, the cluster's current state.
     pub fn begin(lesson: &Lesson, view: &ClusterView) -> Self {
         let mut evidence = Evidence::begin(view);
         for goal in &lesson.goals {
@@ -122,9 +122,9 @@ impl Progress {
         variables
     }
 
-    /// Returns the names of the web page's panels, such as `timeline`, that the lesson has revealed so far. These are
-    /// the panels in the `show` lists of the lesson and of its steps up to the current one. If the lesson's steps
-    /// choose their own diagrams, all panels are returned from the start.
+    /// Returns the names of the web page's panels, such as `timeline`, that the lesson has revealed so far. A panel is
+    /// revealed by the lesson's `show` list, or by that of any step up to the current one. A lesson whose steps each
+    /// specify a diagram does not reveal panels gradually, so all panels are returned for it.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
         if lesson.has_scenes() {
             return crate::REGIONS.to_vec();

@@ -151,9 +151,9 @@ pub(crate) fn ask_with_variables(
 
 /// Returns the lesson's variables, `facts`, extended with those of the quiz question `template`.
 ///
-/// First, each variable in the question's `draw` table gets a random element of its list. Then the question's `let`
-/// expressions are evaluated. Both use `before`, the cluster observations so far. Fails if an expression fails or a
-/// list is empty.
+/// The question's `draw` table gives a list of possible values for some variables, and one value is picked at random
+/// for each. Then the question's `let` expressions define the rest. All expressions are evaluated on `before`, the
+/// cluster observations so far. Fails if an expression fails or a list is empty.
 pub(crate) fn generate_variables(
     template: &Template,
     facts: &Variables,

@@ -87,14 +87,14 @@ pub(crate) struct RawStep {
     /// The condition on the cluster that marks this step as complete. Only for steps in which the learner acts on the
     /// cluster (`act`) or watches it (`observe`).
     pub done: Option<Text>,
-    /// Commands to show as buttons beside the lesson's text, because the diagram has no button for them. Only for an
-    /// `act` step, in which the learner acts on the cluster.
+    /// Commands that the diagram has no button for, and that the page therefore offers as buttons beside the lesson's
+    /// text. Applies only to an `act` step, in which the learner acts on the cluster.
     #[serde(default)]
     pub offer: Vec<Text>,
     /// The partition that the step's text refers to, such as `orders-0`, which the page shows enlarged.
     pub about: Option<Text>,
-    /// The names of the web page's panels that become visible from this step on. Accepted for older lessons; the page
-    /// ignores it.
+    /// Ignored, and accepted only so that older lessons still load. It used to name the web page's panels that become
+    /// visible from this step on.
     #[serde(default)]
     pub show: Vec<Text>,
     pub scene: Option<Text>,
@@ -114,8 +114,8 @@ pub(crate) struct RawStep {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawWhatIf {
-    /// Commands, such as `wait 15s`, that are executed in both of the simulation runs that the lesson's summary
-    /// compares. Each run executes its own commands first.
+    /// The lesson's summary compares two simulation runs. These commands, such as `wait 15s`, are executed in both
+    /// runs, after the commands that are specific to each run.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     #[serde(default, rename = "run")]
@@ -186,8 +186,8 @@ pub(crate) struct RawQuiz {
     /// The point in the lesson at which the question is asked: `start` (the default) or `end`.
     #[serde(default)]
     pub at: Option<Text>,
-    /// The IDs of the common Kafka interview questions, listed in `asked.md`, whose subject this quiz question tests in
-    /// full. The field `touches` lists the interview questions whose subject it tests only in part.
+    /// The IDs of the common Kafka job interview questions that this quiz question fully covers. The IDs come from
+    /// `asked.md`. Interview questions that it covers only in part are listed in the field `touches`.
     #[serde(default)]
     pub covers: Vec<Text>,
     #[serde(default)]
@@ -209,9 +209,9 @@ pub(crate) struct RawQuiz {
     /// simulation to find the correct answer.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
-    /// A cluster setting, such as `rf=2` (replication factor 2). In interview practice, this question is asked a second
-    /// time with that setting applied, as a follow-up. The section `quiz.NAME.follow` of the lesson's text describes
-    /// the change to the learner.
+    /// The cluster setting to change for a follow-up question, such as `rf=2` (replication factor 2). In a practice job
+    /// interview, the follow-up asks this question again with the setting applied. The section `quiz.NAME.follow` of
+    /// the lesson's text describes the change to the learner.
     pub follow: Option<Text>,
     /// An expression for the correct answer, evaluated after the question's commands have run on a copy of the
     /// simulation.
@@ -239,8 +239,9 @@ pub(crate) struct RawQuiz {
     /// The reference, such as a KIP, that supports this question's answer. It is set if simulation cannot compute the
     /// answer, as for questions about Kafka's history, related products or application code.
     pub source: Option<String>,
-    /// The result of trying one case of this question on Apache Kafka. `lesson check` verifies that the simulator
-    /// computes the same answer for that case. A question must set exactly one of `pinned` and `source`.
+    /// The answer that Apache Kafka gave when this quiz question's situation was tried on a real cluster. `lesson
+    /// check` verifies that the simulator computes the same answer in that situation. A question must set either this
+    /// field or `source`, but not both.
     pub pinned: Option<RawPinned>,
 }
 
@@ -248,8 +249,8 @@ pub(crate) struct RawQuiz {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawOption {
     pub name: Text,
-    /// An expression that computes this option's value, which is a wrong answer, typically one that follows from a
-    /// misconception. It is evaluated on the cluster before the question's commands run.
+    /// An expression that computes a wrong answer to offer as this option, typically one that follows from a
+    /// misconception. The expression is evaluated on the cluster before the question's commands run.
     pub value: Option<Text>,
     /// A condition on the cluster that makes this answer option correct. It is evaluated after the question's commands
     /// have run.
@@ -257,27 +258,28 @@ pub(crate) struct RawOption {
     /// For a question that asks to put events in order: an expression for the time at which this option's event
     /// happens.
     pub at: Option<Text>,
-    /// A condition that must be true of the cluster for this option to be shown. It verifies what the option's text
-    /// asserts, for example that a partition is "the emptiest".
+    /// A condition on the cluster that must be true for this answer option to be shown. It ensures that the option's
+    /// text is accurate, for example that a partition which the text calls "the emptiest" really is.
     pub claims: Option<Text>,
     /// The misconception that would lead a learner to choose this answer option. May be empty.
     #[serde(default)]
     pub because: String,
 }
 
-/// One case of a quiz question that was also run on Apache Kafka, so that the simulator's answer can be checked against
-/// the real one.
+/// A reference case for a quiz question: one situation that was also tried on Apache Kafka, and the answer found there.
+/// The simulator's answer is checked against it.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawPinned {
-    /// A condition that identifies the case of this quiz question that was tried on Apache Kafka. The simulator's
-    /// answer is compared with Kafka's only when the condition is true.
+    /// A condition that is true when the quiz question is asked in the same situation that was tested on real Apache
+    /// Kafka. Only then is the simulator's answer compared with Kafka's.
     #[serde(rename = "where")]
     pub is_where: Text,
-    /// The names of the answer options that were correct when this case was run on Apache Kafka.
+    /// The names of the answer options that were correct when this case of the quiz question was reproduced on a real
+    /// Apache Kafka cluster.
     pub right: Vec<Text>,
-    /// The text that the correct answer option must have, such as `Broker 2`, according to the experiment on Apache
-    /// Kafka. It verifies a value that the simulator computes and inserts into that text.
+    /// The expected text of the correct answer option, such as `Broker 2`, according to the experiment on Apache Kafka.
+    /// The simulator computes a value for that text, and this field is used to check the value.
     pub text: Option<String>,
     /// A description of the experiment on Apache Kafka that confirmed this quiz question's answer. Kafka's result is in
     /// the field `said`.

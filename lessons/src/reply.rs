@@ -5,7 +5,7 @@ use crate::quiz::{AnswerOption, Question};
 /// A question's answer format. [`Kind::ALL`] lists the names used in `quiz.toml`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Kind {
-    /// Single choice.
+    /// Single choice: the learner selects one option.
     #[default]
     One,
     /// Multiple choice: the learner must select every correct option and no other.
@@ -43,7 +43,8 @@ impl Kind {
 /// A learner's answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// Option indices. For an ordering question, they are in the order that the learner chose.
+    /// The indices of the answer options that the learner selected. For a question that asks to put options in order,
+    /// the indices are in the learner's order.
     Options(Vec<usize>),
     Number(i64),
 }
@@ -111,8 +112,9 @@ impl Question {
 
     /// Checks that this generated question can be shown and graded, and returns the reason if not.
     ///
-    /// An ordering question needs at least three events at distinct times. Any other question needs a wrong option and
-    /// one correct option, or several if its format allows. All placeholders in the texts must have values.
+    /// An ordering question needs at least three events at distinct times. Any other question needs at least one wrong
+    /// option, and exactly one correct option unless its format allows several. All placeholders in the texts must have
+    /// values.
     pub(crate) fn is_clear(&self) -> Result<(), String> {
         let names = |wanted: bool| {
             let named = self.options.iter().filter(|offer| offer.right == wanted).map(|offer| offer.name.as_str());

@@ -153,7 +153,7 @@ pub struct SceneStep {
     pub(crate) until: Option<String>,
 }
 
-/// Java code shown next to a step.
+/// Java code shown next to a lesson step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Snippet {
     pub name: String,

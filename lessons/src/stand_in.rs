@@ -13,8 +13,8 @@ use crate::{
     quiz::{Question, Reveal},
 };
 
-/// The number of seeds to try when looking for a simulated cluster that matches the real one. Each costs a simulation
-/// up to the lesson's start.
+/// The number of seeds to try when looking for a simulated cluster that resembles the learner's real one, so that quiz
+/// answers can be computed on it. Trying a seed means simulating the scenario up to the lesson's start.
 const SEEDS: u64 = 12;
 
 /// A simulated substitute for the learner's real cluster, used to compute quiz answers. Computing an answer runs
@@ -28,8 +28,8 @@ pub struct StandIn {
     pub differs: Vec<Difference>,
 }
 
-/// A lesson variable, such as the initial leader, whose value differs between the real cluster and the simulated one
-/// that stands in for it.
+/// A lesson variable, such as the initial leader, whose value differs between a real cluster and its simulated
+/// stand-in. When a lesson runs on a real cluster, its quiz questions are computed on that simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     pub name: String,
@@ -73,8 +73,8 @@ fn differences(lesson: &Lesson, seed: u64, facts: &Variables) -> Result<Vec<Diff
 }
 
 impl StandIn {
-    /// Returns a note that tells the learner that the question uses a simulated cluster, and how that differs from
-    /// their real one.
+    /// Returns a note for a learner who is using a real cluster. The note says that the quiz question uses a simulated
+    /// cluster instead, and how the two clusters differ.
     pub fn explanation(&self, template: &Template) -> String {
         let Session { scenario, seed, .. } = &self.session;
         let when = if template.at_end { "at the end of the lesson" } else { "at the start of the lesson" };
@@ -92,7 +92,8 @@ impl StandIn {
     }
 
     /// Returns a replayable simulation (scenario, seed and timed actions) that demonstrates the answer to `question`.
-    /// It contains this simulated cluster's actions so far, followed by the actions that the question asks about.
+    /// It has the actions performed so far on this substitute for the real cluster, followed by the actions that the
+    /// question asks about.
     pub fn answer(&self, question: &Question) -> Session {
         let Reveal { actions, .. } = &question.reveal;
         let mut session = self.session.clone();
@@ -121,8 +122,9 @@ mod tests {
         world
     }
 
-    /// Tests that `stand_in` finds a simulation whose lesson variables equal those of the real cluster, and that every
-    /// question can be asked on it. A second simulation plays the real cluster.
+    /// Tests that `stand_in` finds a simulated substitute for the learner's real cluster. The lesson's variables must
+    /// have the same values on both, and every quiz question must be computable on the substitute. A second simulation
+    /// plays the part of the real cluster.
     #[test]
     fn a_cluster_like_the_real_one_is_found_and_asked() {
         for name in ["first-record", "kill-the-leader", "groups-share-partitions"] {

@@ -27,7 +27,8 @@ pub struct Run {
     pub(crate) lines: Vec<String>,
 }
 
-/// A metric that is measured in both of the runs that a lesson's summary compares. It is a row of the comparison table.
+/// One row of the table in which a lesson's summary compares two simulation runs. It defines a metric that is measured
+/// in both runs.
 #[derive(Clone, Debug)]
 pub struct Figure {
     pub name: String,

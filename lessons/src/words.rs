@@ -80,8 +80,8 @@ impl Words {
         self.section(key).map_or(&[], |section| &section.items)
     }
 
-    /// Returns the text after the colon in the first list item of the form `- label: text` in section `key`. Returns
-    /// `None` if no item has the given `label`.
+    /// Looks in section `key` for the first list item of the form `- label: text`, and returns its text. Returns `None`
+    /// if no item has the given `label`.
     pub fn label(&self, key: &str, label: &str) -> Option<&str> {
         self.labels(key, label).next()
     }

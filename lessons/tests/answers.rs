@@ -9,8 +9,8 @@ use lab_lessons::{
 
 const FILE: &str = include_str!("../asked.md");
 
-/// Returns an error message for each lesson step or quiz question that `answer`, a model answer to an interview
-/// question, refers to but that does not exist.
+/// Checks the lesson steps and quiz questions that `answer` refers to, and returns an error message for each one that
+/// does not exist. `answer` is a model answer to an interview question.
 fn broken_references(answer: &Answer) -> Vec<String> {
     let link =
         Evidence { kind: EvidenceKind::Text, lesson: answer.link.lesson.clone(), name: answer.link.step.clone() };

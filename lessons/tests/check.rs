@@ -257,8 +257,8 @@ fn a_sentence_that_nobody_ever_reads_is_found() {
     assert!(all.lines().any(|line| expected.iter().all(|&part| line.contains(part))), "{all}");
 }
 
-/// Tests that `lesson check` reports a follow-up question whose changed setting makes no difference to the original
-/// question.
+/// Tests that `lesson check` reports a pointless follow-up in a quiz. A follow-up repeats a question with one cluster
+/// setting changed, and it is pointless if the change has no effect on the question.
 #[test]
 fn a_follow_up_that_changes_nothing_is_found() {
     let from = "name = \"gap\"\nconcept = \"fencing\"\nlevel = \"I\"\n";

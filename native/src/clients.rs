@@ -48,11 +48,10 @@ pub fn block_on<T>(body: impl Future<Output = Outcome<T>>) -> Outcome<T> {
     result
 }
 
-/// A handle to a client state machine that runs on real sockets. Dropping the handle kills the client and its
-/// background tasks.
+/// A handle to a client state machine that runs on real sockets.
 ///
-/// If those tasks kept running, a dropped transactional producer would continue its transaction and fence its
-/// replacement.
+/// Dropping the handle kills the client and its background tasks. Otherwise a dropped transactional producer would
+/// continue its transaction, and fence the producer that replaces it.
 pub(crate) struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
 
 impl<M: Machine + 'static> Deref for Running<M> {
@@ -220,8 +219,8 @@ impl RunningProducer {
         self.0.read(|producer, _, _| producer.fatal_error())
     }
 
-    /// Returns `failure` with a note about the last error that the producer retried, if there was one. A delivery
-    /// timeout alone would hide that cause.
+    /// Returns `failure` with a note about the last error after which the producer retried, if there was one. Without
+    /// the note, the user might see only a delivery timeout and not its cause.
     pub(crate) fn explain(&self, failure: Failure) -> Failure {
         match self.0.read(|producer, _, _| producer.retry_cause()) {
             Some(cause) => failure.next(format!("The last error was: {cause}")),
@@ -427,7 +426,8 @@ impl RunningTool {
         self.0.step(Input::Command(Command::Type(line)));
     }
 
-    /// Waits until the tool has handled an input, such as a response or a timer, or at most 20 ms.
+    /// Waits until the command-line tool has handled another input, such as a response or a timer. Returns after 20 ms
+    /// if it has handled none.
     pub async fn wait_for_activity(&self) {
         let _ = timeout(POLL_INTERVAL, self.0.wait_for_activity()).await;
     }

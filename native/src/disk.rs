@@ -36,10 +36,10 @@ pub struct FileDisk {
     free: Vec<usize>,
     /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
     by_path: BTreeMap<String, usize>,
-    /// The files that hold an open descriptor, least recently used first. Maps each file's `last_used` value to its
-    /// index in `files`. The first entry is the next to be closed.
+    /// The files whose descriptors are open but may be closed to make room, least recently used first. Maps each file's
+    /// `last_used` value to its index in `files`.
     ///
-    /// Deleted files are excluded, because they could not be reopened by name.
+    /// Deleted files are not listed, because once closed they could not be reopened by name.
     idle: RefCell<BTreeMap<u64, usize>>,
     /// The capacity of the LRU cache of file descriptors. When it is exceeded, the least recently used file is closed,
     /// and later reopened on demand.
@@ -94,7 +94,7 @@ impl SyncHandle {
 }
 
 impl FileDisk {
-    /// Creates a disk in `root`, creating the directory if necessary.
+    /// Creates a `FileDisk` that keeps its files in the directory `root`. Creates that directory if necessary.
     pub fn new(root: impl Into<PathBuf>) -> DiskResult<Self> {
         let root = root.into();
         fs::create_dir_all(&root).map_err(disk_error)?;

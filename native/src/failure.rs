@@ -73,7 +73,8 @@ impl fmt::Display for Failure {
 
 impl std::error::Error for Failure {}
 
-/// Converts any error into a [`Failure`], with context about the failed operation.
+/// An extension trait for `Result`. Its `doing` method converts any error into a [`Failure`] that also names the
+/// operation that failed.
 pub trait While<T> {
     fn doing(self, what: impl FnOnce() -> String) -> Outcome<T>;
 }

@@ -19,8 +19,8 @@ use crate::{
     node::random_u64,
 };
 
-/// The web page's console session on a real cluster. Each input line goes to the running Kafka command-line tool, or
-/// starts a new one.
+/// A session of the web page's console, which runs Kafka command-line tools against a real cluster. If a tool is
+/// running, each input line is passed to it. Otherwise the line starts a new tool.
 #[derive(Debug, Default)]
 pub struct Terminal {
     running: Option<UnboundedSender<String>>,

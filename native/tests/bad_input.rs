@@ -358,8 +358,8 @@ fn strangers_at_the_port_get_nothing_and_harm_nobody() {
     assert_eq!(cluster.client(&["topics", "create", "quiet"]), "created topic quiet\n");
 }
 
-/// Tests that clients which keep sending large fetches and never read the responses cost the broker little memory, one
-/// buffered response each. Other clients must still be served.
+/// Tests clients that keep sending large fetches but never read the responses. Each such client must cost the broker no
+/// more memory than one buffered response, and other clients must still be served.
 #[test]
 fn a_client_that_never_reads_costs_one_answer() {
     let cluster = Cluster::up(ONE_EACH);

@@ -245,8 +245,8 @@ fn names_are_escaped_and_a_directory_selects_its_cluster() {
 }
 
 /// Tests that the client commands work with older Apache Kafka releases. By default, a proxy makes a Kafka Lab broker
-/// imitate those releases. To use a real one, `cargo xtask releases` sets `KAFKA_ZOOKEEPER` or `KAFKA_KRAFT` to the
-/// address of an empty single-node cluster.
+/// imitate those releases. `cargo xtask releases` tests real releases instead, by setting `KAFKA_ZOOKEEPER` or
+/// `KAFKA_KRAFT` to the address of an empty single-node cluster.
 #[test]
 fn commands_work_with_other_releases() {
     if let Ok(address) = std::env::var("KAFKA_ZOOKEEPER") {

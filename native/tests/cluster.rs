@@ -165,8 +165,8 @@ fn kcat_lists_produces_and_consumes() {
     assert_eq!(read, expected);
 }
 
-/// Tests that a node loses no records when it runs out of file descriptors. Its limit is set below its number of logs,
-/// and client connections use up the remaining descriptors.
+/// Tests that a node loses no records when it runs out of file descriptors. The test sets the node's open file limit
+/// below its number of logs, and uses up the remaining descriptors with client connections.
 #[test]
 fn the_limit_of_open_files_loses_nothing() {
     let cluster = Cluster::up(&["--brokers", "1", "--combined"]);

@@ -183,8 +183,8 @@ impl Drop for Sandbox<'_> {
     }
 }
 
-/// A guide's shell block that has been started: its process, and the file that receives its standard output and
-/// standard error.
+/// A running block of shell commands from a guide. Holds its process, and the file that receives its standard output
+/// and standard error.
 struct Started<'a> {
     block: &'a Block,
     process: Child,
@@ -192,8 +192,8 @@ struct Started<'a> {
 }
 
 impl Started<'_> {
-    /// Waits until the shell block has exited successfully or, if it starts a server, until the server is ready. The
-    /// error describes a failure or a timeout.
+    /// Waits until this shell code block from the documentation has exited successfully. If the block starts a server,
+    /// waits until the server is ready instead. The error describes a failure or a timeout.
     fn wait(&mut self) -> Result<(), String> {
         let began = Instant::now();
         let problem = loop {

@@ -32,8 +32,8 @@ fn extract(release: &str, entry: &str, directory: &Path) {
     assert!(status.expect("tar").success());
 }
 
-/// Starts a cluster on a copy of the cluster directory that an earlier `release` wrote. Only the ports in its files are
-/// changed. The files keep the absolute paths of their original location.
+/// Starts a cluster on a copy of a cluster directory that an earlier `release` wrote. Only the port numbers in the
+/// copied files are updated, so any absolute paths in them still point to the original location.
 fn start(release: &str) -> Cluster {
     Cluster::prepared(&["--brokers", "1", "--combined"], |directory, port| {
         extract(release, "cluster", directory);

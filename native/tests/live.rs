@@ -204,8 +204,8 @@ fn a_page_sees_processes_frames_bytes_and_clients() {
     });
 }
 
-/// Asserts that the page is shown a Produce request and its response. A node reports only a sample of its frames, so
-/// this produces a record every second until one is reported.
+/// Asserts that the cluster reports a Produce request and its response to the web page. A node reports only a sample of
+/// its network messages, so the test produces a record every second until a Produce request is reported.
 fn assert_request_and_response_are_visible(cluster: &Cluster, page: &mut Page) {
     let produce = ApiKey::Produce.code();
     let produced_at: Cell<Option<Instant>> = Cell::new(None);
@@ -235,7 +235,8 @@ fn assert_request_and_response_are_visible(cluster: &Cluster, page: &mut Page) {
     assert!(notes.iter().any(|note| note.value.contains("record-0")), "{notes:?}");
 }
 
-/// Asserts that invalid requests are rejected with a reason, including one for frame bytes that are no longer retained.
+/// Asserts that the server rejects invalid requests from the web page and gives a reason. One of them asks for the raw
+/// bytes of a Kafka message that the server no longer retains.
 fn assert_invalid_requests_are_rejected(page: &mut Page) {
     page.send(r#"{"id":2,"action":"kill","node":9}"#);
     page.send(r#"{"id":3,"action":"power_loss","node":1}"#);

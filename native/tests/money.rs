@@ -33,7 +33,8 @@ const MIN_TRANSFERS: usize = 15;
 enum TransferOutcome {
     Committed,
     Aborted,
-    /// The outcome is unknown, because the producer requested the commit but was dropped before the response arrived.
+    /// The transfer's outcome is unknown. Its producer requested the commit, but the test destroyed the producer before
+    /// the response arrived.
     Nothing,
 }
 

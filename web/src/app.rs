@@ -55,7 +55,7 @@ pub fn App() -> Html {
     html! { <OneTab key={address.to_string()} address={(*address).clone()}><Opening address={(*address).clone()} /></OneTab> }
 }
 
-/// Renders one of the site's pages that has no running cluster. It still installs the scripting API `window.lab`, which
+/// Renders a page of the site that shows no running cluster. The scripting API `window.lab` is installed anyway, and
 /// starts a simulated cluster on first use.
 #[component]
 fn WithoutCluster(props: &DocumentProps) -> Html {
@@ -171,9 +171,9 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
-/// A hook that holds the page's UI state, such as the layout and which partition is shown in detail. It keeps that
-/// partition relevant by switching to a new topic or to the subject of a lesson step. It also replaces a partition that
-/// no longer exists.
+/// A hook that holds the page's UI state, such as the layout and which partition is shown in detail. The detailed
+/// partition changes automatically when a topic is created, when a lesson step is about another partition, or when the
+/// partition no longer exists.
 #[hook]
 fn use_ui(snapshot: &Snapshot) -> UiHandle {
     let first = opening_partition(snapshot);
@@ -204,8 +204,9 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
     ui
 }
 
-/// A hook that shows partition 0 of a newly created topic in detail, because the user who created the topic will look
-/// for it. Does nothing on an attached (external) cluster.
+/// A hook that switches the detailed view to partition 0 of a topic when the topic is created, because the user will
+/// want to see it. Does nothing when the page is attached to an external cluster, where other clients create the
+/// topics.
 #[hook]
 fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     let headlines = model::headlines(&snapshot.view);

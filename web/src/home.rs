@@ -72,8 +72,10 @@ struct InvitationProps {
     partition: TopicPartition,
 }
 
-/// Renders the home page's main button. It kills the partition leader if a leader is running and no broker is down, and
-/// otherwise opens the failover lesson. One element serves both purposes, so that it keeps the keyboard focus.
+/// Renders the home page's main button. If the partition's leader is running and no broker is down, the button kills
+/// that leader. Otherwise it opens the failover lesson.
+///
+/// The same HTML element is used in both cases, so that it keeps the keyboard focus when its action changes.
 #[component]
 fn Invitation(props: &InvitationProps) -> Html {
     let (lab, view) = (use_lab(), &props.snapshot.view);

@@ -15,8 +15,8 @@ pub fn Icon(props: &IconProps) -> Html {
     html! { <svg class={classes!("i", props.class.clone())} aria-hidden="true"><use href={format!("#{}", props.name)} /></svg> }
 }
 
-/// Renders the SVG icon `props.name` from the icon set of the lesson diagrams and the site's pages. The icons of this
-/// set are defined in `index.html`, with ids that start with `g-`.
+/// Renders an SVG icon of the kind used in lesson diagrams and on the site's pages. The icon is defined in
+/// `index.html`, under the id `g-` followed by `props.name`.
 #[component]
 pub(crate) fn Glyph(props: &IconProps) -> Html {
     html! { <svg class={classes!("ui-glyph", props.class.clone())} aria-hidden="true"><use href={format!("#g-{}", props.name)} /></svg> }

@@ -34,8 +34,8 @@ pub fn to_json(value: &impl Serialize) -> String {
 /// Parses the JSON object in `text` into a `T`, replacing each invalid field with its default. Returns `None` if `text`
 /// is not a JSON object.
 ///
-/// Every field of `T` must have a default, because fields are validated one at a time: `is_valid` receives a `T` parsed
-/// from that field alone.
+/// Fields are validated one at a time: `is_valid` receives a `T` in which that field is parsed and all others have
+/// their defaults. Every field of `T` must therefore have a default.
 pub fn salvage<T: DeserializeOwned>(text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
     let mut fields: Object = parse(text)?;
     fields.retain(|name, raw| {

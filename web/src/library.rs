@@ -16,10 +16,11 @@ use yew::prelude::*;
 
 use crate::memory::Memory;
 
-/// The id of the HTML element whose JSON content maps lesson names to the files to download.
+/// The id of the HTML element that lists the lesson files, which the page downloads on demand. Its content is JSON that
+/// maps each lesson name to a file name.
 const NAMES: &str = "lessons";
-/// The name of the file of model answers for interview questions, as listed among the downloadable files in the page's
-/// HTML.
+/// The name of the file that holds the model answers to interview questions. The page's HTML has an index of
+/// downloadable files, and this name is the key for looking up the file's address there.
 const ANSWERS: &str = "asked.md";
 
 /// A lesson's downloaded JSON file: the source text of its definition, prose, quiz and optional exercise.
@@ -71,8 +72,8 @@ pub(crate) async fn fetch_answers() {
     }
 }
 
-/// Downloads and returns the model answers for interview questions. Returns `None` during the download, and an empty
-/// slice if it failed.
+/// A hook that downloads the model answers to the job interview questions, and returns them. Returns `None` during the
+/// download, and an empty slice if the download failed.
 #[hook]
 pub(crate) fn use_answers() -> Option<&'static [Answer]> {
     let is_settled = use_state_eq(|| !answers::all().is_empty());

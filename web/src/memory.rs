@@ -23,13 +23,13 @@ use crate::{
 };
 
 const KEY: &str = "kafka-lab.learner";
-/// The name of the DOM event that signals a change to stored progress. Browsers send it only to other tabs, so this tab
-/// dispatches it itself after importing a progress file.
+/// The name of the DOM event that signals a change to the learner's stored progress. Browsers do not send it to the tab
+/// that made the change, so the page dispatches the event manually after importing a progress file.
 pub const CHANGED: &str = "storage";
 /// The maximum number of stored answers to interview questions. The oldest are evicted.
 const MAX_STORED_ANSWERS: usize = 400;
-/// The maximum number of lessons for which the learner's position is saved. Each position includes the simulation's
-/// scenario, seed and actions. The least recently saved positions are evicted.
+/// The maximum number of lessons for which the page saves where the learner left off. Each saved position includes the
+/// simulation's scenario, seed and actions. Beyond this limit, the least recently saved position is dropped.
 const MAX_STORED_PLACES: usize = 12;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -46,7 +46,8 @@ pub struct Memory {
     /// progress files, so that they can be repaired.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unreadable: Vec<Unreadable>,
-    /// JSON fields that this release does not know, such as those of a newer one. They are written back unchanged.
+    /// The stored JSON fields that this release of Kafka Lab does not recognize, for example because a newer release
+    /// wrote them. They are written back unchanged.
     #[serde(flatten)]
     unknown: Object,
 }
@@ -54,7 +55,8 @@ pub struct Memory {
 /// An entry of the learner's stored progress that could not be parsed or was invalid, with its original text.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Unreadable {
-    /// The entry's JSON path, such as `lessons.keys` or `answers[3]`.
+    /// The JSON path of the unreadable entry within the learner's stored progress, such as `lessons.keys` or
+    /// `answers[3]`.
     pub path: String,
     pub text: String,
 }
@@ -76,7 +78,8 @@ pub struct Answer {
     pub quiz: String,
     pub concept: String,
     pub level: String,
-    /// Whether the answered interview question was a follow-up to the previous question.
+    /// Whether this answer was to a follow-up question in a practice interview. A follow-up repeats the previous
+    /// question with one cluster setting changed.
     pub follow: bool,
     pub right: bool,
     pub sure: bool,
@@ -86,13 +89,14 @@ pub struct Answer {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SavedPosition {
-    /// The time at which the position was saved, in milliseconds since the Unix epoch.
+    /// The time at which the learner's position in the lesson was saved, in milliseconds since the Unix epoch.
     pub at_ms: f64,
     pub lesson: String,
     /// The simulation's session (scenario, seed and all actions), encoded as in a share link.
     pub session: String,
     pub step: usize,
-    /// The name of the current step. Positions saved by release 0.2.0 have only its index.
+    /// The name of the lesson step that the learner is on. `None` in a position saved by release 0.2.0, which stored
+    /// only the step's index.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_name: Option<String>,
     pub stepped: i64,
@@ -153,7 +157,8 @@ impl Memory {
         ))
     }
 
-    /// Returns a warning if the browser does not store progress, at most once per page load.
+    /// Returns a warning for the learner if the browser cannot store their progress. The warning is returned only once
+    /// per page load, and later calls return `None`.
     pub fn warn_if_unsaved() -> Option<String> {
         thread_local!(static HAS_WARNED: Cell<bool> = const { Cell::new(false) });
         let warning = "This browser's storage is blocked or full, so your progress lasts until you leave this page. \

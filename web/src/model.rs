@@ -179,9 +179,8 @@ fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
     found
 }
 
-/// Returns the consumers that have no consumer group. A consumer that is down is included only if it has a position in
-/// some partition. The same condition applies to an application's consumer, so an application that reads no topics is
-/// omitted.
+/// Returns the consumers that have no consumer group. One that has no position in any partition is omitted if it is
+/// down or belongs to an application. This leaves out applications that read no topics.
 pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     let is_application = |c: &ConsumerView| view.applications().any(|it| it.consumer.id == c.id);
     let ran = |c: &ConsumerView| c.process != ProcessState::Down && !is_application(c) || !c.positions.is_empty();

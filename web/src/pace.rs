@@ -12,8 +12,8 @@ use crate::backend::Backend;
 /// motion for a short time after a user action or a notable event.
 pub const HOP_MS: f64 = 450.0;
 pub const ROUTINE_HOP_MS: f64 = 60.0;
-/// The factor by which simulated time runs faster than real time in the Sandbox while no network message is in flight,
-/// at a playback speed of 1.
+/// How many times faster than real time the simulation runs while no network message is in flight, at a playback speed
+/// of 1. Applies in the Sandbox, the page's free-play mode.
 pub const WAITING: f64 = 10.0;
 /// How long playback stays slow after an action or a notable event, in simulated time. During this period, each message
 /// takes `HOP_MS` to cross the screen.
@@ -22,7 +22,8 @@ pub const ATTENTION_MS: u64 = 600;
 /// this much simulated time.
 pub const IDLE_MS: u64 = 10_000;
 /// The largest step, in microseconds of simulated time, by which playback advances while no message is in flight. It is
-/// small enough that playback notices each new message before it arrives.
+/// small enough that a message cannot be both sent and delivered within one step, which would hide the message from
+/// playback.
 const STRIDE_US: f64 = 1000.0;
 
 pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
@@ -38,8 +39,9 @@ pub(crate) struct Pace {
     /// The ratio of simulated time to real time while no message is in flight, at a playback speed of 1.
     waiting: f64,
     hop_ms: f64,
-    /// The simulated time at which slow motion ends. Slow motion lets the user follow the messages after a notable
-    /// event. Later messages cross the screen faster, in `ROUTINE_HOP_MS`.
+    /// The simulated time at which slow motion ends. Playback is in slow motion after a notable event, so that the user
+    /// can follow the resulting network messages. After this time, a message crosses the screen faster, taking
+    /// `ROUTINE_HOP_MS`.
     attention_until: Time,
 }
 
@@ -48,9 +50,9 @@ impl Pace {
         Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
     }
 
-    /// Returns the playback pace for a lesson's diagram. `speed` is the playback speed factor. At a speed of 1, a
-    /// network message takes `hop_ms` of wall-clock time to cross the screen, and the time between messages passes in
-    /// real time, so that the learner can read the timers.
+    /// Returns the playback pace for a lesson's diagram, scaled by the factor `speed`. At a speed of 1, a network
+    /// message takes `hop_ms` of wall-clock time to cross the screen. The time between messages passes in real time, so
+    /// that the learner can read the timers.
     pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
         Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
     }
@@ -86,8 +88,9 @@ impl Pace {
     }
 }
 
-/// Returns a label that compares playback at `speed` with real time, such as `a 4 ms hop is shown ×112 slower, waiting
-/// ×10 faster`. The first factor applies while a network message is in flight, and the second between messages.
+/// Returns a label that compares playback at `speed` with real time. Playback has two rates, one while a network
+/// message is in flight (a hop) and one between messages (waiting). The label gives both, as in `a 4 ms hop is shown
+/// ×112 slower, waiting ×10 faster`.
 pub fn badge(speed: f64) -> String {
     let times = |factor: f64| if factor >= 2.0 { format!("{factor:.0}") } else { format!("{factor:.1}") };
     format!("a 4 ms hop is shown ×{} slower, waiting ×{} faster", times(HOP_MS / 4.0 / speed), times(WAITING * speed))

@@ -14,8 +14,8 @@ pub(crate) enum Section {
 }
 
 impl Section {
-    /// Returns the navigation section that the URL fragment `address` belongs to. An unknown fragment belongs to the
-    /// Sandbox, which opens with an error message.
+    /// Returns the section of the site's navigation that the URL fragment `address` belongs to. An unknown fragment
+    /// counts as the Sandbox section, because it opens the Sandbox page with an error message.
     pub(crate) fn of(address: &str) -> Self {
         let address = address.trim_start_matches('#');
         match address.split_once('=').map_or(address, |(name, _)| name) {

@@ -40,9 +40,9 @@ pub fn handle(event: &KeyboardEvent, target: Option<&Element>) -> bool {
     true
 }
 
-/// Returns the index of the grid cell below (`by` = 1) or above (`by` = -1) `items[at]`, or -1 if there is none. That
-/// is the cell with the nearest column in the next non-empty row. Positions come from the `data-cell="row,column"`
-/// attribute.
+/// Returns the index of the grid cell below `items[at]` if `by` is 1, or above it if `by` is -1. Empty rows are
+/// skipped, and the nearest column is chosen. Returns -1 if there is no such cell. Each item's position comes from its
+/// `data-cell="row,column"` attribute.
 fn below(items: &[HtmlElement], at: usize, by: isize) -> isize {
     let place = |item: &HtmlElement| {
         let cell = item.get_attribute("data-cell")?;

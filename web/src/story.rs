@@ -7,20 +7,20 @@ use lab_core::{
     trace::{Event, EventKind},
 };
 
-/// The number of cluster events that the web page keeps in its history. Older events are evicted, except for user
-/// actions and cluster decisions such as fencing a broker. Eviction affects only the page's copy of the events.
+/// The number of cluster events that the web page keeps in its history. Older events are dropped from this history
+/// only, not from their source. User actions and cluster decisions, such as fencing a broker, are never dropped.
 const MAX_EVENTS: usize = 20_000;
 /// The number of events by which the history may exceed `MAX_EVENTS` before old ones are evicted. It lets eviction run
 /// in batches instead of for every new event.
 const SLACK: usize = 2_000;
 
-/// A process exit within this many milliseconds after a kill or power loss is attributed to that fault. A later exit is
-/// reported as a separate cause of the outage.
+/// If a process exits within this many milliseconds after a kill or power loss, the page treats the exit as a result of
+/// that fault. If it exits later, the exit itself is reported as a cause of the outage.
 const KILL_ENDS_MS: u64 = 1000;
 
-/// The page's copy of the cluster's user-visible events, oldest first. If the user has forked the simulation into
-/// alternative histories, it holds only the selected one. After a rewind, it still includes the events that lie ahead
-/// of the playback position.
+/// The page's copy of the cluster's user-visible events, oldest first. After a rewind, the events ahead of the playback
+/// position are still included. If the user has forked the simulation into alternative histories, only the selected
+/// history's events are included.
 #[derive(Default)]
 pub struct EventHistory {
     events: Vec<Event>,
@@ -55,9 +55,9 @@ impl EventHistory {
         }
     }
 
-    /// Evicts the oldest `surplus` events, except those that may explain later ones: user actions, configuration
-    /// changes, partition changes and broker fencing. If there are more than `MAX_EVENTS / 2` such exceptions, only
-    /// that many of the newest are kept.
+    /// Removes the oldest `surplus` events, but keeps those that may explain later events: user actions, configuration
+    /// changes, partition changes and broker fencing. At most `MAX_EVENTS / 2` of these old events are kept, preferring
+    /// the newest.
     fn prune(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
         let from = old.len().saturating_sub(MAX_EVENTS / 2);
@@ -71,8 +71,9 @@ impl EventHistory {
         self.is_thinned && self.until(now).iter().all(survives_pruning)
     }
 
-    /// Removes all events, so that they are read again from the start. Called when the stored events no longer apply,
-    /// for example when the user switches to another fork of the simulation or toggles background traffic.
+    /// Removes all stored events, so that the cluster's events are read again from the start. Called when the stored
+    /// events no longer apply, for example when the user switches to another branch of the simulation's timeline, or
+    /// shows or hides background traffic.
     pub fn clear(&mut self) {
         self.events.clear();
         self.is_thinned = false;

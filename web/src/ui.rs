@@ -10,11 +10,12 @@ use crate::{model::RecordId, settings::Settings};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Layout {
-    /// A matrix with a row per broker and a column per partition, for large clusters.
+    /// Draws the cluster as a matrix, with a row per broker and a column per partition. This layout suits large
+    /// clusters.
     Fleet,
     /// A card for each broker with the replicas that it hosts, drawn together with the controllers and clients.
     Brokers,
-    /// The replicas of one partition, stacked and aligned by offset.
+    /// The layout of the cluster diagram that shows the replicas of one partition, stacked and aligned by offset.
     Partitions,
 }
 
@@ -125,8 +126,8 @@ pub enum UiAction {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
-    /// Makes this the partition whose replicas' logs the cluster diagram draws enlarged. If the details panel is
-    /// showing another partition, it switches to this one.
+    /// Selects the partition whose logs, one per replica, are drawn enlarged in the cluster diagram. If the details
+    /// panel is showing another partition, the panel switches to this one too.
     Large(TopicPartition),
     Tab(Tab),
     /// Expands the broker cards to show all their partitions (`true`), or collapses them to the default number.

@@ -21,10 +21,11 @@ use crate::{
 pub enum Build {
     /// For running the lab from a source checkout: optimized, but faster to compile than `Dist`.
     Quick,
-    /// For tests: with debug assertions and the injectable bugs of mutation testing. The binary reads the web page from
-    /// `target/page` at run time.
+    /// The build for tests. It has debug assertions and includes the bugs that mutation testing can switch on. The
+    /// binary reads the web page from `target/page` at run time.
     Checked,
-    /// For distribution and benchmarks: the smallest page and the fastest binary, regardless of build time.
+    /// The build for distribution and benchmarks. It produces the smallest web page and the fastest binary, regardless
+    /// of build time.
     Dist,
 }
 

@@ -127,7 +127,8 @@ fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// Returns the paths of the schema jars in a directory.
+/// Returns the paths, inside `folder`, of the five Apache Kafka jars that contain the message schemas that Kafka Lab
+/// implements.
 pub fn in_directory(folder: &Path) -> [PathBuf; 5] {
     JARS.map(|jar| folder.join(format!("{jar}-{}.jar", peer::VERSION)))
 }

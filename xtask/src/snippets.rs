@@ -52,8 +52,9 @@ import org.springframework.kafka.support.*;
 import org.springframework.util.backoff.FixedBackOff;
 ";
 
-/// Java base classes that declare the variables and methods that lesson snippets assume. The `[code]` entries of
-/// `lesson.toml` extend `Step`, and quiz snippets extend `Question`.
+/// Java base classes that declare the variables and methods that the lessons' Java snippets use without declaring. Each
+/// snippet is compiled in a subclass: of `Step` for a `[code]` entry of `lesson.toml`, and of `Question` for a quiz
+/// snippet.
 const SCOPES: &str = "
 abstract class Step {
     Properties props;

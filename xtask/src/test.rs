@@ -178,8 +178,8 @@ pub fn animation() -> Result<()> {
     take_pictures("animation::", ("ANIMATION", &crate::root().join("docs/home.png").to_string_lossy()))
 }
 
-/// Runs the tests in `native/tests/pictures` whose names match `filter`, with the environment `variable` set to
-/// `value`. They serve `target/page` with a debug binary, so no release build is needed.
+/// Runs the tests in `native/tests/pictures` whose names match `filter`, with the environment variable `variable` set
+/// to `value`. The tests use a debug binary to serve the web page in `target/page`, so no release build is needed.
 fn take_pictures(filter: &str, (variable, value): (&str, &str)) -> Result<()> {
     tools::ensure_all()?;
     let sh = tools::shell()?;

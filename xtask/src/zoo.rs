@@ -20,8 +20,8 @@ use crate::{
 /// of the fuzzer's reach.
 const SEEDS: u64 = 300;
 
-/// The number of fuzzer seeds for a bug that has a dedicated test in `BY_TEST`. It is small because the fuzzer is not
-/// expected to detect such a bug.
+/// The number of fuzzer seeds to run against a deliberately injected bug that has its own test, listed in `BY_TEST`.
+/// The number is small because the fuzzer is not expected to detect such a bug.
 const SEEDS_BESIDE_TEST: u64 = 10;
 
 /// Number of bugs tested in parallel.
@@ -140,8 +140,8 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ("CommitOfUnread", "stories_end_as_they_are_written", "no invariant covers records that were never delivered"),
 ];
 
-/// The subset of injectable bugs that `cargo xtask test` uses for a quick mutation test: one of each kind, all detected
-/// by the fuzzer's first seeds.
+/// The bugs that `cargo xtask test` injects for a quick mutation test, one of each kind. The fuzzer detects each of
+/// them within its first few seeds.
 const SAMPLE: [&str; 8] = [
     "VoteForgotten",
     "LeaderEpochStays",
@@ -156,7 +156,7 @@ const SAMPLE: [&str; 8] = [
 /// A bug that mutation testing can inject, as listed by `kafka-lab zoo`: its name, component and description.
 struct Bug {
     name: String,
-    /// The component in which the bug is injected.
+    /// The part of Kafka Lab into which the bug is injected.
     of: String,
     what: String,
 }
@@ -203,7 +203,8 @@ pub fn zoo(names: &[String]) -> Result<()> {
     ensure_all_detected(&chosen, &hunts)
 }
 
-/// Tests the bugs in `SAMPLE`. This is the mutation testing stage of `cargo xtask test`.
+/// Runs mutation testing on a subset of the injectable bugs, `SAMPLE`: injects each one and checks that it is detected.
+/// This is one stage of `cargo xtask test`.
 pub fn sample() -> Result<()> {
     zoo(&SAMPLE.map(str::to_owned))
 }
@@ -255,10 +256,11 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// Enables the injectable `bug` in the `kafka-lab` binary `program`, and fuzzes it with at most `seeds` seeds. Returns
-/// the seed or test that detected the bug, or `None`.
+/// Checks whether an injected bug is detected. It enables `bug` in the `kafka-lab` binary `program`, and runs the
+/// fuzzer with at most `seeds` seeds. Returns the seed or test that detected the bug, or `None`.
 ///
-/// A bug listed in `BY_TEST` gets only `SEEDS_BESIDE_TEST` seeds. If those miss it, its dedicated test runs.
+/// A bug that has a dedicated test in `BY_TEST` gets only `SEEDS_BESIDE_TEST` seeds. If the fuzzer misses the bug, that
+/// test is run.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };

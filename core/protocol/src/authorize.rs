@@ -31,8 +31,8 @@ pub enum ResourceType {
     TransactionalId,
 }
 
-/// An ACL that allows `principal` every operation on all resources of one type. Clients cannot create ACLs yet. This
-/// type exists only to compare each API's authorization checks with Kafka's.
+/// An ACL that allows `principal` every operation on all resources of one type. It exists only for testing that each
+/// API makes the same authorization checks as in Kafka. Clients cannot create ACLs yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Acl {
     /// The principal to which the ACL grants access, such as `User:alice`.
@@ -40,7 +40,7 @@ pub struct Acl {
     pub resource_type: ResourceType,
 }
 
-/// The resource that a request accesses.
+/// The resource on which a request needs permission, such as a topic, a group or the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Resource<'a> {
     Cluster,

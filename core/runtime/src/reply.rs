@@ -49,8 +49,8 @@ impl Reply {
         self.listener.as_deref().unwrap_or(DEFAULT_LISTENER)
     }
 
-    /// Returns the reply handle for a forwarded request. `self` is the handle of the Envelope request, and `inner` is
-    /// the header of the request inside it.
+    /// Returns the `Reply` with which to respond to a request that a broker forwarded inside an Envelope request.
+    /// `self` is the `Reply` of the Envelope request, and `inner` is the header of the forwarded request.
     pub fn within(self, inner: RequestHead, principal: String) -> Self {
         Self { envelope: Some(self.correlation_id), ..Self::new(self.conn, inner, principal, self.cause) }
     }

@@ -36,7 +36,7 @@ pub enum Input {
     Writable { conn: ConnId },
     /// The connection closed, or could not be opened. No more frames arrive on it.
     Closed { conn: ConnId },
-    /// The completion of an [`Output::Sync`].
+    /// A disk sync requested with [`Output::Sync`] has finished. `token` is the ID that the request carried.
     Synced { token: Token, result: Result<(), DiskError> },
     /// The completion of an [`Output::Job`].
     JobDone { token: Token, result: JobResult },
@@ -44,8 +44,9 @@ pub enum Input {
     Shutdown,
     /// A command from the user or a script. Only clients receive this input, never brokers or controllers.
     Command(Command),
-    /// Brokers only: the named `listener` accepted an inbound connection (KIP-103). A connection reported as `Opened`
-    /// has no listener name and counts as `PLAINTEXT`.
+    /// A broker accepted an inbound connection on the listener named `listener` (KIP-103). Only brokers get this input.
+    /// A connection that is reported through `Opened` instead has no listener name, and is treated as arriving on
+    /// `PLAINTEXT`.
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
 }
 
@@ -98,7 +99,8 @@ pub enum Output {
     },
     /// A clean shutdown is complete; the driver may end the process.
     Exit,
-    /// A trace event. `note` marks a rare event that also goes to the node's log.
+    /// An event for the trace, which records what the node did and why. If `note` is true, the event is a rare one that
+    /// is also written to the node's text log.
     Trace {
         id: EventId,
         cause: Option<EventId>,
@@ -130,8 +132,8 @@ impl Ctx<'_> {
     }
 }
 
-/// A snapshot of the counters from which an [`Outbox`] allocates event ids, connection ids and tokens. Pass it to
-/// `Outbox::resume` to continue the same sequences in a new outbox.
+/// A snapshot of the counters from which a node's [`Outbox`] allocates the ids of its events, connections and
+/// asynchronous operations. Pass it to `Outbox::resume` so that a new outbox continues counting without reusing an id.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Numbering {
     event: u64,
@@ -153,8 +155,10 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// Creates an empty outbox for `node`, which emits trace events if `tracing` is set. Pass a `salt` of 0 for a
-    /// broker and 1 for a controller. It keeps their event and connection ids distinct when both run in one node.
+    /// Creates an empty output queue for a state machine on `node`. Trace events are queued only if `tracing` is set.
+    ///
+    /// Pass a `salt` of 0 for a broker and 1 for a controller, so that their event and connection ids differ when both
+    /// run in one node.
     pub fn new(node: NodeId, salt: u8, tracing: bool) -> Self {
         let base = u64::from(salt) << 36;
         Self {
@@ -169,8 +173,9 @@ impl Outbox {
         }
     }
 
-    /// Creates an empty outbox that continues another outbox's sequences of event ids, connection ids and tokens.
-    /// Tracing is off.
+    /// Creates an empty output queue for `node`, with tracing off. The queue allocates event ids, connection ids and
+    /// tokens (the IDs of asynchronous operations) from the given counters, so it continues where an earlier queue
+    /// stopped.
     pub fn resume(node: NodeId, Numbering { event, conn, token }: Numbering) -> Self {
         Self { next_event: event, next_conn: conn, next_token: token, ..Self::new(node, 0, false) }
     }
@@ -189,7 +194,7 @@ impl Outbox {
         self.outputs.push(output);
     }
 
-    /// The outputs that have not been drained yet.
+    /// Returns the state machine's queued outputs, such as frames to send, that the I/O driver has not taken yet.
     pub fn written(&self) -> &[Output] {
         &self.outputs
     }
@@ -240,9 +245,9 @@ impl Outbox {
         token
     }
 
-    /// Records a trace event and returns its id. The closure `kind` is called only if tracing is on, but the ids are
-    /// the same either way. The event's cause is the previous event or, for the first event of an input, that input's
-    /// cause.
+    /// Records a trace event and returns its id. The closure `kind` builds the event and is called only if tracing is
+    /// on; an id is allocated either way. The previous event is recorded as its cause, except that the first event
+    /// while handling an input gets that input's cause.
     pub fn trace(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         let cause = self.cause;
         self.trace_because(cause, kind)
@@ -288,8 +293,8 @@ impl Outbox {
         self.tracing = tracing;
     }
 
-    /// Sets whether the rare events recorded with `note`, such as elections and disk errors, are emitted even while
-    /// tracing is off.
+    /// Sets whether rare events, such as elections and disk errors, are still emitted while tracing is off. These are
+    /// the events that are recorded by calling the `note` method.
     pub fn set_noting(&mut self, noting: bool) {
         self.noting = noting;
     }

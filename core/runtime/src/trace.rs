@@ -82,7 +82,8 @@ pub enum EventKind {
         /// The reason why the configured value has no effect in Kafka Lab, or `None` if it takes effect.
         without_effect: Option<String>,
     },
-    /// A node sent a frame. Heartbeats, empty fetches and metadata polls are marked `background` and hidden by default.
+    /// A node sent a request or response. For routine traffic (heartbeats, empty fetches and metadata polls), the
+    /// `background` flag is set and the event is hidden by default.
     Sent(Box<FrameFacts>),
 
     // The quorum (KIP-595, KIP-996).
@@ -406,8 +407,8 @@ pub enum EventKind {
         from: i64,
         to: i64,
     },
-    /// A simulated application finished processing the record at `offset`. A consumer's built-in poll loop records this
-    /// event only if its processing time is above zero.
+    /// A simulated application finished processing the record at `offset`. A plain simulated consumer emits this event
+    /// only if its processing time per record is above zero.
     RecordProcessed {
         partition: TopicPartition,
         offset: i64,
@@ -429,8 +430,8 @@ pub enum EventKind {
     },
 
     // Failures that only a node's log can report.
-    /// A node detected that its disk is full, or that it can write again if `full` is false. The injection of this
-    /// fault is a separate event, `DiskFull`.
+    /// A node detected that its disk is full (`full` is true), or that it can write again (`full` is false). The
+    /// injection of the fault that fills the disk is a separate event, `DiskFull`.
     OutOfSpace {
         full: bool,
     },
@@ -448,7 +449,8 @@ pub enum EventKind {
         why: String,
     },
 
-    /// An event of an application's processors, or of a system outside Kafka.
+    /// An event from one of an application's record-processing steps, or from a system outside Kafka, such as a
+    /// database.
     Pipeline(PipelineEvent),
 }
 
@@ -491,12 +493,13 @@ pub struct Elected {
 #[serde(rename_all = "snake_case")]
 #[strum(serialize_all = "snake_case")]
 pub enum ElectionBasis {
-    /// The replica is in the ISR.
+    /// The replica could be elected because it is in the ISR.
     Isr,
-    /// No ISR member is available, and the replica is an eligible leader replica (ELR), so it has every committed
-    /// record.
+    /// The new leader was chosen from the eligible leader replicas (ELR), because no ISR member was available. Such a
+    /// replica has every committed record.
     Elr,
-    /// Both the ISR and the ELR are empty, and the replica was the last known leader. Records may be lost.
+    /// The replica was elected because it was the last known leader, and both the ISR and the eligible leader replicas
+    /// (ELR) are empty. Records may be lost.
     LastKnown,
     /// The replica is alive but not in the ISR, so committed records may be lost. It can be elected only in an unclean
     /// leader election (`unclean.leader.election.enable`).

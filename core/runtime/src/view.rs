@@ -169,8 +169,8 @@ pub struct PartitionView {
     pub min_insync_replicas: i32,
 }
 
-/// One broker's own view of its replicas, groups, transactions and clients, for display. It may lag behind the
-/// controller's.
+/// One broker's replicas, groups, transactions and clients as that broker sees them, for display. The controller may
+/// have newer information.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BrokerView {
     pub broker_epoch: i64,
@@ -252,8 +252,8 @@ pub struct GroupView {
     pub members: Vec<MemberView>,
     /// All of the group's committed offsets, including those of partitions that no member is assigned now.
     pub committed: Vec<(TopicPartition, i64)>,
-    /// The group's total lag over its assigned partitions and those with a committed offset. It is 0 in a single
-    /// broker's view; [`ClusterView::groups`] computes it from all brokers.
+    /// The group's total lag, summed over every partition that is assigned to it or has a committed offset. A single
+    /// broker reports 0 here. [`ClusterView::groups`] computes the real value from the reports of all brokers.
     pub lag: i64,
 }
 

@@ -110,11 +110,11 @@ impl MetaProperties {
     }
 }
 
-/// Formats a node's data directory by writing two files, and returns the contents of `meta.properties`. The other file
-/// is the bootstrap checkpoint, which holds the cluster's initial feature levels and is written first.
+/// Formats a node's data directory, and returns the contents of its new `meta.properties`. Before that file, it writes
+/// the bootstrap checkpoint, which holds the cluster's initial feature levels. Fails if the directory is already
+/// formatted.
 ///
-/// The directory id is taken from `config`. If `config` has none, the id is generated from `config.seed`. Fails if the
-/// directory is already formatted.
+/// The directory id is taken from `config`, or generated from `config.seed` if `config` has none.
 pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties, StartError> {
     if let Some(there) = MetaProperties::read(disk)? {
         return Err(StartError::AlreadyFormatted { node: there.node_id, cluster_id: there.cluster_id });

@@ -292,9 +292,9 @@ pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)>
     MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES)).iter().map(|(apis, text)| (apis.as_str(), *text))
 }
 
-/// Parses `table`, the contents of `known_differences.txt`, into pairs of API names (comma-separated) and the
-/// description of how their responses differ from Kafka's. Adjacent rows with the same description are merged. A
-/// qualifier after an API name, as in `Fetch:no-id`, is dropped.
+/// Parses `table`, the contents of `known_differences.txt`, which lists how API responses differ from Kafka's. Returns
+/// pairs of (comma-separated API names, description of the difference), merging adjacent rows that have the same
+/// description. A qualifier after an API name, as in `Fetch:no-id`, is dropped.
 fn merge_rows(table: &str) -> Vec<(String, &str)> {
     let rows = table.lines().filter(|line| !line.starts_with('#'));
     let rows: Vec<(&str, &str)> =

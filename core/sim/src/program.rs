@@ -17,8 +17,8 @@ use lab_runtime::seam::{Ctx, Input, Machine, Time};
 use lab_server::{broker::Broker, controller::Controller, node::StartError};
 use serde::{Deserialize, Serialize};
 
-/// A program that the lab can start, such as a broker or a producer, with its configuration. Together with a disk and a
-/// sequence of inputs, it fully determines the behavior.
+/// A program that Kafka Lab can start, such as a broker or a producer, with its configuration. Programs are
+/// deterministic: the same program, disk contents and sequence of inputs always give the same behavior.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Program {

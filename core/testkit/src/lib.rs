@@ -5,8 +5,8 @@ pub mod files;
 pub mod random;
 
 /// Runs every test script in `core/testdata/<folder>`, and panics if an output differs from the expected one (see
-/// [`files::compare`]). `new_story` creates a fresh command handler for each file, which receives one command at a time
-/// and returns its output.
+/// [`files::compare`]). `new_story` is called once per script file to create a fresh command handler. The handler
+/// receives one command at a time and returns that command's output.
 pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() -> S + Sync) {
     files::compare(folder, |text| Ok(run_script(text, new_story())));
 }

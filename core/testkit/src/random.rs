@@ -6,8 +6,9 @@ use fastrand::Rng;
 use lab_common::id::Uuid;
 use lab_protocol::wire::schema::{Field, Kind, Schema};
 
-/// Strings, UUIDs and numbers that the random message generator usually picks instead of arbitrary values, so that its
-/// messages mean something to the receiver. If the lists are empty, all values are arbitrary.
+/// Meaningful values for the random message generator, so that the receiver recognizes what its messages refer to. The
+/// generator usually picks strings, UUIDs and numbers from these lists. If the lists are empty, all values are
+/// arbitrary.
 #[derive(Default)]
 pub struct Palette {
     pub texts: Vec<String>,
@@ -78,8 +79,9 @@ impl Generator<'_> {
 
     /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding.
     ///
-    /// `nullable` says whether the field allows null. If `null` is true, a null is written instead of a value. The
-    /// parameter `not` is a value to avoid, as text: pass the field's default to get a non-default value.
+    /// `nullable` says whether the field allows null, and `null` asks for a null to be written instead of a value.
+    /// `not` is the text form of a value that must not be generated. Pass the field's default there to get a
+    /// non-default value.
     fn value(&mut self, kind: &Kind, flexible: bool, nullable: bool, null: bool, not: Option<&str>, out: &mut Vec<u8>) {
         let different = not.is_some();
         match kind {

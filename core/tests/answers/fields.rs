@@ -12,8 +12,9 @@ pub enum Tree {
 }
 
 impl Tree {
-    /// Parses `text`, the `{field: value, ...}` part of an `ask` command. The test client `asker` resolves references
-    /// to topic IDs and to values from earlier responses.
+    /// Parses `text`, the `{field: value, ...}` part of a test script's `ask` command, which sends a request with those
+    /// fields. A value may refer to a topic's ID or to a value from an earlier response. The test client `asker`
+    /// resolves those references.
     pub fn parse(text: &str, asker: &mut TestClient) -> Self {
         Parser { text: text.as_bytes(), at: 0, asker }.whole()
     }

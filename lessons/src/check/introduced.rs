@@ -24,8 +24,8 @@ impl Check<'_> {
     }
 }
 
-/// The state of a pass through the lessons' texts in the learner's order, which finds glossary terms that are used
-/// before a lesson introduces them.
+/// The state of a scan for glossary terms that are used before a lesson introduces them. The scan reads the lessons'
+/// texts in the same order as a learner.
 #[derive(Default)]
 struct Reading {
     introduced: Vec<&'static str>,
@@ -72,11 +72,11 @@ impl Reading {
         said.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
-    /// Finds the glossary terms in `text` that no lesson has introduced yet, and adds them to `self.early`. `key` names
-    /// the lesson section that contains the text.
+    /// Finds the glossary terms that `text` uses before any lesson has introduced them, and adds them to `self.early`.
+    /// `key` names the lesson section that contains the text.
     ///
-    /// If `introduces` is true, writing a term in bold introduces it. Callers set this only for lesson steps, because
-    /// the learner may skip other text.
+    /// If `introduces` is true, a term in bold counts as introduced from here on. Callers pass true only for the text
+    /// of lesson steps, because the learner may skip other text.
     fn text(&mut self, key: &str, text: &str, introduces: bool) {
         // Variable names are not terms.
         for piece in inline(&Variables::default().fill(text)) {

@@ -20,8 +20,9 @@ pub(super) struct Moments<'a> {
     lesson: &'a Lesson,
     begin: &'a Progress,
     rng: fastrand::Rng,
-    /// The number of randomly sampled snapshots to keep from each run through the lesson. Snapshots taken when a lesson
-    /// step completes are kept in addition.
+    /// The number of randomly sampled snapshots to keep from each run through the lesson. A snapshot is a moment at
+    /// which a quiz question could be asked. Snapshots taken when a lesson step completes are always kept, and do not
+    /// count towards this number.
     most: usize,
     path: String,
     /// For each lesson step, by index, whether the step was complete at the last observation of the current run. Used
@@ -39,8 +40,8 @@ impl<'a> Moments<'a> {
         Self { lesson, begin, rng, most, path, done, seen: 0, drawn, kept }
     }
 
-    /// Starts sampling another run through the lesson, from the lesson's initial state. The snapshots of earlier runs
-    /// are kept. `name` identifies the new run in error messages.
+    /// Starts another run through the lesson, from the lesson's initial state. The snapshots that were sampled during
+    /// earlier runs are kept. `name` identifies the new run in error messages.
     pub fn start_path(&mut self, name: impl Into<String>) {
         self.kept.append(&mut self.drawn);
         self.path = name.into();

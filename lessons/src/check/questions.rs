@@ -32,11 +32,11 @@ impl Check<'_> {
         }
     }
 
-    /// Checks that the lesson's follow-up questions can be generated and graded on this `seed`. A follow-up repeats a
+    /// Checks that the lesson's follow-up questions can be generated and graded with this `seed`. A follow-up repeats a
     /// quiz question with one cluster setting changed.
     ///
-    /// Also records which follow-ups differ from their original question. The originals are generated in `first`, the
-    /// lesson's initial state.
+    /// Also records which follow-ups differ from their original question. For that comparison, each original is asked
+    /// in the lesson's initial state, `first`.
     pub(super) fn follow_ups(&mut self, first: &Moment, seed: u64) {
         let lesson = self.lesson;
         let mut options: Vec<&String> = lesson.quizzes.iter().filter_map(|template| template.follow.as_ref()).collect();
@@ -95,10 +95,11 @@ impl Check<'_> {
         }
     }
 
-    /// Runs `scenario` with one more `seed`, to look for pinned cases that have not occurred yet. A question's pinned
-    /// case is the cluster state for which Apache Kafka's answer was recorded. Only some seeds produce that state.
+    /// Runs `scenario` with one more `seed`, to check the quiz questions whose pinned case has not occurred yet. A
+    /// pinned case is the cluster state for which Apache Kafka's answer to a question was recorded. Only some seeds
+    /// produce that state.
     ///
-    /// Only the lesson's initial state is searched, so questions about its end state are skipped.
+    /// Only the cluster state at the start of the lesson is tried, so questions about the lesson's end are skipped.
     pub(super) fn search_pinned_cases(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
         let mut world = World::new(scenario, seed);
@@ -115,10 +116,11 @@ impl Check<'_> {
         }
     }
 
-    /// Checks the quiz question `template` in the simulation snapshot `home`, where a practice interview would ask it.
-    /// Reports a problem if the question cannot be asked there.
+    /// Checks that the quiz question `template` can be asked in a practice interview, and reports a problem if not.
+    /// `home` is a snapshot of the simulation at the point where an interview would ask it.
     ///
-    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages.
+    /// `i` is the question's index in the lesson. `cluster` is a description of the seed and settings, for use in error
+    /// messages.
     fn check_available_in_interview(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
             let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
@@ -127,11 +129,11 @@ impl Check<'_> {
         }
     }
 
-    /// Generates the quiz question `template` in the simulation snapshot `moment`, and checks its grading. Also
-    /// compares its answer with Apache Kafka's, if one was recorded for this state.
+    /// Generates a quiz question from `template` for the simulation snapshot `moment`, and checks its grading. Also
+    /// compares its answer with Apache Kafka's, if one was recorded for this state. Problems are added to the checker's
+    /// report; `Err` only means that the question cannot be asked in this snapshot.
     ///
-    /// Problems are added to the report. `Err` only means that the question's precondition does not hold in this
-    /// snapshot. `i` is the question's index in the lesson. `cluster` describes the seed and settings for error
+    /// `i` is the question's index in the lesson. `cluster` is a description of the seed and settings, for use in error
     /// messages.
     fn question(
         &mut self,
@@ -216,9 +218,9 @@ impl Check<'_> {
         self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
-    /// Whether every quiz question whose answer the simulator computes has been checked against Apache Kafka at least
-    /// once. That check is possible only in the question's pinned case: the cluster state for which Apache Kafka's
-    /// answer was recorded.
+    /// Whether every quiz question with a simulator-computed answer has been compared with Apache Kafka's answer at
+    /// least once. Kafka's answer was recorded in one particular cluster state (the pinned case), so the comparison
+    /// happens only when a run reaches that state.
     pub(super) fn all_pinned_cases_occurred(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))

@@ -61,10 +61,11 @@ impl Check<'_> {
     }
 
     /// Runs one of the lesson's solution scripts on copies of `world` and `progress`, and reports a problem if the
-    /// result is not the declared one. A correct solution must meet all goals, and a deliberately wrong one must first
-    /// fail at the goal that it names. `moments` collects snapshots during the run.
+    /// outcome is unexpected. A correct solution must meet all goals. A deliberately wrong one names a goal, which must
+    /// be the first goal that it fails.
     ///
-    /// Returns the final simulation and learner progress, or `None` if the script could not run.
+    /// Collects snapshots in `moments`. Returns the final simulation and learner progress, or `None` if the script
+    /// could not run.
     fn script(
         &mut self,
         script: &Script,

@@ -5,8 +5,8 @@ use lab_core::goal::Evidence;
 use super::Check;
 use crate::{Lesson, Variables, fill::sentences};
 
-/// The sentences of a lesson that no run of the lesson checker has been able to display yet. A sentence is displayed
-/// only when all its `{placeholders}` have values at the same time. Each entry is (key of the lesson section,
+/// The sentences of a lesson that the lesson checker has not yet been able to display in any run. A sentence can be
+/// displayed only when all its `{placeholders}` have values at the same time. Each entry is (key of the lesson section,
 /// sentence).
 #[derive(Default)]
 pub(super) struct UnshownSentences(Vec<(String, String)>);
@@ -21,9 +21,10 @@ impl UnshownSentences {
         Self(texts.collect())
     }
 
-    /// Removes from this list each sentence that the lesson can now display, because all its placeholders have values.
-    /// The values come from `facts`, the variables fixed at the lesson's start, and from the lesson's `[live]`
-    /// variables. The latter are recomputed from the cluster observations in `evidence`.
+    /// Removes a sentence from this list of never-shown lesson sentences once all its placeholders have values.
+    ///
+    /// The values have two sources. `facts` holds the variables fixed at the lesson's start. The lesson's `[live]`
+    /// variables are recomputed from `evidence`, the observations of the cluster.
     pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();
@@ -32,8 +33,8 @@ impl UnshownSentences {
         }
     }
 
-    /// Merges in `other`, the undisplayed sentences from another seed. A sentence remains in this list only if neither
-    /// seed displayed it.
+    /// Combines this list of lesson sentences that were never displayed with `other`, the same list from another seed.
+    /// Only sentences that are in both lists remain.
     pub fn intersect(&mut self, other: &Self) {
         self.0.retain(|sentence| other.0.contains(sentence));
     }

@@ -30,7 +30,8 @@ pub struct Trial {
 }
 
 enum Task {
-    /// Evaluates the variables that a test phase defines, given as (name, expression), and stores their values.
+    /// Sets the variables that a test phase defines. Each is given as (name, expression), and gets the value of its
+    /// expression.
     Define(Vec<(String, String)>),
     /// Runs one command of a test phase, such as `kill 1` or `wait 500ms`.
     Run(String),
@@ -50,8 +51,8 @@ pub struct Report {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub has_held: bool,
-    /// The value that the requirement measured, formatted for display. `None` if the run produced no value, for example
-    /// because the event to be timed never happened.
+    /// The value measured for this requirement of a design exercise, formatted for display. `None` if the run produced
+    /// no value, for example because the event to be timed never happened.
     pub measured: Option<String>,
     /// The explanations of the failure that apply to this design and run. Empty if the requirement held.
     pub causes: Vec<String>,
@@ -78,7 +79,7 @@ impl Trial {
         })
     }
 
-    /// Returns the simulated milliseconds since the test of this design began.
+    /// Returns the simulated milliseconds since this simulation of the learner's system design began.
     pub fn elapsed_ms(&self) -> u64 {
         self.world.now().as_ms()
     }

@@ -31,8 +31,9 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// Returns the key that identifies this question's subject in `InterviewOptions::due`, the subjects that are due
-    /// for review. The key is the ID of an open-ended question, or the `concept` of a lesson's quiz question.
+    /// Returns the name of this question's subject: the ID of an open-ended question, or the `concept` of a lesson's
+    /// quiz question. The name is looked up in `InterviewOptions::due` to find out whether the learner is due to review
+    /// the subject.
     fn concept(self) -> &'a str {
         match self {
             Self::Open(answer) => &answer.id,
@@ -109,9 +110,9 @@ pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -
     selected.into_iter().map(|candidate| candidate.turn(&mut rng)).collect()
 }
 
-/// Returns the candidates for a practice interview: all questions in `lessons` and `answers` that match the level and
-/// course modules in `wish`. The order is random, but questions on subjects that are common in job interviews tend to
-/// come first.
+/// Returns the questions from which a practice interview is drawn: those in `lessons` and `answers` that match the
+/// level and course modules in `wish`. The order is random, but questions on subjects that are common in job interviews
+/// tend to come first.
 fn pool<'a>(
     lessons: &'a [Lesson],
     answers: &'a [Answer],
@@ -126,15 +127,15 @@ fn pool<'a>(
     pool
 }
 
-/// The fixed-point value of one question in a module's quota, which is counted in thousandths of a question. The quota
-/// is the number of interview questions that should come from that course module.
+/// The number of quota units that make up one question. A course module's quota is the number of practice interview
+/// questions that should come from that module, counted in thousandths of a question.
 const ONE_QUESTION: i64 = 1000;
 
-/// Divides an interview's `count` questions among the course modules in `pool`. Returns a map from module name to
-/// quota, in thousandths of a question.
+/// Divides the `count` questions of a practice interview among the course modules in `pool`. Returns a map from module
+/// name to quota, in thousandths of a question.
 ///
-/// A quota is proportional to the total weight of the module's entries in `answers`. A random fraction of one question
-/// is added, so that small modules are sometimes selected too.
+/// A module's quota is proportional to the summed `weight` of its model answers in `answers`. Each quota is then raised
+/// by a random fraction of one question, so that small modules are sometimes selected too.
 fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
     let weight = |module: &str| {
         let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);

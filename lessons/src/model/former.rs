@@ -40,18 +40,19 @@ impl Reader<'_> {
 }
 
 impl Lesson {
-    /// Whether a saved session with this `scenario` and `seed` can be resumed in this lesson. The pair must match
-    /// either the current lesson or its version in release 0.2.0.
+    /// Whether a saved session with this `scenario` and `seed` can be resumed in this lesson. Both must match those of
+    /// the current lesson, or both must match those that the lesson had in release 0.2.0.
     ///
-    /// The seed is ignored for an incident (a module's final challenge), because every attempt uses a new seed.
+    /// The seed is ignored if the lesson is an incident (the final challenge of a course module), because every attempt
+    /// at one uses a new seed.
     pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
         let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
         [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
     }
 
-    /// Returns the index of the step at which a learner resumes, given the saved step's `index` and `name`. The step is
-    /// looked up by name if possible. Release 0.2.0 saved no name, so its index is mapped to the corresponding current
-    /// step.
+    /// Returns the index of the lesson step at which a learner resumes, given the saved step's `index` and `name`. The
+    /// step is looked up by name if possible. Progress saved by release 0.2.0 has no step name, so the saved index is
+    /// then mapped to the corresponding step of the current lesson.
     pub fn resumed_step(&self, index: usize, name: Option<&str>) -> usize {
         let found = match name {
             Some(name) => self.steps.iter().position(|step| step.name == name),

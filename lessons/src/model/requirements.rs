@@ -6,9 +6,10 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
 
-/// The section keys, in the lesson's text file `en.md`, of the two notes shown below the lesson's summary. `simplified`
-/// says what the simulation simplifies, and `for-real` says how to try the lesson on a real cluster. `simplified` is
-/// required, except in the troubleshooting challenge that ends a module.
+/// The keys of the two sections in a lesson's text file, `en.md`, that are shown as notes below the lesson's summary.
+///
+/// `simplified` says what the simulation simplifies, and is required except in the troubleshooting challenge that ends
+/// a module. `for-real` says how to try the lesson on a real cluster.
 const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
@@ -16,8 +17,8 @@ impl Reader<'_> {
     /// Validates the section `key` of the lesson's text file, `en.md`. The section must exist, stay within the word
     /// limit, and use only the variables in `names` as placeholders.
     ///
-    /// A missing section is reported at the TOML value that refers to it. Pass that value as `of`, and its file as
-    /// `source`.
+    /// `of` is the TOML value that refers to the section, and `source` is the file that contains that value. If the
+    /// section is missing, the error points there.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
@@ -51,9 +52,11 @@ impl Reader<'_> {
     /// Reports unused or missing sections in the lesson's text file, `en.md`. An unused section usually has a
     /// misspelled key.
     ///
-    /// A section is in use if it belongs to one of the `steps`, `goals` or quiz `templates`, or if its key is in
-    /// `sections` or `NOTES`. The first key in `sections` is required. The section `simplified` is also required,
-    /// unless `boss` marks the lesson as the troubleshooting challenge that ends a module.
+    /// A section counts as used if it belongs to one of the `steps`, `goals` or quiz `templates`, or if its key is
+    /// listed in `sections` or `NOTES`.
+    ///
+    /// Two sections must exist: the first one listed in `sections`, and `simplified`. The latter is optional if `boss`
+    /// is true, which means that the lesson is the troubleshooting challenge at the end of a module.
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],

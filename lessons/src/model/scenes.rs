@@ -13,12 +13,13 @@ use crate::{
     what_if::{Better, Figure, Run, WhatIf},
 };
 
-/// The labels allowed on the list items of a step's section in `en.md`, written as `- label: text`.
+/// In a lesson's text file, `en.md`, the section for a step can have list items of the form `- label: text`. These are
+/// the allowed labels.
 const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
-/// The script command that follows each completed lesson step when a lesson is played through without a learner. It
-/// imitates the short pause in which the web page lets records in flight arrive.
+/// The script command that is run after each completed lesson step when a lesson is played through automatically. It
+/// imitates the web page, which waits briefly at that point so that records in flight can arrive.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
@@ -150,10 +151,10 @@ impl Reader<'_> {
         SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
-    /// Validates a lesson step's text in `en.md`, and reports any problems.
+    /// Validates a lesson step's text in `en.md`, the lesson's English text file, and reports any problems.
     ///
-    /// Each list item must start with a known label, such as `instruction:`. The labels that this kind of step requires
-    /// must be present. A link in the text must point to an element of `scene`, the diagram that the step shows.
+    /// Each list item must start with a known label, such as `instruction:`, and some kinds of step require certain
+    /// labels. Each link to a part of a diagram must name a part of `scene`, the diagram that the step shows.
     fn step_words(&mut self, step: &RawStep, scene: Scene) {
         let key = format!("step.{}", step.name.get_ref());
         let required: &[&str] = match step.kind.get_ref().as_str() {

@@ -142,9 +142,11 @@ impl Reader<'_> {
         })
     }
 
-    /// Reads a quiz question's `[quiz.pinned]` table. The table records Apache Kafka's answer in one cluster state, and
-    /// a condition that identifies that state. `names` lists the variables that the condition may use, and `options`
-    /// holds the question's answer options. Returns `None` if the condition cannot be parsed.
+    /// Reads a quiz question's `[quiz.pinned]` table, which records how real Apache Kafka behaves in one particular
+    /// cluster state. The table holds the correct answer, and a condition that identifies the state. Returns `None` if
+    /// the condition cannot be parsed.
+    ///
+    /// `names` lists the variables that the condition may use, and `options` holds the question's answer options.
     fn pinned(&mut self, raw: RawPinned, names: &[String], options: &[Choice]) -> Option<Pinned> {
         for right in &raw.right {
             let known = options.iter().any(|o| o.name == *right.get_ref()) || right.get_ref() == "answer";
@@ -189,8 +191,8 @@ impl Reader<'_> {
     /// `value`, as its question requires.
     ///
     /// An ordering question requires `at`, the time of the option's event. Other questions require `holds`, the
-    /// condition under which the option is correct. If `has_answer` is true, the question computes its correct answer,
-    /// so an option may give a wrong `value` instead.
+    /// condition under which the option is correct. If the question computes its own correct answer (`has_answer`), an
+    /// option may set `value` instead, which is a wrong answer to offer.
     fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {

@@ -35,8 +35,8 @@ const TAILS: usize = 60;
 
 /// Queries `broker` over the connection `client`, and returns the offsets and newest records of each of its replicas.
 ///
-/// `hosted` lists the partitions with a replica on this broker. The parameter `before` is the previous poll's result,
-/// whose records are not fetched again.
+/// `hosted` lists the partitions with a replica on this broker. `before` is the result of the previous call; records
+/// that it already contains are not fetched again.
 pub(super) fn replicas(
     client: &mut Client,
     broker: NodeId,

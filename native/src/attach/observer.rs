@@ -293,11 +293,11 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds each KRaft voter in `quorum`, a DescribeQuorum result, to `nodes` as a controller. The parameter `active` holds
-/// the cluster's broker and partition metadata, which is attached to the quorum leader's entry.
+/// Adds a controller to `nodes` for each KRaft voter in `quorum`, a DescribeQuorum result. The quorum leader's entry
+/// also gets `active`, the cluster's broker and partition metadata.
 ///
-/// If `quorum` is `None`, the controllers are unknown. Node 0 then serves as a placeholder controller that holds the
-/// metadata.
+/// If `quorum` is `None`, the controllers are unknown. Node 0 then serves as a placeholder controller that holds
+/// `active`.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,

@@ -243,7 +243,8 @@ fn coordinator(cluster: &mut Connections, group_id: &str) -> Outcome<i32> {
 }
 
 /// Fetches a group's description from its coordinator, whose node ID is `coordinator`. Returns `None` if the group does
-/// not exist. For a group that DescribeGroups cannot describe, only the state is filled in.
+/// not exist. DescribeGroups does not support groups of the newer protocols (KIP-848), so for those only the state is
+/// filled in.
 fn described(cluster: &mut Connections, group_id: &str, coordinator: i32) -> Outcome<Option<GroupDescription>> {
     match admin::describe_group(cluster, group_id, coordinator) {
         Ok(group) if group.state == "Dead" => {}

@@ -190,8 +190,8 @@ struct Running {
     json: bool,
 }
 
-/// The environment variable in which `dev` passes its address to kafka-lab's own commands. They ignore
-/// `KAFKA_BOOTSTRAP_SERVERS`, which may name a production cluster.
+/// The environment variable through which `kafka-lab dev` passes its cluster's bootstrap address to other `kafka-lab`
+/// commands. Those commands ignore `KAFKA_BOOTSTRAP_SERVERS`, because it may name a production cluster.
 const DEV_BOOTSTRAP: &str = "KAFKA_LAB_BOOTSTRAP";
 
 /// The cluster to connect to.
@@ -250,7 +250,8 @@ pub fn main(page: Files) -> ExitCode {
     }
 }
 
-/// Reports a panic and returns the exit status. `println!` panics when its output fails, which is not a bug.
+/// Prints the message of a panic, and returns the process's exit status. Most panics are reported as bugs, but not the
+/// one that `println!` raises when it cannot write. A closed pipe is not reported at all, and gives status 0.
 fn report_panic(panic: &str) -> i32 {
     // The reader of a pipe, such as `head`, has read enough.
     if panic.contains("failed printing to std") && panic.contains("Broken pipe") {

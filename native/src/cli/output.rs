@@ -68,7 +68,8 @@ impl Lines {
     }
 }
 
-/// A handle to lines that another thread is writing to standard output.
+/// A write of lines to standard output that is in progress on another thread. The handle gives access to the write's
+/// progress and result.
 pub(super) struct Writing {
     task: JoinHandle<io::Result<()>>,
     written: Arc<AtomicUsize>,
@@ -81,7 +82,7 @@ impl Writing {
         (&mut self.task).await?
     }
 
-    /// The number of complete lines written so far.
+    /// The number of complete lines written to standard output so far.
     pub(super) fn written(&self) -> usize {
         self.written.load(Ordering::Relaxed)
     }

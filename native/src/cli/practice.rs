@@ -113,10 +113,10 @@ fn status(dir: &Path) -> Outcome<Status> {
     faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
 }
 
-/// Returns the command line in `words`, a `kafka-lab` subcommand with its arguments, with an option added so that it
-/// runs against the practice cluster in `dir`.
+/// Adapts `words`, a `kafka-lab` subcommand and its arguments, to run against the practice cluster in `dir`, and
+/// returns the new command line.
 ///
-/// Client subcommands get `--bootstrap`, which lists only the given `broker` if there is one. Most other subcommands
+/// Client subcommands get `--bootstrap`; if `broker` is set, that option lists only this broker. Most other subcommands
 /// get `--dir`. For the `log` subcommand, this function instead changes the process's working directory to `dir`.
 fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
     let name = words[0].to_string_lossy();

@@ -112,8 +112,9 @@ struct Session<'a> {
     lines: u64,
     /// The 1-based numbers of the invalid input lines that were skipped in interactive mode, in ascending order.
     skipped: Vec<u64>,
-    /// The line number of the first blank input line, which is invalid because it lacks the `--key-separator`. The
-    /// error is deferred until a non-blank line follows, so that blank lines at the end of the input are ignored.
+    /// The line number of the first blank input line. A blank line is invalid because it lacks the `--key-separator`.
+    /// The error is reported only when a non-blank line follows, so that blank lines at the end of the input are
+    /// ignored.
     blank_line: Option<u64>,
     stored: u64,
     failed: u64,
@@ -215,8 +216,9 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Builds the failure for an invalid input line, from its line `number` and the `error` message. If an earlier
-    /// blank line lacked the key separator, the failure names that blank line instead.
+    /// Builds the failure that reports the invalid input line `number` with the message `error`. If an earlier line was
+    /// blank, and invalid because it had no key separator, that line is reported instead. A blank line's error is held
+    /// back in case only blank lines follow it.
     fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
         let cause = match self.blank_line {
             Some(blank) => format!("line {blank}: {BLANK_LINE}"),
@@ -278,8 +280,8 @@ impl<'a> Session<'a> {
 
     /// Prints the number of stored records, and returns the final result of the `produce` command.
     ///
-    /// The parameter `read` is the result of reading the input, and `flushed` is the result of waiting for the
-    /// acknowledgements. If both failed, the delivery error is returned and the input error is only printed.
+    /// `read` is the result of reading the input, and `flushed` is the result of waiting for the acknowledgements. If
+    /// both failed, the error from `flushed` is returned, and the one from `read` is only printed.
     fn conclude(&mut self, read: Outcome, flushed: Outcome) -> Outcome {
         let sent = self.delivery_outcome(flushed);
         if !self.args.json || read.is_err() || sent.is_err() {

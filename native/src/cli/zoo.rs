@@ -33,11 +33,11 @@ pub(super) struct ZooArgs {
     start: u64,
 }
 
-/// Runs the mutation testing command.
+/// Runs `kafka-lab zoo`, the mutation testing command.
 ///
-/// Without `--seeds`, lists each injectable bug as a tab-separated name, component and description. With `--seeds`,
-/// searches for a seed that detects the enabled bug. If one is found, prints the seed, its scenario and the violated
-/// invariant.
+/// Without `--seeds`, lists the bugs that can be injected, each with its name, component and description, separated by
+/// tabs. With `--seeds`, runs simulations until one detects the bug that is currently injected. It then prints that
+/// simulation's seed, its scenario and the violated invariant.
 pub(super) fn run(args: &ZooArgs) -> Outcome {
     let Some(seeds) = args.seeds else {
         BUGS.iter().for_each(|(bug, of, what)| println!("{bug:?}\t{of}\t{}", what.trim()));

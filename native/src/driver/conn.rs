@@ -90,7 +90,8 @@ pub(super) struct Conn {
     /// Wakes the connection's task when the connection's state changes.
     pub(super) changed: Notify,
     pub(super) last_active: Cell<Instant>,
-    /// For an outbound connection: when it started waiting to connect, or for a response. `None` if it is not waiting.
+    /// The time at which this outbound connection started waiting, either to be established or to receive a response.
+    /// `None` if it is not waiting.
     pub(super) waiting_since: Cell<Option<Instant>>,
     /// For an outbound connection: whether any response has arrived.
     pub(super) responded: Cell<bool>,
@@ -195,8 +196,8 @@ impl Conn {
     /// Whether the next frame may be read from this connection. Reading stops while the connection is muted, closing or
     /// cut by an injected fault.
     ///
-    /// An inbound connection also pauses while a response is unsent. A client that stops reading therefore ties up at
-    /// most one response.
+    /// An inbound connection also stops reading requests while a response is unsent. So if a client does not read its
+    /// responses, the server holds at most one for it.
     pub(super) fn may_read(&self) -> bool {
         !self.muted.get() && !self.closing.get() && !self.link.get().cut_in && (!self.accepted || !self.has_output())
     }

@@ -68,8 +68,8 @@ pub struct Limits {
     pub frame_max: usize,
     /// The time after which an idle connection is closed (`connections.max.idle.ms`).
     pub idle: Duration,
-    /// The time after which a connection whose peer is not reading is closed. Defaults to [`STALLED`]; tests shorten
-    /// it.
+    /// How long a peer may go without reading before the driver closes its connection. Defaults to [`STALLED`]; tests
+    /// shorten it.
     pub stalled: Duration,
 }
 
@@ -333,8 +333,8 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         self.0.state.borrow_mut().conns.clear();
     }
 
-    /// Returns the state machine's counters for event IDs, connection IDs and the tokens of asynchronous operations.
-    /// Start a restarted state machine from these counters, so that it does not reuse an ID.
+    /// Returns the counters from which the state machine assigns IDs to events, connections and asynchronous
+    /// operations. After a restart, continue from these counters so that no ID is reused.
     pub fn numbering(&self) -> Numbering {
         self.0.state.borrow().outbox.numbering()
     }
@@ -586,10 +586,10 @@ fn with(conns: &HashMap<ConnId, Rc<Conn>>, conn: ConnId, change: impl FnOnce(&Co
     }
 }
 
-/// A drop guard that stops the driver if the state machine panics while handling an input. Otherwise tokio would keep
+/// A drop guard that stops the driver if the state machine panics while handling an input. Without it, tokio would keep
 /// running the driver's other tasks.
 ///
-/// Any drop counts as a panic. After an input is handled normally, pass the guard to `mem::forget`.
+/// Dropping the guard always stops the driver, so pass it to `mem::forget` once the input has been handled normally.
 struct OnPanic<'a>(&'a Notify, &'a Cell<bool>);
 
 impl Drop for OnPanic<'_> {

@@ -15,13 +15,13 @@ use super::{
     throttle::{self, Category},
 };
 
-/// The length of a node's startup period, during which its peers may still be starting too. In this period, a refused
-/// connection is logged only once the peer has been unreachable for [`STARTUP_GRACE`].
+/// The length of a node's startup period, during which the nodes that it connects to may still be starting too. In this
+/// period, the node logs a refused connection only after the other node has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// The minimum time that an outbound connection must have been waiting for its close to count as a timeout. If the
-/// state machine closes a connection that has waited this long to connect or for a response, the peer is considered
-/// unreachable. An earlier close may only mean that the connection is no longer needed.
+/// The shortest wait that counts as a timeout on an outbound connection. If a node closes a connection after waiting
+/// this long for it to open or for a response, the peer is considered unreachable. Closing it sooner may only mean that
+/// the connection is no longer needed.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -67,8 +67,9 @@ impl Peers {
         self.failed(conn, &error.to_string(), error.kind() == io::ErrorKind::ConnectionRefused);
     }
 
-    /// Checks for a timeout when the state machine closes the outbound connection `conn`. If the connection had been
-    /// waiting at least a second to connect or for a response, its peer is marked as unreachable.
+    /// Called when the state machine closes the outbound connection `conn`. If the connection had been waiting at least
+    /// a second, either to connect or for a response, the close counts as a timeout. The node at the other end is then
+    /// marked as unreachable.
     pub(super) fn abandoned(&mut self, conn: &Conn) {
         let Some(waited) = conn.waiting_since.get().map(|since| since.elapsed()) else { return };
         if waited >= TIMEOUT_MIN {
@@ -87,8 +88,8 @@ impl Peers {
         }
     }
 
-    /// Handles the first response on an outbound connection, and logs the peer's recovery if it was reported as
-    /// unreachable.
+    /// Marks the node at the other end of the outbound connection `conn` as reachable, once its first response has
+    /// arrived. If the node was logged as unreachable, logs that it has recovered.
     pub(super) fn responded(&mut self, conn: &Conn) {
         let Some((id, peer)) = self.peer(conn) else { return };
         peer.failing_since = None;

@@ -77,8 +77,8 @@ struct Repeats {
 }
 
 impl Throttle {
-    /// Records one occurrence of the warning identified by `key`, whose text is `line`. Returns `true` if it is new and
-    /// should be logged now, or `false` if it is left for the next summary.
+    /// Records one occurrence of a warning. `key` identifies the warning, and `line` is its text. Returns `true` if the
+    /// warning is new and should be logged now, or `false` if it is only counted for the next periodic summary.
     fn admit(&mut self, category: Category, key: &str, line: &str, now: Instant) -> bool {
         let problems = self.0.entry(category).or_default();
         let key = Some(key.to_owned());

@@ -47,7 +47,8 @@ pub struct Report {
     pub scripts: usize,
     pub goals: usize,
     pub seconds: u64,
-    /// One message per failed script. Empty if the goals are met on a real cluster.
+    /// One message for each of the lesson's solution scripts that failed on a real cluster. Empty if all of them met
+    /// the lesson's goals.
     pub troubles: Vec<String>,
 }
 
@@ -245,8 +246,8 @@ impl<'a> ScriptRunner<'a> {
     }
 }
 
-/// Subscribes to the cluster's events, and returns an unbounded channel that receives all of them from now on. The
-/// supervisor's own channel drops events that are not read quickly.
+/// Returns an unbounded channel that receives all the cluster's events from now on. Subscribing to `handle.events`
+/// directly is not enough, because that channel drops events that are not read quickly.
 fn collect(handle: &Handle) -> mpsc::UnboundedReceiver<Vec<Event>> {
     let mut events = handle.events.subscribe();
     let (keep, kept) = mpsc::unbounded_channel();

@@ -79,8 +79,8 @@ struct LessonClients {
     /// The scenario's consumers and applications (clients that consume and then process records), by client ID.
     /// Includes those that are not running.
     consumers: BTreeMap<NodeId, Member>,
-    /// For each of the scenario's background traffic sources: when its next record is due, and how many records it has
-    /// sent.
+    /// The state of each source of background traffic in the scenario, as (time at which its next record is due, number
+    /// of records sent).
     traffic: Vec<(Instant, usize)>,
     random: fastrand::Rng,
 }

@@ -113,8 +113,9 @@ impl Drop for Shell {
     }
 }
 
-/// Builds a command that runs `program` for an exercise. The current `kafka-lab` binary comes first on its `PATH`. Its
-/// working and home directory is `home`, so the exercise's practice cluster is stored there.
+/// Builds a command that runs `program` for an exercise, with the current `kafka-lab` binary first on the `PATH`. The
+/// program uses `home` as both working directory and home directory, so the exercise's practice cluster is stored
+/// there.
 fn command(program: &str, home: &Path) -> io::Result<Command> {
     let path = env::var_os("PATH").unwrap_or_default();
     let path = env::join_paths([home.join("bin")].into_iter().chain(env::split_paths(&path)));

@@ -25,7 +25,7 @@ pub(super) struct Member {
     /// The client's last known state, as shown on the web page. It is retained after the client stops.
     view: ClientView,
     numbering: Numbering,
-    /// The client's trace events that have not been sent to the supervisor yet.
+    /// The client's trace events that have not yet been sent to the task that supervises the cluster.
     events: Vec<Event>,
     happened: Vec<(Time, EventKind)>,
     clock: Clock,
@@ -50,8 +50,8 @@ impl Member {
         self.begin(bootstrap)
     }
 
-    /// Starts the client and connects it to `bootstrap`. Unlike [`Self::start`], this emits no `Started` event. Used
-    /// for the clients that run from the beginning of a lesson.
+    /// Starts a client that runs from the beginning of a lesson, and connects it to `bootstrap`. Unlike
+    /// [`Self::start`], this emits no `Started` event.
     pub(super) fn begin(&mut self, bootstrap: &str) -> Result<(), String> {
         let client = RunningClient::traced(bootstrap, self.config.clone(), self.clock, self.numbering);
         self.client = Some(client.map_err(|failure| failure.to_string())?);
@@ -83,7 +83,7 @@ impl Member {
         Ok(())
     }
 
-    /// Adds this client's new events and current state to the report for the supervisor, which is the parameter `told`.
+    /// Adds this client's new events and current state to `told`, the report for the supervisor.
     ///
     /// If the client has exited or has missed its shutdown deadline, this also releases the client and reports a
     /// `Stopped` event.

@@ -100,8 +100,8 @@ impl Lines {
 }
 
 impl Report {
-    /// Fills in the lists of replicas, groups and partitions if this report omitted them, by taking them from the
-    /// node's previous report. The parameter `before` is that previous report.
+    /// Completes a partial status report with the lists of replicas, groups and partitions from `before`, the node's
+    /// previous report. Does nothing if this report is already complete.
     pub fn complete_from(&mut self, before: Self) {
         if self.whole {
             return;

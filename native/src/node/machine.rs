@@ -51,7 +51,7 @@ pub(super) enum MachineRequest {
 /// The amount of detail that a node includes in its status report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Detail {
-    /// The smallest report, which omits the lists of partitions, replicas and consumer groups.
+    /// The least detailed report of a node's state. It omits the lists of partitions, replicas and consumer groups.
     Bare,
     /// A report that lists partitions, replicas and consumer groups, but not records or connected clients.
     Brief,
@@ -61,8 +61,8 @@ pub(super) enum Detail {
 
 /// A broker or controller state machine that can add its state to the node's status report.
 pub(super) trait Viewed: Machine + 'static {
-    /// A number that is mixed into the IDs that this state machine generates, so that a broker and a controller in one
-    /// process generate different IDs.
+    /// A number that is mixed into the IDs that this state machine generates, such as trace event IDs. It differs
+    /// between the broker and the controller, so that their IDs do not clash when both run in one process.
     const SALT: u8;
     const KIND: NodeKind;
 
@@ -228,8 +228,7 @@ fn metrics_report(counters: Counters, requests: &Requests, journal: &Journal) ->
 }
 
 /// Builds the callback that the driver calls for every frame sent or received. The callback updates the request metrics
-/// in `requests`. The optional `watch` is the sampler that selects frames for the web page, and the callback passes
-/// each frame to it too.
+/// in `requests`. It also passes the frame to `watch`, if given, which samples frames for the web page.
 fn tap(requests: &Rc<RefCell<Requests>>, watch: Option<&Rc<RefCell<Watch>>>) -> Tap {
     let (requests, watch) = (Rc::clone(requests), watch.cloned());
     Box::new(move |passing| {
@@ -244,8 +243,8 @@ fn run_job(job: Job) -> JobResult {
     job.run()
 }
 
-/// Converts a trace event of `node` into the event that the web page shows. Event IDs start over when a node restarts,
-/// so `incarnation`, a number that differs between runs, is mixed into them.
+/// Converts a trace event of `node` into the event that the web page shows. `incarnation` is a number that changes each
+/// time the node restarts. It is mixed into the event's ID, because a restarted node would otherwise reuse earlier IDs.
 fn event(node: NodeId, incarnation: u64, traced: Traced) -> Event {
     let unique = |id: EventId| EventId(id.0 ^ ((incarnation & 0xff) << 28));
     let cause = traced.cause.map(unique);

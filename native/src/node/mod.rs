@@ -66,7 +66,8 @@ const REPORT_STARTING: Duration = Duration::from_millis(50);
 const REPORT_WATCHED: Duration = Duration::from_millis(200);
 const REPORT_IDLE: Duration = Duration::from_millis(2000);
 
-/// Options for running a node.
+/// The settings of a node's process that do not come from `server.properties`, such as its metrics port and whether it
+/// records its inputs.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
     /// Whether the node was started by a supervisor, the parent process that manages a local cluster. If so, the node's
@@ -289,8 +290,8 @@ type UnixStreamStd = std::os::unix::net::UnixStream;
 /// Starts the node's broker, its controller or both, each on its own thread, and returns their handles. They listen on
 /// `ports` and send their trace events to `events`.
 ///
-/// The data directory's `lock` is acquired again before the threads start. With `--record`, the node first reads every
-/// file in the directory, and closing the lock file releases its POSIX lock.
+/// With `--record`, this first reads every file in the data directory, including the lock file. Closing that file
+/// releases the process's POSIX lock on it, so `lock` is acquired again before the threads start.
 fn start(
     config: &ServerConfig,
     ports: Ports,

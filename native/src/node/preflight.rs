@@ -137,8 +137,8 @@ impl Target<'_> {
         )))
     }
 
-    /// Fails if the broker's dynamic configuration enables security on a listener. Dynamic listener settings override
-    /// the file (Kafka: `DynamicListenerConfig`).
+    /// Fails if the broker's dynamic configuration enables security on a listener. Checking `server.properties` is not
+    /// enough, because dynamic listener settings override it (Kafka: `DynamicListenerConfig`).
     fn check_dynamic_listeners(&self, config: &ServerConfig, stored: &StoredMetadata) -> Outcome {
         let id = config.node.node_id.to_string();
         let dynamic = |key: &str| Some((key.to_owned(), stored.broker_configs.get(&(id.clone(), key.into()))?.clone()));
@@ -159,8 +159,8 @@ impl Target<'_> {
     }
 }
 
-/// Checks that a controller whose data directory has no metadata log will not start an empty cluster by mistake. The
-/// brokers of an empty cluster would delete every replica.
+/// Prevents a controller whose data directory has no metadata log from starting an empty cluster by mistake. Brokers
+/// would find no topics in its metadata, and delete all their replicas.
 ///
 /// Fails if the metadata log is in a separate `metadata.log.dir`, which is not supported. Also fails if this controller
 /// is the only voter and its data directory already holds topic partitions.

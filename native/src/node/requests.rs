@@ -20,8 +20,8 @@ const WINDOW: Duration = Duration::from_secs(30);
 /// The maximum number of connections on which pending requests are timed for the latency metrics. At this limit, all
 /// pending timings are discarded.
 const MAX_CONNS: usize = 20_000;
-/// The maximum number of pending requests that are timed per connection. Without a limit, Produce requests with
-/// `acks=0` would accumulate, because they get no response.
+/// The maximum number of unanswered requests per connection whose latency is being measured. Without a limit, Produce
+/// requests with `acks=0` would accumulate, because they get no response.
 const MAX_PENDING: usize = 256;
 
 /// The request count and latency of one Kafka API, such as Produce, on one node. The count and total time are since the

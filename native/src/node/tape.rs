@@ -82,7 +82,7 @@ fn create(path: &Path) -> io::Result<(File, PathBuf)> {
     unreachable!("some file number is free")
 }
 
-/// A wrapper around a state machine that records its inputs for replay, if recording is enabled.
+/// Wraps a state machine and, if recording is enabled, records the machine's inputs for replay.
 #[derive(Debug)]
 pub(super) struct Taped<M> {
     pub(super) machine: M,
@@ -90,8 +90,8 @@ pub(super) struct Taped<M> {
 }
 
 impl<M> Taped<M> {
-    /// Creates the wrapped state machine by calling the `start` closure. If a `recorder` is given, the startup and all
-    /// later inputs are recorded for replay.
+    /// Creates a state machine by calling the `start` closure, and wraps it so that it can be recorded. If a `recorder`
+    /// is given, the startup and all later inputs are recorded for replay.
     pub(super) fn start<E>(
         mut recorder: Option<Recorder<Tape>>,
         ctx: &mut Ctx<'_>,

@@ -24,9 +24,9 @@ use crate::driver::TappedFrame;
 /// The maximum number of requests per second that a broker or controller samples for display on the web page. It is
 /// also the burst size.
 const RATE: u64 = 20;
-/// The number of rate limiter tokens that background traffic, such as heartbeats and empty fetches, may not use.
-/// Sampling a request for the web page costs one token. The reserve keeps background traffic from crowding out other
-/// requests.
+/// The number of tokens that the request sampler's rate limiter withholds from background traffic, such as heartbeats
+/// and empty fetches. Each request sampled for the web page costs one token, so the reserve keeps background traffic
+/// from crowding out other requests.
 const FOREGROUND_RESERVE: u64 = 10;
 /// The maximum number of bytes of one sampled request or response that are kept for display on the web page.
 const MAX_FRAME_BYTES: usize = 64 << 10;
@@ -38,8 +38,8 @@ const MAX_CONNS: usize = 1000;
 /// Samples the requests and responses of one broker or controller, so that the web page can show them and their bytes.
 pub(super) struct Watch {
     node: NodeId,
-    /// Whether to sample the connections that clients open to this node. True for a broker, and false for a controller.
-    /// A connection between two nodes is always sampled by the node that opened it.
+    /// Whether to sample frames on the connections that clients open to this node. True for a broker, and false for a
+    /// controller. Frames between two nodes are always sampled by the node that opened the connection.
     serves_clients: bool,
     incarnation: u64,
     counted: u64,
@@ -47,8 +47,8 @@ pub(super) struct Watch {
     pub(super) names: TopicNames,
     kept: VecDeque<(EventId, Bytes, u32)>,
     kept_bytes: usize,
-    /// The balance of the token bucket that limits request sampling, in thousandths of a token. Sampling one request
-    /// costs one token.
+    /// The balance of the token bucket that limits how many requests the node captures for display on the web page. It
+    /// is counted in thousandths of a token, and capturing one request costs one token.
     allowance: u64,
     allowed_at: Time,
     tell: mpsc::Sender<Vec<Event>>,
@@ -61,7 +61,8 @@ struct Followed {
     /// Whether the last sampled frame on this connection was background traffic, such as a heartbeat or an empty fetch
     /// response. If so, the next request is assumed to be background traffic too, and gets a lower sampling priority.
     quiet: bool,
-    /// The correlation ID and event ID of each sampled request that is awaiting its response.
+    /// The requests on this connection that were sampled for display on the web page and have no response yet. Each is
+    /// (correlation ID, ID of the event that reported the request).
     open: VecDeque<(i32, EventId)>,
 }
 
@@ -126,9 +127,9 @@ impl Watch {
         self.report_frame(passing, response, correlation_id, cause);
     }
 
-    /// Returns whether a request may be sampled for the web page, and if so takes one token from the rate limiter. Pass
-    /// `quiet` as true if the request is probably background traffic, such as a heartbeat. Such a request cannot use
-    /// the last `FOREGROUND_RESERVE` tokens.
+    /// Returns whether the rate limit allows this request to be reported to the web page, and if so takes one token
+    /// from the token bucket. Set `quiet` if the request is probably background traffic, such as a heartbeat. Such a
+    /// request cannot use the bucket's last `FOREGROUND_RESERVE` tokens.
     fn allows(&mut self, now: Time, quiet: bool) -> bool {
         let earned = now.0.saturating_sub(self.allowed_at.0).saturating_mul(RATE) / 1000;
         self.allowance = self.allowance.saturating_add(earned).min(1000 * RATE);
@@ -179,11 +180,11 @@ impl Watch {
     }
 }
 
-/// Returns the ID that the web page uses for the Kafka client at the other end of a frame's connection, or `None` if it
-/// is unknown. The parameter `followed` is the sampler's state for that connection.
+/// Returns the ID under which the web page shows the Kafka client on this frame's connection, or `None` if it is
+/// unknown.
 ///
-/// For a request, the ID is derived from the remote address and the `client.id` in the frame's `bytes`, and is cached
-/// in that state. For a response, the cached ID is returned.
+/// For a request, the ID is derived from the remote address and the `client.id` in `bytes`. It is cached in `followed`,
+/// the state kept for the connection. For a response, the cached ID is returned.
 fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;

@@ -51,11 +51,12 @@ fn key_of(variable: &str) -> Option<String> {
     Some(name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_"))
 }
 
-/// Returns the settings of a properties `file`, overridden by `variables`, the settings from the environment. If there
-/// is no file and no variable sets `process.roles`, the defaults for a single-node cluster are used instead of a file.
+/// Combines the settings of a properties `file` with `variables`, the settings from the environment, which take
+/// precedence. If there is no file and no variable sets `process.roles`, the defaults for a single-node cluster take
+/// the file's place.
 ///
-/// If a variable sets `advertised.listeners` and nothing sets `listeners`, the result binds the advertised ports on all
-/// interfaces.
+/// If a variable sets `advertised.listeners` and nothing sets `listeners`, then `listeners` is set to the advertised
+/// ports on all interfaces.
 pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pairs {
     let variable = |key: &str| variables.iter().find(|(known, _)| known == key).map(|(_, value)| value);
     let mut pairs = match file {
@@ -77,8 +78,9 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
 /// Returns the default settings for a single-node cluster: [`SINGLE_NODE`], plus default listeners if `has_listeners`
 /// is false.
 ///
-/// `advertised` is the user's `advertised.listeners`, and defaults to `PLAINTEXT://localhost:9092`. With the default
-/// listeners, the broker binds the advertised ports on all interfaces, and the controller binds `localhost:9093`.
+/// With the default listeners, the controller binds `localhost:9093`, and the broker binds its advertised ports on all
+/// interfaces. Those ports come from `advertised`, the user's `advertised.listeners`, or else from
+/// `PLAINTEXT://localhost:9092`.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = super::parse(SINGLE_NODE);
     if !has_listeners {

@@ -21,7 +21,7 @@ pub(crate) enum SyntaxError {
     Encoding,
 }
 
-/// One key and value of a Java properties file, which may span several lines.
+/// One key-value entry of a Java properties file. An entry may span several lines.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) key: String,

@@ -10,8 +10,9 @@ use super::{BadValue, bad};
 pub(super) const PLAINTEXT: &str = "PLAINTEXT";
 pub(super) const PLAINTEXT_ONLY: &str = "PLAINTEXT only: encryption and authentication are not built yet";
 
-/// The config keys that plug in a class to restrict clients, as (key, feature name for error messages). Kafka Lab
-/// cannot enforce these restrictions, so it rejects a configuration that enables one.
+/// The Kafka config keys that name a Java plug-in class for restricting clients, such as an authorizer. Each entry is
+/// (key, name of the feature in error messages). Kafka Lab cannot enforce these restrictions, so it rejects a
+/// configuration that enables one.
 const ENFORCING_CLASSES: [(&str, &str); 5] = [
     ("authorizer.class.name", "ACLs"),
     ("create.topic.policy.class.name", "topic creation policies"),
@@ -20,8 +21,9 @@ const ENFORCING_CLASSES: [(&str, &str); 5] = [
     ("client.quota.callback.class", "custom quota callbacks"),
 ];
 
-/// The config keys that Kafka's `StandardAuthorizer` reads, and that `KafkaConfig` does not define. Setting one causes
-/// a warning that it has no effect without an authorizer, instead of a warning about an unknown key.
+/// The config keys that belong to Kafka's `StandardAuthorizer` and are not defined in `KafkaConfig`. They are listed so
+/// that they are not reported as unknown keys. Setting one instead gives a warning that it has no effect without an
+/// authorizer.
 pub(super) const AUTHORIZER_KEYS: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];
 
 /// Rejects the setting `key` with the value `text` if it enables an access restriction that Kafka Lab cannot enforce,

@@ -81,9 +81,9 @@ pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
     Ok(())
 }
 
-/// Marks a linked data directory as owned by the node in `node_dir`, so that a copy of the cluster cannot use it too.
-/// The mark is a file written into the link's target. Does nothing if the node's `data` directory is not a symbolic
-/// link. Call it after [`check_links`].
+/// If the `data` directory of the node in `node_dir` is a symbolic link, writes a file into the link's target that
+/// marks this node as the owner. That keeps a copy of the cluster, which has the same link, from using the data too.
+/// Call this after [`check_links`].
 pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     let data = node_dir.join(DATA);
     if data.is_symlink() && owner(&data).as_deref() != Some(node_dir) {
@@ -92,7 +92,7 @@ pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     Ok(())
 }
 
-/// Checks that a node can safely use the directory that its symbolic link `node_dir/data` points to. That directory
+/// Checks that a node can safely use the target of the symbolic link `node_dir/data` as its data directory. The target
 /// must be empty or formatted for `cluster_id`, and no other node may use it.
 fn check_linked_data(node_dir: &Path, cluster_id: &str) -> Outcome {
     let link = node_dir.join(DATA);

@@ -37,14 +37,15 @@ pub struct Reply {
     pub status: Option<Status>,
 }
 
-/// A control request, together with the identity of the cluster directory that it is meant for. The supervisor ignores
-/// requests for other directories, because a copy of its directory may contain a link to its socket.
+/// A request to a cluster's supervisor process, together with the identity of the cluster directory that the request is
+/// meant for. The supervisor ignores requests meant for other directories. They can reach it because a copy of its
+/// cluster directory may contain a link to the original control socket.
 #[derive(Debug, Serialize, Deserialize)]
 struct Addressed {
     #[serde(flatten)]
     request: Request,
-    /// The identity of the cluster directory that the request is meant for. `None` in requests from releases up to
-    /// 0.2.0.
+    /// The device and inode number of the cluster directory that the request is meant for. `None` in requests from
+    /// releases up to 0.2.0.
     #[serde(default)]
     dir: Option<DirId>,
 }

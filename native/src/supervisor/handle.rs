@@ -110,16 +110,15 @@ impl Handle {
         answer.await.unwrap_or_default()
     }
 
-    /// Registers the caller as watching the cluster until the returned guard is dropped. The published state is
-    /// refreshed, and nodes send events, only while at least one caller is watching.
+    /// Registers the caller as a watcher of the cluster until the returned guard is dropped. The supervisor keeps its
+    /// published cluster state up to date, and the nodes send events, only while there is at least one watcher.
     pub fn watch(&self) -> Watching {
         let _ = self.messages.send(Message::Watchers(1));
         Watching(self.messages.clone())
     }
 }
 
-/// A guard that keeps the cluster publishing its state and events, for example to a connected browser, until it is
-/// dropped.
+/// While this guard exists, the cluster keeps publishing its state and events, for example to a connected browser.
 #[derive(Debug)]
 pub struct Watching(mpsc::UnboundedSender<Message>);
 

@@ -290,11 +290,11 @@ impl Layout {
         file.nodes.iter().map(check).collect()
     }
 
-    /// Checks that a node cannot write outside its own directory, either through `log.dirs` or through a link. Call it
-    /// before starting the node.
+    /// Checks that a node cannot write outside its own directory, either through `log.dirs` or through a symbolic or
+    /// hard link. Call it before starting the node.
     ///
-    /// The node's data directory may be a symbolic link. Its target is then marked as owned by this node, so that a
-    /// copy of the cluster cannot use the same data.
+    /// As an exception, the node's data directory may be a symbolic link. The link's target is then marked as owned by
+    /// this node, so that a copy of the cluster cannot use the same data.
     pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
         confine::check_links(&entry.dir, &self.file.cluster_id)?;
         confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;

@@ -67,7 +67,8 @@ pub struct Supervisor {
     waiting: Vec<PendingAction>,
     asked: Vec<PendingQuery>,
     frames: Vec<PendingFrame>,
-    /// Whether every broker has been registered and unfenced.
+    /// The channel that announces when the cluster is ready, which means that every broker has been registered and
+    /// unfenced.
     ready: watch::Sender<bool>,
     failed: Option<Failure>,
     recording: bool,
@@ -356,8 +357,8 @@ impl Supervisor {
         self.complete_queries();
     }
 
-    /// Marks node `id` as having reported, in all pending status and metrics requests. Then responds to each request
-    /// that has no other node to wait for. Called when the node sends a full report or exits.
+    /// Stops waiting for node `id` in all pending status and metrics requests, because the node has sent a full report
+    /// or exited. Then responds to each request that has no other node to wait for.
     fn mark_reported(&mut self, id: NodeId) {
         self.asked.iter_mut().for_each(|asked| asked.missing.retain(|missing| *missing != id));
         self.complete_queries();

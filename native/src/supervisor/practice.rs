@@ -42,8 +42,8 @@ pub(crate) fn free_ports(brokers: u16, controllers: u16, clusters: u16) -> Outco
     tried.find(|&port| free(port)).ok_or_else(|| Failure::new("no free ports were found on 127.0.0.1"))
 }
 
-/// Replaces the practice cluster with an empty one, and waits until it is ready. `options` are passed to `kafka-lab
-/// up`.
+/// Starts an empty practice cluster, a disposable cluster that runs in the background, and waits until it is ready. Any
+/// previous one in `dir` is removed first. `options` are passed to `kafka-lab up`.
 pub(crate) fn start(dir: &Path, options: &[String]) -> Outcome {
     remove(dir)?;
     let what = || format!("cannot start a practice cluster in {}", dir.display());

@@ -19,7 +19,7 @@ use crate::{
 /// The host and port on which a node serves its own metrics. A host of `None` means 127.0.0.1.
 type Metrics<'a> = (Option<&'a str>, u16);
 
-/// The supervisor's state for one node.
+/// The state of one broker or controller process, as tracked by the supervisor that starts and monitors it.
 #[derive(Debug)]
 pub(super) struct NodeProcess {
     pub(super) entry: NodeEntry,
@@ -31,7 +31,8 @@ pub(super) struct NodeProcess {
     pub(super) orders: Option<mpsc::UnboundedSender<Order>>,
     pub(super) report: Option<Report>,
     pub(super) report_at: Time,
-    /// The length in bytes of `node.log` when the current process was started, which is where its own output begins.
+    /// The byte position in `node.log` at which the current process's output begins. It is the length that the file had
+    /// when the process was started.
     log_from: usize,
     /// Whether the node was asked to stop or was killed, as opposed to exiting on its own.
     pub(super) end_expected: bool,

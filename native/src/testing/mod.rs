@@ -173,8 +173,8 @@ pub struct TestCluster {
 struct Broker {
     config: ServerConfig,
     node: Option<EmbeddedNode>,
-    /// The broker's bound sockets while it is not running. Holding them stops another test from taking the broker's
-    /// ports.
+    /// The sockets that keep the broker's ports bound while the broker is not running, so that another test cannot take
+    /// the ports.
     ports: Option<Ports>,
 }
 

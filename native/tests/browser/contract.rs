@@ -230,7 +230,8 @@ async fn live_page_shows_and_makes_a_real_kill() {
     page.close().await;
 }
 
-/// A real broker's recording replays to the same hash in the browser as natively, and a corrupt recording is rejected.
+/// Tests that replaying a real broker's recorded inputs gives the same hash in the browser as in the native binary.
+/// Also tests that a corrupt recording is rejected.
 #[tokio::test]
 async fn replays_what_a_real_node_did() {
     let Some(cluster) = Server::up_with(&["--brokers", "1", "--controllers", "1", "--record"]) else { return };

@@ -90,9 +90,9 @@ impl<'a> Learner<'a> {
         progress
     }
 
-    /// Performs the actions that a lesson `step` asks the learner to take. If one button performs them all, this
-    /// presses that button. Otherwise it checks that the first action has a button, then uses the hint's "Do it for me"
-    /// to perform all of them.
+    /// Performs the actions that a lesson `step` asks the learner to take. If one button performs them all, presses
+    /// that button. Otherwise checks that the first action has a button, then presses "Hint" and "Do it for me", which
+    /// performs all of the actions.
     async fn act(&self, step: &Step) {
         let (page, lines) = (self.page, &step.scene.as_ref().expect("a scene").lines);
         let button = self.button_for(step, lines).await;

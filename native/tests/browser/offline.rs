@@ -61,8 +61,9 @@ async fn a_reload_without_a_network_works() {
     page.close().await;
 }
 
-/// JavaScript that lists the WebAssembly functions whose call forced a synchronous download of the second, deferred
-/// WebAssembly file. Functions are given by their numbers in `target/wasm-bindgen/later.txt`.
+/// JavaScript that lists the WebAssembly functions that were called before the file containing them had loaded, forcing
+/// a synchronous download. That file is the page's second WebAssembly file, which normally loads in the background.
+/// Functions are given by their numbers in `target/wasm-bindgen/later.txt`.
 const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
 /// JavaScript that delays the loading of the page's second, deferred WebAssembly file until the test calls `release()`.
 const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \
@@ -99,7 +100,8 @@ async fn the_first_screen_needs_the_first_file_only() {
     page.close().await;
 }
 
-/// The server's page replaces a cached page from another build, as after an upgrade of the binary.
+/// Tests that the page from the server replaces a cached page from another build, as needed after an upgrade of the
+/// binary.
 #[tokio::test]
 async fn a_new_page_replaces_the_one_that_is_kept() {
     let Some(server) = Server::serve() else { return };

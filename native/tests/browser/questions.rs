@@ -6,16 +6,16 @@ use crate::{page::Page, server::Server};
 
 const VERDICT: &str = "document.querySelector('form[aria-label=Question] .result')?.innerText ?? ''";
 
-/// A scripted interview candidate who answers one question in the browser. The test knows the correct answer by
-/// computing the same question natively.
+/// Plays the learner in a practice job interview, and answers one question in the browser. To know the correct answer,
+/// the test computes the same question outside the browser.
 struct Candidate<'a> {
     page: &'a Page,
     question: quiz::Question,
 }
 
 impl<'a> Candidate<'a> {
-    /// Opens the question at `path`, given as `LESSON/NAME`, in the browser. Also computes the same question natively,
-    /// and returns a candidate that knows its answer.
+    /// Opens the quiz question at `path`, given as `LESSON/NAME`, in the browser. Returns a scripted interview
+    /// candidate that knows the correct answer, because the same question is also computed outside the browser.
     async fn ask(page: &'a Page, server: &Server, path: &str) -> Self {
         page.goto(&server.url("/#course")).await;
         page.goto(&server.url(&format!("/#question={path}"))).await;

@@ -14,14 +14,14 @@ use crate::{
 
 const LEADER: &str = "+document.querySelector('[role=group][aria-label=\"Partition orders-0\"]').dataset.leader";
 
-/// The lessons that a default test run completes in the browser, one for each kind of lesson diagram. They are divided
-/// between the two tested window widths.
+/// The lessons that a default test run works through in the browser, one for each kind of lesson diagram. Each lesson
+/// is run at only one of the two tested window widths.
 const LESSONS: [&str; 6] =
     ["keys", "kill-the-leader", "stop-the-world", "kill-the-controller", "last-value", "paid-twice"];
 
-/// Returns the names of the lessons to test at one of the two window widths, which `parity` selects. A default run
-/// takes its share of `LESSONS` and one further lesson, chosen by a hash of all lesson texts. The environment variable
-/// `LESSON` or a full run overrides this selection.
+/// Returns the names of the lessons to test at one of two window widths; `parity` (0 or 1) says which. By default, each
+/// width gets half of `LESSONS`, plus one other lesson chosen by a hash of all lesson texts. Setting the environment
+/// variable `LESSON`, or running the full test suite, overrides this selection.
 fn lessons(parity: usize) -> Vec<String> {
     let mut all: Vec<&str> = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name).collect();
     match std::env::var("LESSON") {

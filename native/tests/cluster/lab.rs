@@ -163,7 +163,8 @@ impl Cluster {
         serde_json::from_str(&self.control(&["status", "--json"])).expect("json")
     }
 
-    /// Returns the leader and ISR size of partition 0, as reported by a broker.
+    /// Returns (leader's broker ID, ISR size) for partition 0 of `topic`, as reported by a broker. Returns `None` if
+    /// the partition cannot be described.
     pub fn partition(&self, topic: &str) -> Option<(i64, usize)> {
         let output = self.try_client(&["topics", "describe", topic, "--json"]);
         let value: Value = serde_json::from_slice(&output.stdout).ok()?;

@@ -61,7 +61,8 @@ async fn crop_to_hero(page: &Page) -> u32 {
 struct Film {
     /// For each frame, the positions of the pixels that differ from the previous frame.
     frames: Vec<Vec<usize>>,
-    /// The new colour of each changed pixel listed in `frames`, concatenated in frame order.
+    /// The new colours of the changed pixels of all animation frames, in one flat list. They are in the same order as
+    /// the pixels in `frames`.
     colours: Vec<Colour>,
     previous: Vec<u8>,
 }

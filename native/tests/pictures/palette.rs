@@ -10,8 +10,8 @@ pub type Colour = [u8; 3];
 
 /// The palette index of a transparent pixel, through which the animation's previous frame stays visible.
 pub const TRANSPARENT: u8 = 0;
-/// The number of palette entries that are filled with exact colours. After that, a new colour reuses an existing entry
-/// if one is within `TOLERANCE` of it.
+/// The number of colours that are added to the palette unchanged before any are approximated. Once the palette has this
+/// many, a new colour is replaced by the nearest existing one if that is within `TOLERANCE`.
 const EXACT: usize = 32;
 const TOLERANCE: u8 = 12;
 
@@ -21,7 +21,7 @@ pub fn distance(a: Colour, b: Colour) -> u8 {
 }
 
 pub struct Image {
-    /// Bytes per pixel.
+    /// The number of bytes per pixel in `bytes`: one for each colour or alpha channel.
     pub samples: usize,
     pub bytes: Vec<u8>,
 }

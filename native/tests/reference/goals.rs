@@ -62,15 +62,15 @@ fn terms() -> Vec<Term> {
     terms
 }
 
-/// Removes and returns the entry of `terms` that documents `word`, a name of the goal language, in this `section`.
-/// Panics if the name is undocumented.
+/// Removes and returns the entry of `terms` that documents `word` in the given `section`. `word` is a name from the
+/// expression language in which lesson goals are written. Panics if there is no such entry.
 fn take(terms: &mut Vec<Term>, section: &str, word: &str) -> Term {
     let index = terms.iter().position(|term| term.section == section && name(term.usage) == name(word));
     terms.remove(index.unwrap_or_else(|| panic!("describe {word} under \"{section}:\" in goal_terms.txt")))
 }
 
-/// Returns the name at the start of `usage`, an example of a goal language term, without its arguments or fields. An
-/// opening `(` is kept, because `lag` and `lag(...)` are different properties.
+/// Returns the name of a term in the language for lesson goals, given `usage`, an example of that term. Arguments and
+/// fields are removed. An opening `(` is kept, because `lag` and `lag(...)` are different properties.
 fn name(usage: &str) -> &str {
     usage.split_inclusive('(').next().and_then(|name| name.split('{').next()).unwrap_or(usage)
 }

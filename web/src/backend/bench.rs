@@ -3,7 +3,8 @@
 use lab_core::sim::{Scenario, World};
 use serde::{Deserialize, Serialize};
 
-/// Benchmark parameters. Every field has a default, so `lab.bench({})` is valid.
+/// The parameters of the simulator benchmark that JavaScript starts with `window.lab.bench`. Every field has a default,
+/// so `lab.bench({})` is valid.
 #[derive(Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Run {
@@ -21,8 +22,8 @@ impl Default for Run {
     }
 }
 
-/// The benchmark's results. They have the same metrics and hash as `kafka-lab sim --json`, so that the two can be
-/// compared.
+/// The results of benchmarking the simulator in the browser. They have the same metrics and hash as the output of
+/// `kafka-lab sim --json`, so that a browser run can be compared with a native one.
 #[derive(Debug, Serialize)]
 pub struct Outcome {
     scenario: String,

@@ -42,7 +42,7 @@ const MAX_CACHED_FRAMES: usize = 100;
 pub struct LiveState {
     pub connected: bool,
     pub bootstrap: String,
-    /// The error that prevents the cluster from being shown.
+    /// The error that prevents the page from showing the real cluster, if any.
     pub trouble: Option<String>,
 }
 
@@ -86,8 +86,9 @@ pub struct Live {
 }
 
 impl Live {
-    /// Starts connecting to the real cluster behind the server that served the page. If `lesson` names one, the server
-    /// is asked to set up its topics and clients. `changed` is called whenever there is something new to render.
+    /// Starts connecting to the real cluster behind the server that served the page. If a `lesson` is given, the server
+    /// is asked to set up that lesson's topics and clients. `changed` is called whenever there is something new to
+    /// render.
     pub fn connect(lesson: Option<String>, changed: Rc<dyn Fn()>) -> Self {
         let shared = Rc::new(RefCell::new(Shared { lesson, ..Shared::default() }));
         let redraw = {
@@ -135,8 +136,8 @@ impl Live {
         self.shared.borrow().state.clone()
     }
 
-    /// Returns the cluster's current state as its nodes report it. Clients do not report, so their state is derived
-    /// from what the brokers know about them.
+    /// Returns the cluster's current state as its nodes report it. Clients send no reports, so client state is derived
+    /// from what the brokers know.
     pub fn view(&self) -> ClusterView {
         let shared = self.shared.borrow();
         let mut view = shared.view.view().clone();
@@ -208,7 +209,8 @@ impl Live {
     }
 }
 
-/// Returns the request that asks the server to perform `action`. Fails for `configure`, which only a simulation has.
+/// Converts `action` to a request for the server that runs the real cluster. Fails for `Action::Configure`, which works
+/// only in a simulation.
 fn request_for(action: &Action) -> Result<LiveRequest, String> {
     match action {
         Action::Configure { .. } => Err("configure works only in the Sandbox, because a real cluster's clients are \

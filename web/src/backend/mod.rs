@@ -53,7 +53,7 @@ pub enum Ability {
     Fork,
     Share,
     Bytes,
-    /// Injecting faults: stopping, killing and disconnecting the cluster's processes.
+    /// The ability to inject faults: to stop, kill and disconnect the cluster's processes.
     Faults,
 }
 
@@ -61,7 +61,8 @@ pub enum Ability {
 /// instead.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StandInNote {
-    /// Text that describes the simulated cluster and how it differs from the real one.
+    /// The note's text. It describes the simulated cluster on which the quiz answer was computed, and how that cluster
+    /// differs from the learner's real one.
     pub says: String,
     /// A URL fragment that opens the simulation on which the quiz answer was computed.
     pub link: String,
@@ -83,11 +84,12 @@ pub enum Step {
 pub struct Branch {
     pub name: String,
     pub current: bool,
-    /// The index of the simulation history that this one split from, and the simulated time of the split. `None` for
+    /// The index of the simulation branch that this branch split from, and the simulated time of the split. `None` for
     /// the first run.
     pub parent: Option<(usize, Time)>,
-    /// The number of events that this simulation history shares with the one that it split from. It is `u64::MAX` for a
-    /// rerun with a changed setting, which starts again from the beginning instead of splitting.
+    /// The number of events that this branch of the simulation shares with its parent branch, up to the point where
+    /// they split. It is `u64::MAX` for a rerun with a changed setting, which starts from the beginning instead of
+    /// splitting off.
     pub seen: u64,
     pub head: Time,
 }
@@ -207,11 +209,10 @@ impl Backend {
         Some(format!("The simulation stopped at {}: {}.", crate::pace::seconds(halt.at), halt.why))
     }
 
-    /// Checks whether the quiz question `template` can be asked now. Returns a message that describes the unmet
-    /// precondition, or `None` if there is none. `facts` holds the lesson's variables, and `before` is the cluster
-    /// history observed so far.
+    /// Returns a message that explains why the quiz question `template` cannot be asked now, or `None` if its
+    /// precondition is met. `facts` holds the lesson's variables, and `before` is the cluster history observed so far.
     ///
-    /// Always returns `None` for a real cluster, whose questions are computed on a separate simulation.
+    /// Always returns `None` for a real cluster, because its questions are computed on a separate simulation.
     pub fn unmet_precondition(
         &self,
         lesson: &Lesson,
@@ -311,9 +312,9 @@ impl Backend {
         }
     }
 
-    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` (replication factor 2).
-    /// Returns the unchanged scenario, seed and actions, encoded as in a share link. The error says why a rerun is not
-    /// possible.
+    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` (replication factor 2). If
+    /// so, returns the current run's scenario, seed and actions, without the change, encoded as in a share link.
+    /// Otherwise returns the reason why not.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -330,9 +331,9 @@ impl Backend {
         }
     }
 
-    /// Identifies the original run while the page shows a rerun of it with changed settings, or a run that split from
-    /// such a rerun. Returns the original's index in the list of simulation histories, and its number of user actions.
-    /// Returns `None` in all other cases.
+    /// Identifies the original simulation run while the page shows a rerun with changed settings, or a branch of such a
+    /// rerun. Returns (the original's index among the timeline's branches, the number of user actions in the original).
+    /// Returns `None` if the page shows anything else.
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
@@ -382,8 +383,8 @@ impl Backend {
         }
     }
 
-    /// Returns the simulation's scenario, seed and actions, encoded as in a share link. Returns `None` for a real
-    /// cluster.
+    /// Returns the text that a share link uses to reproduce this simulation. It encodes the scenario, the seed and the
+    /// actions. Returns `None` for a real cluster.
     pub fn session(&self) -> Option<String> {
         match self {
             Self::Sim(sim) => Some(sim.link()),

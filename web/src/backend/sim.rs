@@ -33,16 +33,16 @@ const MAX_REPLAY_STEPS: usize = 2_000_000;
 /// The number of recent events that are searched for in-flight network messages when their cache is rebuilt. Older
 /// messages have either arrived or been stalled for a long time.
 const LOOK_BACK_EVENTS: usize = 600;
-/// The maximum length, in characters, of the action text in the name of an alternative simulation history. Such a
-/// history is named after its first action, such as `kill 1`.
+/// The maximum number of characters of an action's text, such as `kill 1`, that go into the name of a timeline branch.
+/// A branch is an alternative history of the simulation, and is named after its first action.
 const MAX_ACTION_CHARS: usize = 60;
 
 pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
     flying: InFlightCache,
-    /// The simulated time to which the page must still play a saved simulation that it has just opened. It is set only
-    /// if the initial replay hit its step limit before reaching that time.
+    /// The saved playback position of a just-opened simulation, if the replay hit its step limit before getting there.
+    /// The page must then play on to this simulated time.
     unreached: Option<Time>,
 }
 
@@ -50,8 +50,8 @@ pub struct Sim {
 /// only once. The page queries it hundreds of times per animation frame.
 #[derive(Default)]
 struct InFlightCache {
-    /// The point at which the next scan for in-flight messages resumes. It holds the index of the simulation history
-    /// that was scanned, the number of events scanned, and the simulated time of the last scan.
+    /// The point at which the next scan for in-flight messages resumes, as (index of the timeline branch that was
+    /// scanned, number of events scanned, simulated time of the last scan).
     seen: (usize, usize, Time),
     /// The network messages that have been sent but have not arrived, each with its send time.
     frames: Vec<(Time, FrameFacts)>,
@@ -60,12 +60,12 @@ struct InFlightCache {
 /// A separate copy of the original run, which is played alongside a rerun with changed settings so that the two can be
 /// compared.
 struct Original {
-    /// Identifies the run that was copied, by its index in the list of simulation histories and its number of user
-    /// actions. If either changes, the copy is rebuilt.
+    /// Identifies the simulation run that this is a copy of, as (index of its timeline branch, number of user actions
+    /// in it). If either value changes, the copy is rebuilt.
     run: (usize, usize),
     timeline: Timeline,
-    /// The number of events in the original run at the last call to `play_original`. The next call returns only the
-    /// events after these.
+    /// The number of events of the original run (the one that a rerun is compared with) that `play_original` has
+    /// already returned. The next call returns only later events.
     told: usize,
 }
 
@@ -113,9 +113,9 @@ impl Sim {
         }
     }
 
-    /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position. If
-    /// that takes more than `max_steps` simulator steps, the replay stops early, and `unreached` returns the position
-    /// that the caller must still play to.
+    /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position.
+    /// The replay stops early after `max_steps` simulator steps. In that case, the `unreached` method reports the saved
+    /// position, so that the caller can play on to it.
     fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
         let (mut timeline, cursor) = Timeline::at_start(session)?;
         let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
@@ -128,9 +128,11 @@ impl Sim {
         self.unreached
     }
 
-    /// Lets the user move forward again in a restored simulation that was saved after a rewind. Simulates up to `head`,
-    /// the latest time that the saved run had reached, then rewinds to the current position. Runs at most
-    /// `OPENING_STEPS` steps, and does nothing while the initial replay is unfinished.
+    /// Restores the part of a saved simulation that lies after the current playback position. This is needed if the
+    /// user had rewound before saving. It simulates up to `head`, the latest time that the saved run had reached, then
+    /// rewinds to the current position.
+    ///
+    /// Runs at most `OPENING_STEPS` steps. Does nothing if the replay up to the saved position has not finished yet.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -288,8 +290,8 @@ impl Sim {
         self.timeline.branches().iter().enumerate().map(branch).collect()
     }
 
-    /// Returns the settings, such as `acks=0`, by which a rerun differs from the simulation's first run, oldest change
-    /// first. `branch` is the rerun's index in the list of simulation histories.
+    /// Returns the settings, such as `acks=0`, that were changed between the simulation's first run and a rerun, oldest
+    /// change first. `branch` is the rerun's index among the timeline's branches.
     fn settings(&self, branch: usize) -> Vec<&str> {
         let branch = &self.timeline.branches()[branch];
         let mut settings = branch.parent.map_or_else(Vec::new, |(parent, _)| self.settings(parent));
@@ -350,8 +352,8 @@ impl Sim {
     }
 }
 
-/// Returns a short label for a user's action, used to name the alternative simulation history that starts with it.
-/// Examples are `kill 1` for killing node 1, and `produce key you` for producing a record with the key `you`.
+/// Returns a short label for a user's action, such as `kill 1`, or `produce key you` for a record with the key `you`.
+/// When the action starts an alternative history of the simulation, the label is used in that history's name.
 fn action_label(action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),

@@ -21,7 +21,8 @@ pub enum LineEdit {
 pub struct PartProps {
     pub line: Line,
     pub put: Callback<LineEdit>,
-    /// The error message of an invalid scenario, if the error is in the scenario line that this part of the form edits.
+    /// The scenario's error message, if the error is in the line that these form fields edit. `None` if the scenario is
+    /// valid or the error is elsewhere.
     pub error: Option<String>,
 }
 
@@ -97,8 +98,9 @@ pub fn Part(props: &PartProps) -> Html {
     }
 }
 
-/// Renders the name in a scenario line, such as a topic's name or a producer's ID. Except for clients and brokers, the
-/// name is an input field, whose edits are sent to the `put` callback. Renders nothing for the cluster-wide line.
+/// Renders the name of the item that a scenario line defines, such as a topic's name or a producer's ID. Clients and
+/// brokers get plain text; other items get an input field, whose edits go to the `put` callback. Renders nothing for
+/// the line of cluster-wide settings.
 fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
     let label = match line.kind {
         "" => return Html::default(),

@@ -63,18 +63,19 @@ pub struct Chart {
     /// They are drawn dashed for comparison. Empty if the page is not showing a rerun.
     pub before: Vec<Line>,
     pub seconds: (f64, f64),
-    /// The value axis always reaches at least this value, so that small values do not fill the chart's height.
+    /// The minimum for the top of the chart's value axis. It keeps small values from filling the chart's height.
     pub least_top: f64,
 }
 
-/// The time range of a chart, which starts at `from` and ends at `now`. `view` is the cluster's state at `now` or
-/// later.
+/// The time range of a chart, from `from` to `now`, with the data needed to draw it. `view` is a snapshot of the
+/// cluster, which may have been taken after `now`.
 pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// The events after the end of the chart's time range, if any are known. The ISR chart needs them when no earlier
-    /// event gives the ISR size. It then uses the previous ISR that the first later partition change reports.
+    /// The events after the end of the chart's time range, if any are known. The ISR chart uses them if no earlier
+    /// event gives the ISR size. A partition change reports both the old and the new ISR, so the chart takes the old
+    /// ISR from the first such event here.
     pub after: &'a [Event],
 }
 

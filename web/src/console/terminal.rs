@@ -28,7 +28,8 @@ pub(crate) enum Line {
     Command(String),
     Said(String),
     Refused(String),
-    /// A Kafka tool's command line and output, which grows while the tool runs.
+    /// A console entry for a Kafka command-line tool: the command line, and the output printed so far. The output grows
+    /// while the tool runs.
     Tool(Rc<TerminalCommand>),
 }
 
@@ -196,9 +197,8 @@ fn wants_shell(line: &str) -> bool {
     line.split_whitespace().any(|word| ["|", ">", ">>", "<", "&&", "||", ";", "&"].contains(&word))
 }
 
-/// A hook that returns the console's scrollback. `typed` is the latest Kafka tool command with its output so far, and
-/// the scrollback is updated whenever it changes. The scrollback is stored with the cluster, so it survives closing the
-/// console.
+/// A hook that returns the console's scrollback, and updates it whenever `typed` changes. `typed` is the latest Kafka
+/// tool command with its output so far. The scrollback is stored with the cluster, so it survives closing the console.
 #[hook]
 fn use_screen(typed: Option<Rc<TerminalCommand>>) -> UseReducerHandle<Screen> {
     let lab = use_lab();

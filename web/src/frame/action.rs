@@ -32,11 +32,11 @@ enum Primary {
     LockIn,
     Next,
     BackToMyRun,
-    /// Navigates within the site. Holds the button's label and the URL fragment to open.
+    /// The button opens another page of the site. Holds the button's label and the URL fragment to open.
     Go(String, String),
     Restart,
-    /// Does nothing: the button is disabled while the lesson waits for the learner's action or answer, or for a live
-    /// cluster to reach the expected state. The string is the button's label.
+    /// The primary button is disabled, and shows this label. Used while the lesson waits for the learner's action or
+    /// answer, or for a live cluster to reach the expected state.
     Wait(&'static str),
 }
 
@@ -76,8 +76,9 @@ impl Primary {
         }
     }
 
-    /// Returns the primary button's action on the summary at the end of a lesson. If the learner did not pass, it
-    /// restarts the lesson. Otherwise it opens the next lesson, or interview practice after the last one.
+    /// Returns what the primary button does on the summary shown at the end of a lesson. If the learner did not pass,
+    /// the button restarts the lesson. Otherwise it opens the next lesson or, after the last lesson, the job interview
+    /// practice.
     fn after(course: &CourseView) -> Self {
         match LIST.iter().find(|entry| entry.number > course.number) {
             _ if !course.passed => Self::Restart,
@@ -168,9 +169,9 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
-/// A hook that moves the keyboard focus to `button` if no element has it, for example because the focused element
-/// disappeared. It checks whenever `place` changes. `place` holds the index of the lesson step, and whether that step
-/// is ready, started or done.
+/// A hook that moves the keyboard focus to `button` when no element is focused, for example because the focused element
+/// disappeared. The check runs whenever `place` changes, which holds the lesson step's index and phase (ready, started
+/// or done).
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

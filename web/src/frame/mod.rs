@@ -77,8 +77,9 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     }
 }
 
-/// Returns the element of the lesson's diagram, such as a broker, that a DOM event refers to. It is read from the
-/// nearest `data-part` attribute, which both the diagram and linked terms in the text carry.
+/// Returns the part of the lesson's diagram, such as a broker, on which a DOM event occurred. The event may also be on
+/// a term in the lesson's text that links to that part. In both cases, the closest enclosing `data-part` attribute
+/// names the part.
 fn part_at(event: &Event) -> Option<Part> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-part]").ok()??;
     Some(Part::parse(&element.get_attribute("data-part")?))

@@ -18,8 +18,8 @@ impl<'a> Prose<'a> {
         Self { variables, pointed, explained: Vec::new() }
     }
 
-    /// Renders lesson text as HTML, substituting its variables and omitting any sentence that uses an unset one.
-    /// Returns `None` if no text remains.
+    /// Renders lesson text as HTML, replacing each variable with its value. A sentence is omitted if one of its
+    /// variables has no value. Returns `None` if no text remains.
     pub(super) fn render(&mut self, text: &str) -> Option<Html> {
         let text = Some(self.variables.fill_known_sentences(text)).filter(|text| !text.is_empty())?;
         let mut piece = |piece| match piece {

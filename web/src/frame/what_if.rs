@@ -19,8 +19,8 @@ const BEFORE_RUN_MS: u32 = 30;
 #[derive(Properties, PartialEq)]
 pub(super) struct WhatIfProps {
     pub variables: Variables,
-    /// The index (0 or 1) of the run that the diagram shows, out of the two simulation runs that the lesson's summary
-    /// compares. `None` if it shows the learner's own run.
+    /// Which of the two simulation runs compared in the lesson's summary is shown in the diagram: 0 or 1. `None` if the
+    /// diagram shows the learner's own run.
     pub watching: Option<usize>,
 }
 

@@ -7,9 +7,9 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
-/// A config change that explains a later event. It is shown in the inspector's Why tab, which lists an event's causes.
-/// `key` is the config key that changed. The `told` field holds the `ConfigChanged` event, then the user action that
-/// caused it, if known.
+/// A config change that explains a later event, shown among that event's causes in the inspector's Why tab. `key` is
+/// the config key that changed. `told` holds the `ConfigChanged` event, followed by the user action that made the
+/// change, if known.
 pub(super) struct SettingChange {
     key: &'static str,
     told: Vec<Event>,
@@ -29,7 +29,8 @@ impl SettingChange {
 }
 
 /// Returns the config changes that help explain the events in `chain`. For each config key that affects one of the
-/// events, it finds the latest change up to that event. Each key appears at most once, and unchanged keys are omitted.
+/// events, the result has the key's last change up to that event. Each key appears at most once, and keys that never
+/// changed are omitted.
 pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
     let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {

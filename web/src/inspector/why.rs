@@ -78,8 +78,8 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// The label for this event in the list of what happened to a record, such as `appended`. `None` if the event is
-    /// shown in another list. If it is set, clicking the event keeps the record selected in the inspector.
+    /// A short label such as `appended`, if this event is shown in the history of one record. Clicking such an event
+    /// keeps the record selected in the inspector. `None` if the event is shown anywhere else.
     #[prop_or_default]
     pub what: Option<&'static str>,
     /// Whether the event is later than the current playback position.
@@ -227,8 +227,8 @@ fn is_clause(event: &Event, partition: Option<&TopicPartition>) -> bool {
     }
 }
 
-/// Returns at most [`CLAUSES`] events from `told`, a list in which each event is followed by its cause. Keeps the first
-/// events, which are the newest, and the last one, which is the root cause.
+/// Shortens the causal chain `told` to at most [`CLAUSES`] events by dropping events from the middle. The chain runs
+/// from the newest event back to the root cause. The result keeps the newest events and the root cause.
 fn shorten<'a>(told: &[&'a Event]) -> Vec<&'a Event> {
     if told.len() <= CLAUSES {
         return told.to_vec();

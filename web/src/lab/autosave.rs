@@ -10,8 +10,8 @@ const INTERVAL_MS: u64 = 1000;
 
 pub(super) struct Autosave {
     address: String,
-    /// The Sandbox run (scenario, seed and actions) as it was last saved, encoded as in a share link. It is kept so
-    /// that an unchanged run is not saved again.
+    /// The Sandbox page's simulation (scenario, seed and actions) as it was last saved, encoded as in a share link. It
+    /// is kept to avoid saving again when nothing has changed.
     session: String,
     checked_at: Time,
 }

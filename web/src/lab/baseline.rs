@@ -12,20 +12,21 @@ use crate::backend::Backend;
 /// The maximum wall-clock time for which the page blocks while it reruns the simulation with a changed setting. If the
 /// rerun needs longer, it continues over the following animation frames.
 pub(super) const MAX_BLOCKING_MS: f64 = 300.0;
-/// The step size for simulating the baseline run, in microseconds of simulated time. The baseline is the original run,
+/// How much simulated time the baseline run advances at once, in microseconds. The baseline is the original run,
 /// against which a rerun with a changed setting is compared.
 const STRETCH_US: u64 = 1_000_000;
 
-/// The original simulation run, when the run on screen repeats it with a changed setting. The charts and the timeline
-/// draw the original for comparison.
+/// The original simulation run that the user has rerun with a changed setting. While the rerun is on screen, the charts
+/// and the timeline also draw this original for comparison.
 pub struct Baseline {
-    /// Identifies the original run, as (index of its branch in the simulation's history, number of actions on that
-    /// branch). If either number changes, the cached `Baseline` is discarded.
+    /// Identifies the baseline run, with which the current run is compared. It holds the index of the baseline's branch
+    /// in the simulation's history, and the number of actions on that branch. If either number changes, this cached
+    /// `Baseline` is discarded.
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
-    /// The events of the original run, as far as it has been simulated. All `Baseline` values of one run share this
-    /// list, so that simulating further only appends to it.
+    /// The events simulated so far in the original run, against which a rerun with a changed setting is compared. All
+    /// `Baseline` values for that run share this list, so simulating further only appends to it.
     events: Rc<RefCell<Vec<Event>>>,
 }
 
@@ -43,17 +44,17 @@ impl Baseline {
     }
 }
 
-/// A cache of the baseline run (the original that the current run repeats with a changed setting), as far as it has
-/// been simulated.
+/// A cache of the part of the baseline run that has been simulated so far. When the user reruns a simulation with a
+/// changed setting, the baseline is the original run.
 #[derive(Default)]
 pub(super) struct BaselineCache(Option<Rc<Baseline>>);
 
 impl BaselineCache {
-    /// Returns the baseline: the original run, against which a rerun with a changed setting is compared. Returns `None`
-    /// if no rerun is being shown.
+    /// Returns the original simulation run (the baseline), for comparison with a rerun that has one setting changed.
+    /// Returns `None` if no rerun is being shown.
     ///
-    /// First simulates the baseline to slightly beyond the current time. If `is_fast_forwarding` is true, skips that
-    /// and returns whatever is cached.
+    /// The baseline is first simulated to slightly beyond the current time. If `is_fast_forwarding` is true, this step
+    /// is skipped and the cached baseline is returned.
     pub fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
         let now = backend.now();
         let run = backend.original()?;

@@ -38,7 +38,8 @@ impl Lab {
     }
 
     /// Sets the lesson diagram that determines the playback speed: playback slows down while that diagram shows a
-    /// network message in flight. Pass `None` when no lesson diagram is on screen, to use the Sandbox's speeds.
+    /// network message in flight. Pass `None` when no lesson diagram is on screen. Playback then runs at the same
+    /// speeds as in the Sandbox, the page's free-play mode.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
         self.0.state.borrow_mut().playback.set_scene(scene);
     }
@@ -214,7 +215,7 @@ impl Lab {
         self.start_step(|kind| *kind == StepKind::Observe);
     }
 
-    /// Performs the current step's action for the learner ("Do it for me").
+    /// Performs the current lesson step's action for the learner (the "Do it for me" button).
     pub(crate) fn solve_step(&self) {
         self.start_step(|_| true);
     }
@@ -298,7 +299,8 @@ impl Lab {
         self.change_course(|course| course.edit_draft(change));
     }
 
-    /// Pauses the simulation and shows the lesson's question named `quiz`, computed for the cluster's current state.
+    /// Pauses the simulation and shows the lesson's quiz question whose name is in `quiz`. Its answer is computed from
+    /// the cluster's current state.
     pub fn ask(&self, quiz: &str) {
         // Questions are about the learner's own run, not a what-if run or a demonstrated answer.
         self.back_to_my_run();
@@ -360,8 +362,9 @@ impl Lab {
 
     // Interviews.
 
-    /// Starts a practice interview in the background, after downloading the questions of the course modules that the
-    /// options in `wish` select. If `has_clock` is true, the interview has a countdown timer.
+    /// Downloads the questions for a practice interview in the background, and then starts the interview. `wish` holds
+    /// the learner's options, including which course modules to ask about. If `has_clock` is true, the interview has a
+    /// countdown timer.
     pub(crate) fn begin_interview(&self, wish: InterviewOptions, has_clock: bool) {
         let lab = self.clone();
         spawn_local(async move {
@@ -443,8 +446,8 @@ impl Lab {
         });
     }
 
-    /// Submits the user's guess that `broker` has the hidden `fault`. Pauses playback if the fault is now revealed,
-    /// which happens after a correct guess or a second wrong one.
+    /// Submits the user's guess in the exercise of diagnosing a hidden fault: that `broker` has `fault`. A correct
+    /// guess or a second wrong one reveals the actual fault, and pauses playback.
     pub fn name_fault(&self, broker: NodeId, fault: Fault) {
         self.change(|state| {
             if state.mystery.as_mut().is_none_or(|mystery| mystery.guess(broker, fault)) {

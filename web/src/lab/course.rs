@@ -31,12 +31,13 @@ pub struct Course {
     /// lesson began.
     from: u64,
     branch: usize,
-    /// The position in the learner's own run to return to, as (branch index, simulated time). Set only while "Show me"
-    /// plays out a quiz answer on a separate branch of the simulation's history.
+    /// The point in the learner's own simulation run to return to after a demonstration, as (branch index, simulated
+    /// time). The "Show me" button demonstrates a quiz answer on a separate branch of the simulation's history. `None`
+    /// when no demonstration is in progress.
     pub(super) back_to: Option<(usize, Time)>,
-    /// The cluster history observed while "Show me" plays out a quiz answer, with the index of the simulation branch on
-    /// which that happens. It is kept apart from `progress`, so that those events do not count towards the lesson's
-    /// goals.
+    /// The (timeline branch index, observed cluster history) of the demonstration that the "Show me" button plays for a
+    /// quiz answer. This history is kept apart from `progress`, so that the demonstration does not count towards the
+    /// lesson's goals.
     aside: Option<(usize, Evidence)>,
     /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question is generated
     /// from a different seed.
@@ -44,7 +45,8 @@ pub struct Course {
     /// The lesson progress that was last saved to storage. `None` if progress must not be saved, because the lesson was
     /// loaded only to ask an interview question.
     remembered: Option<LessonProgress>,
-    /// The number of actions that the learner had taken when all goals were first met, or `None` until then.
+    /// How many actions on the cluster the learner needed to pass the lesson, that is, to meet all its goals. `None`
+    /// until the lesson is passed.
     passed_with: Option<usize>,
     /// The learner's position in the lesson, as last saved to storage.
     left: SavedPosition,
@@ -63,7 +65,8 @@ pub struct CourseView {
     pub steps: usize,
     pub goals: Vec<GoalState>,
     pub passed: bool,
-    /// The learner's result as (actions taken, minimum number of actions needed). `None` until the lesson is passed.
+    /// The learner's score for the lesson, as (number of actions that the learner took, fewest actions needed to pass).
+    /// `None` until the lesson is passed.
     pub acts: Option<(usize, usize)>,
     pub asked: Option<ActiveQuestion>,
     /// The quiz questions that the learner can select. Empty until all goals of the lesson are met.
@@ -149,8 +152,8 @@ impl Course {
         }
     }
 
-    /// Creates a `Course` that only asks the lesson's question named `quiz`, for use in an interview. It never saves
-    /// lesson progress to storage.
+    /// Creates a `Course` for a practice job interview. It only asks the question named `quiz` from `lesson`, and never
+    /// saves lesson progress to storage.
     pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
         course.ask_by_name(backend, quiz);
@@ -161,8 +164,8 @@ impl Course {
         &self.lesson
     }
 
-    /// Returns the data needed to evaluate the condition of an `until` command typed in the console: the values of the
-    /// lesson's variables, and the cluster history observed during the lesson.
+    /// Returns the values of the lesson's variables, and the cluster history observed during the lesson. The console
+    /// needs both to evaluate the condition that an `until` command waits for.
     pub fn goal_context(&self) -> (Variables, Evidence) {
         (self.progress.variables(&self.lesson), self.progress.evidence.clone())
     }
@@ -321,9 +324,9 @@ impl PendingLesson {
     }
 }
 
-/// Returns the number of events that happened before the run on screen first diverged from the simulation's initial
-/// run. Returns `u64::MAX` if the initial run is on screen. The divergence can precede the lesson's start, if the
-/// learner rewound that far and then acted.
+/// Returns the number of initial events that the simulation branch on screen shares with the original branch. Returns
+/// `u64::MAX` if the original branch itself is on screen. The two can diverge before the lesson's start, if the learner
+/// rewound that far and then acted.
 fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));

@@ -32,8 +32,8 @@ impl Draft {
         }
     }
 
-    /// Selects the answer option with index `option`. If the question allows `several` choices, toggles it; otherwise
-    /// it replaces the previous choice.
+    /// Selects the answer option with index `option`, replacing the previous choice. If the question allows `several`
+    /// choices, toggles the option instead and keeps the others.
     pub fn choose(&mut self, option: usize, several: bool) {
         match (several, self.chosen.iter().position(|chosen| *chosen == option)) {
             (true, Some(at)) => {

@@ -20,7 +20,8 @@ use crate::{
 #[derive(Default)]
 pub struct Interview {
     sitting: Sitting,
-    /// Whether the interview is saved to storage. False for a single question that was opened by its URL.
+    /// Whether this practice job interview is saved in the browser's storage. False if the learner opened just one
+    /// question by its URL.
     is_kept: bool,
     /// Whether the page shows the form for setting up a new interview. Opening the form does not discard the previous
     /// interview's result.
@@ -44,7 +45,7 @@ pub enum Place {
     /// An open-ended question, which the learner scores against a model answer. The string is the question's ID in the
     /// question bank, `asked.md`.
     Open(String),
-    /// A lesson's quiz question, whose answer is computed from a simulated cluster.
+    /// The practice interview is asking a lesson's quiz question, whose answer is computed from a simulated cluster.
     Asking {
         /// The name of the course module that the question belongs to. The page shows it as the topic, because naming
         /// the exact concept being tested would give the answer away.
@@ -54,7 +55,8 @@ pub enum Place {
         says: Option<String>,
         asked: Box<ActiveQuestion>,
         sure: Option<bool>,
-        /// Whether the simulated cluster is playing out the question's answer, after the learner pressed "Show me".
+        /// Whether the simulation is running to demonstrate the answer to the current interview question, because the
+        /// learner pressed "Show me".
         showing: bool,
         /// The kind of diagram to show beside the question and the partition to show in it, or `None` if the cluster is
         /// not shown.
@@ -82,7 +84,8 @@ impl Interview {
         Some(Self { sitting, is_kept: true, ..Self::default() })
     }
 
-    /// Loads the stored interview or its result, or else opens the setup form.
+    /// Restores the learner's practice job interview, unfinished or finished, from the browser's storage. If none is
+    /// stored, returns the initial state, which shows the form for setting one up.
     pub fn load() -> Self {
         let Some(mut sitting) = Memory::load().sitting else { return Self::default() };
         sitting.upgrade();
@@ -93,8 +96,8 @@ impl Interview {
         Self { sitting, is_kept: true, ..Self::default() }
     }
 
-    /// Creates an interview that consists of one question and its follow-up. `path` names the question as
-    /// `LESSON/NAME`.
+    /// Creates a practice job interview with just one quiz question and its follow-up, if it has one. `path` names the
+    /// question as `LESSON/NAME`.
     pub fn of_question(path: &str) -> Result<Self, String> {
         let (lesson, quiz) = path.split_once('/').ok_or("the address must have the form #question=LESSON/NAME")?;
         let lesson = lab_lessons::lesson(lesson)?;
@@ -106,9 +109,9 @@ impl Interview {
         Ok(Self { sitting, ..Self::default() })
     }
 
-    /// Saves the interview and prepares its current question. For a question that is computed from a simulation,
-    /// returns that simulated cluster and the lesson state that holds the question. Returns `None` for an open-ended
-    /// question, after the last question, or on failure.
+    /// Saves the learner's practice interview and prepares its current question. If the question is computed from a
+    /// simulation, returns the simulated cluster and the lesson state that holds the question. Returns `None` for an
+    /// open-ended question, after the last question, or on failure.
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
         (self.sure, self.trouble) = (None, None);
         self.save();
@@ -169,7 +172,8 @@ impl Interview {
         self.sitting.clock = self.sitting.clock.map(|clock| clock.toggled(js_sys::Date::now()));
     }
 
-    /// Shows the interview setup form if `is_shown` is set, and otherwise the previous interview's result.
+    /// Switches the interview practice page between the form that sets up a new interview (if `is_shown` is set) and
+    /// the previous interview's result.
     pub fn show_setup(&mut self, is_shown: bool) {
         (self.is_choosing, self.trouble) = (is_shown, None);
     }
@@ -257,8 +261,9 @@ impl Interview {
     }
 }
 
-/// Creates the initial result for an open-ended interview question, with no key point marked as covered. `model`
-/// supplies the question and its model answer. If `is_follow_up` is set, the result is for the question's follow-up.
+/// Creates the record of how the learner did on an open-ended interview question, with no key point marked as covered
+/// yet. `model` supplies the question and its model answer. If `is_follow_up` is set, uses the follow-up question in
+/// `model` instead.
 fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     let (question, expected, points) = match is_follow_up {
         true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),
@@ -274,9 +279,9 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     }
 }
 
-/// Creates the initial result, with no point scored, for the current interview question, which must come from the
-/// lesson quiz in `course`. The result holds the question's text and the correct options with their explanations.
-/// Returns `None` if no such question is on screen.
+/// Creates the unscored result for a practice interview's current question, which must be a quiz question of the lesson
+/// in `course`. The result holds the question's text, and the correct options with their explanations. Returns `None`
+/// if no such question is on screen.
 fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
     let question = course.asked.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();

@@ -61,7 +61,8 @@ use crate::{
     story::EventHistory,
 };
 
-/// The state that the page renders at one instant.
+/// The data from which the web page renders one instant: the cluster's state, together with playback state such as the
+/// current time and speed.
 #[derive(Clone, PartialEq)]
 pub struct Snapshot {
     pub view: Rc<ClusterView>,
@@ -76,11 +77,11 @@ pub struct Snapshot {
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// The playback speed that applies while a lesson's diagram shows no network message in flight, as simulated time
-    /// divided by real time. Playback is slower while a message is in flight.
+    /// The playback speed while no network message is in flight in the lesson's diagram, as simulated time divided by
+    /// real time. Playback slows down whenever a message is in flight.
     pub waiting_speed: f64,
-    /// A lesson's summary can compare two simulated runs. This is the index (0 or 1) of the run that the learner is
-    /// watching, or `None` while the learner's own cluster is shown.
+    /// Which run the learner is watching (0 or 1), when the summary at the end of a lesson compares two simulated runs.
+    /// `None` while the learner's own cluster is shown.
     pub watching: Option<usize>,
     pub background: bool,
     /// The version number of the list of cluster events that the page shows. It changes whenever that list does, so
@@ -90,8 +91,8 @@ pub struct Snapshot {
     /// not counted.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
-    /// The original run, if the run on screen repeats it with a changed setting. The charts and the timeline draw the
-    /// original for comparison. `None` for any other run.
+    /// The earlier run that the run on screen repeats with one setting changed. The charts and the timeline draw that
+    /// earlier run for comparison. `None` if the run on screen is not such a repeat.
     pub ghost: Option<Rc<Baseline>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
@@ -213,8 +214,10 @@ impl State {
     }
 
     /// Returns the simulation's branches for display. A branch is an alternative history, created for example by
-    /// rewinding and then acting differently. Client ids in the branch names are replaced by client names. While the
-    /// "Find the fault" exercise hides a fault, the names omit the action that started each branch.
+    /// rewinding and then acting differently.
+    ///
+    /// A branch's name describes the action that started it, with client names in place of ids. That action is left out
+    /// while it could reveal the hidden fault of the "Find the fault" exercise.
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
         let mut branches = self.backend.branches();
         let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
@@ -263,9 +266,9 @@ impl State {
         f64::from(step.map_or(1, |step| step.speed))
     }
 
-    /// Runs the current lesson step's queued commands, such as `kill 1`, up to the first `wait` or `until` command that
-    /// has not ended. Stops and returns the error if a command is invalid, or if an action that is not marked `try`
-    /// fails.
+    /// Runs the current lesson step's queued commands, such as `kill 1`, until it reaches a `wait` or `until` command
+    /// that is still waiting. Stops and returns the error if a command is invalid or fails. A command that is marked
+    /// `try` is allowed to fail.
     fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
         while let Some(next) =
@@ -304,8 +307,8 @@ impl State {
         Ok(())
     }
 
-    /// Opens the interview's current question. If the question is computed from a simulation, that simulation replaces
-    /// the cluster on screen.
+    /// Opens the current question of the practice job interview. If the question is computed from a simulation, that
+    /// simulation replaces the cluster on screen.
     fn open_interview_turn(&mut self) {
         let Some(interview) = &mut self.interview else { return };
         self.course = None;
@@ -323,7 +326,7 @@ pub struct Notification {
     pub text: String,
     /// Whether the notification reports a rejected action or an error, rather than information.
     pub is_trouble: bool,
-    /// A link for the user to copy.
+    /// A URL that the notification shows for the user to copy, if any.
     pub link: Option<String>,
 }
 
@@ -392,15 +395,15 @@ impl Lab {
         read(&self.0.state.borrow())
     }
 
-    /// Applies `change` to the state, then publishes a new snapshot.
+    /// Applies `change` to the page's cluster state, then publishes a new snapshot for the UI to render.
     fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
         let result = change(&mut self.0.state.borrow_mut());
         self.publish();
         result
     }
 
-    /// Applies `change` to the state and publishes a new snapshot. If `change` fails, shows its error as a
-    /// notification.
+    /// Applies `change` to the page's cluster state, and publishes a new snapshot for the UI to render. If `change`
+    /// fails, shows its error as a notification.
     fn try_change(&self, change: impl FnOnce(&mut State) -> Result<(), String>) {
         self.change(change).unwrap_or_else(|why| self.notify_error(why));
     }

@@ -9,7 +9,7 @@ use lab_core::{
 
 use crate::{backend::Backend, luck::random_index};
 
-/// The latency that a slow network adds in each direction.
+/// The latency added in each direction when the hidden fault of the "Find the fault" exercise is a slow network.
 const SLOW_MS: u64 = 700;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,12 +56,14 @@ pub struct Mystery {
     pub fault: Fault,
     pub at: Time,
     pub named: Option<(NodeId, Fault)>,
-    /// The user's first guess as (broker, fault), if it was wrong. The user gets a second try.
+    /// The user's first guess at the hidden fault, as (broker, fault), if that guess was wrong. The user then gets a
+    /// second try.
     pub missed: Option<(NodeId, Fault)>,
 }
 
 impl Mystery {
-    /// Injects a random fault into a running broker.
+    /// Injects a random fault into a randomly chosen running broker, and returns it as a puzzle for the user to
+    /// diagnose. Fails if no broker is running, or if the cluster does not allow fault injection.
     pub(super) fn inject(backend: &mut Backend) -> Result<Self, String> {
         let view = backend.view();
         let running = view.nodes.iter().filter(|node| node.kind != NodeKind::Controller);
@@ -76,15 +78,15 @@ impl Mystery {
         Ok(Self { broker, fault, at, named: None, missed: None })
     }
 
-    /// Removes the fault from the cluster.
+    /// Removes the hidden fault that was injected for the user to find.
     pub(super) fn remove(self, backend: &mut Backend) {
         // Errors are ignored because the user may already have removed the fault.
         let _ = backend.act(&Action::Resume { node: self.broker });
         let _ = backend.act(&Action::Heal);
     }
 
-    /// Records the user's guess. Returns whether the fault is now revealed, which happens after a correct guess or
-    /// after the second guess.
+    /// Records the user's guess at which fault was secretly injected, and on which broker. Returns `true` if the answer
+    /// is now revealed, which happens after a correct guess or after the second guess.
     pub(super) fn guess(&mut self, broker: NodeId, fault: Fault) -> bool {
         let named = (broker, fault);
         if self.missed.is_none() && named != (self.broker, self.fault) {

@@ -16,7 +16,8 @@ use crate::{
     route::SANDBOX,
 };
 
-/// The Sandbox's default seed, fixed so that all users see the same run.
+/// The default random seed of the Sandbox, the page for experimenting freely with a simulated cluster. It is fixed so
+/// that all users see the same run.
 pub(super) const SEED: u64 = 0x7F3A;
 
 impl Lab {
@@ -92,8 +93,8 @@ impl Lab {
         }
     }
 
-    /// Opens the quiz question at `path` (`LESSON/NAME`) as a one-question interview. On failure, returns the `sandbox`
-    /// cluster with an error message.
+    /// Opens the quiz question at `path` (`LESSON/NAME`) as a practice interview with just that question. On failure,
+    /// opens `sandbox`, the cluster for free experimentation, and also returns an error message.
     fn question(sandbox: Backend, path: &str) -> (Self, Option<String>) {
         let lab = Self::new(sandbox);
         let trouble = Interview::of_question(path).map(|interview| lab.start_interview(interview)).err();

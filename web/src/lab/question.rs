@@ -31,11 +31,11 @@ pub struct ActiveQuestion {
     pub instead: Option<StandInNote>,
     /// The partition that the question mentions.
     pub about: Option<TopicPartition>,
-    /// The point in the cluster's history at which the question was asked. It is used to detect that the cluster has
-    /// changed since, and to play out the answer from that point.
+    /// The point in the cluster's history at which the question was asked. It is used to detect whether the cluster has
+    /// changed since. The simulation that demonstrates the answer also starts from this point.
     pub of: HistoryPoint,
-    /// Whether the cluster on screen has been advanced to the situation that the question's text assumes, by performing
-    /// the actions that set it up.
+    /// Whether the actions that set up the question have been performed, so that the cluster on screen is in the
+    /// situation that the question's text assumes.
     pub has_premise: bool,
 }
 
@@ -44,16 +44,18 @@ pub struct ActiveQuestion {
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuestionDelay {
     pub why: String,
-    /// Whether the reason for withholding the question no longer applies. If so, the "Ask me now" button is enabled.
+    /// Whether the postponed quiz question can now be asked. If so, the "Ask me now" button is enabled.
     pub over: bool,
-    /// The learner's unfinished answer, kept while the question is hidden during playback, as (question text, texts of
-    /// the chosen options, answer). The answer is restored at the next pause if the question's text is unchanged.
+    /// The learner's unfinished answer, as (question text, texts of the chosen options, answer). It is kept here while
+    /// the simulation plays, because the question is hidden then. It is restored at the next pause if the question's
+    /// text is unchanged.
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl QuestionDelay {
-    /// Whether the page should suggest letting the simulation run, because the cluster does not yet meet the question's
-    /// precondition. False if the question can already be asked again, or if it is only hidden during playback.
+    /// Whether to suggest that the learner let the simulation run, because the cluster may meet the question's
+    /// precondition later. False if the question is already available, or if it is merely hidden while the simulation
+    /// plays.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }
@@ -140,9 +142,9 @@ impl Course {
         Ok(())
     }
 
-    /// Keeps the unanswered quiz question consistent with the cluster. While `playing` is true, the question is hidden;
-    /// it is recomputed when playback pauses. If the cluster changes while paused, the question is replaced by a
-    /// notice, and the learner can request it again.
+    /// Keeps the unanswered quiz question consistent with the cluster. The question is hidden during playback
+    /// (`playing`), and recomputed when playback pauses. If the cluster changes during a pause, a notice replaces the
+    /// question until the learner asks for it again.
     pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
         let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
         match &mut asked.question {
@@ -236,8 +238,8 @@ impl Course {
         Some((text, right))
     }
 
-    /// If the learner has submitted a correct answer, computes the bonus question that asks which cluster event decided
-    /// the outcome, and stores it in `ActiveQuestion::cause`. Does nothing if the cluster has changed since the quiz
+    /// After a correct answer to a quiz question, prepares a bonus question: which cluster event decided the outcome?
+    /// Stores the bonus question in `ActiveQuestion::cause`. Does nothing if the cluster has changed since the quiz
     /// question was asked.
     pub(super) fn find_cause(&mut self, backend: &Backend) {
         let seed = self.seed(backend);
@@ -278,7 +280,7 @@ fn subject(backend: &Backend, stem: &str) -> Option<TopicPartition> {
     })
 }
 
-/// Performs the actions in `reveal`, which are those that a quiz question asks about. Before each action, advances the
+/// Performs the actions that a quiz question asks about, which `reveal` lists. Before each action, advances the
 /// simulation by that action's delay. Returns the error of the first action that fails.
 fn perform(backend: &mut Backend, reveal: &Reveal) -> Result<(), String> {
     for (after_ms, action) in &reveal.actions {

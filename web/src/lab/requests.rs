@@ -16,14 +16,14 @@ pub(super) struct Requests {
     /// time has not advanced. The list is valid only at the time `pending_at`.
     pending: Vec<String>,
     pending_at: Time,
-    /// The latest Kafka CLI tool command typed in the page's console, with its output. It is cached so that successive
-    /// snapshots share one `Rc` until it changes.
+    /// The latest Kafka CLI tool command typed in the page's console, with its output. It is kept here so that the page
+    /// can reuse the same `Rc` on each render until the command or its output changes.
     command: Option<Rc<TerminalCommand>>,
 }
 
 impl Requests {
-    /// Records a user action that the backend has accepted. If it needs simulated time to take effect, as a produce
-    /// does, it is added to the pending requests.
+    /// Records a user action that the simulated or live cluster has accepted. If the action takes effect only when
+    /// simulated time advances, as producing a record does, it is listed as pending.
     pub fn note(&mut self, backend: &Backend, action: &Action) {
         self.has_produced |= matches!(action, Action::Produce { .. });
         // A live cluster runs in real time, so no request waits for playback.
@@ -42,8 +42,8 @@ impl Requests {
         self.has_produced
     }
 
-    /// Returns descriptions of the user's requests that are still waiting for simulated time to advance. `now` is the
-    /// current time; the list is empty if time has moved since they were made.
+    /// Returns descriptions of the user's requests that have not taken effect because simulated time has not advanced
+    /// since they were made. The list is empty if `now` differs from the time at which they were made.
     pub fn pending(&self, now: Time) -> Vec<String> {
         if self.pending_at == now { self.pending.clone() } else { Vec::new() }
     }

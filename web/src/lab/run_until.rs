@@ -15,7 +15,8 @@ use crate::backend::Backend;
 
 /// The simulated time between two checks of an `until` command's condition.
 const CHECK_INTERVAL_MS: u64 = 10;
-/// The simulated time after which an `until` command fails if its condition has not been met.
+/// The longest that an `until` command waits for its condition, in simulated milliseconds. After that, the command
+/// fails.
 const MAX_WAIT_MS: u64 = 120_000;
 /// The wall-clock time that a fast-forward may spend simulating per animation frame. It is longer than a normal frame,
 /// because smooth animation does not matter during a fast-forward.
@@ -37,7 +38,8 @@ pub(super) enum RunOutcome {
     /// The fast-forward has not reached its target, because this call's wall-clock budget ran out or the simulation
     /// halted.
     Unfinished,
-    /// The fast-forward has ended: `Ok` if the target was reached, or an error message if the condition timed out.
+    /// The simulation has stopped fast-forwarding. Holds `Ok` if it reached its target, or an error message if the
+    /// awaited condition did not become true in time.
     Finished(Result<(), String>),
 }
 

@@ -19,15 +19,15 @@ thread_local! {
     static CURRENT: RefCell<Option<Lab>> = const { RefCell::new(None) };
 }
 
-/// UI state that is kept with a cluster, such as the console's scrollback and the open panels. It survives when the
-/// components that show it are closed.
+/// UI state that belongs to one cluster, such as the console's scrollback and which panels are open. It is stored with
+/// the cluster, so it is not lost when the panels that show it are closed.
 #[derive(Default)]
 pub(crate) struct Workspace {
     /// The URL fragment with which this Sandbox run started, such as `scenario=groups`; the run is saved under it.
     /// `None` for lessons, interviews and live clusters.
     pub address: Option<String>,
-    /// If this run was opened from a share link, the simulated time at which that link opens it. `None` for a link that
-    /// was created in this browser tab.
+    /// The simulated time at which playback started, if this run was opened from a share link. `None` if there was no
+    /// link, or if the link was created in this same browser tab.
     pub shared_at: Option<Time>,
     pub panels: Option<(Layout, Option<Dock>)>,
     pub is_guide_open: Option<bool>,
@@ -46,8 +46,8 @@ impl Lab {
         self.0.state.borrow().backend.world().is_some_and(|world| world.scenario().name == SANDBOX)
     }
 
-    /// Navigates to the URL fragment `address` and starts its Sandbox run from the beginning, discarding any saved run
-    /// for it.
+    /// Opens the Sandbox page at the URL fragment `address`, and starts the simulation that this fragment describes
+    /// from the beginning. Any run saved for that fragment is discarded.
     pub(crate) fn restart_at(&self, address: &str) {
         self.0.state.borrow_mut().autosave = None;
         CURRENT.take();
@@ -81,8 +81,11 @@ impl Lab {
         (lab, message)
     }
 
-    /// Resumes the Sandbox run that started at the URL fragment `address`: from memory, or else from session storage,
-    /// or else from its beginning. Returns the cluster and an optional warning for the user.
+    /// Resumes a simulation in the Sandbox, the page for free experiments. `address` is the URL fragment from which the
+    /// simulation was started. Looks for the simulation in memory, then in session storage, and restarts it if neither
+    /// has it.
+    ///
+    /// Returns the cluster and an optional warning for the user.
     fn resume_run(address: &str) -> Result<(Self, Option<String>), String> {
         let in_memory = CURRENT.with_borrow(Clone::clone);
         let in_memory = in_memory.filter(|lab| lab.workspace().address.as_deref() == Some(address));
@@ -112,7 +115,8 @@ impl Lab {
         Ok((Self::of_run(sim, address), warning))
     }
 
-    /// Creates a `Lab` for a Sandbox simulation, which is saved automatically under the URL fragment `address`.
+    /// Creates a `Lab`, the page's handle to a cluster, for the simulation `sim` on the Sandbox page, where users
+    /// experiment freely. The simulation is saved automatically under the URL fragment `address`.
     fn of_run(sim: Sim, address: &str) -> Self {
         let (session, unreached) = (sim.link(), sim.unreached());
         let lab = Self::new(Backend::Sim(Box::new(sim)));

@@ -8,8 +8,8 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::course::Course;
 use crate::backend::Backend;
 
-/// The delay between meeting a lesson step's goal and pausing playback, in milliseconds of simulated time. The values
-/// are (delay with no message in flight, delay while the diagram shows a message in flight).
+/// How long playback continues after a lesson step's goal is met, in milliseconds of simulated time. The first value
+/// normally applies. The second applies while the diagram shows a network message in flight.
 const SETTLE_MS: (u64, u64) = (30, 200);
 
 /// The learner's progress through a lesson's steps, and the progress of the commands, such as `kill 1`, that the
@@ -32,10 +32,10 @@ pub(super) struct Stepper {
 }
 
 impl Stepper {
-    /// Creates the step state for a lesson that resumes at the step with index `step`.
+    /// Creates the state that tracks a lesson's steps, for a lesson that resumes at the step with index `step`.
     ///
-    /// `is_fresh` is whether the learner has not acted yet. If so, `now` becomes the step's start time. If not, the
-    /// start time is unknown and the step cannot be replayed.
+    /// Set `is_fresh` if the learner has not done anything yet; `now` then becomes the step's start time. Otherwise the
+    /// start time is unknown, and the step cannot be replayed.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -73,8 +73,8 @@ pub(crate) struct StepView {
     /// The action buttons in the lesson's text pane, each as (label, commands that it runs). The commands are separated
     /// by semicolons.
     pub offers: Vec<(String, String)>,
-    /// Whether the learner may switch between diagrams and use all their buttons. True in an incident (a
-    /// troubleshooting lesson), and in a lesson whose steps specify no diagram.
+    /// Whether the learner may switch between diagrams and use every button in them. True in a troubleshooting lesson,
+    /// and in a lesson whose steps specify no diagram.
     pub is_free: bool,
     pub phase: StepPhase,
     pub can_replay: bool,
@@ -134,10 +134,10 @@ impl Course {
     }
 
     /// Marks the current lesson step as completed if its goal is met and its queued commands have all run. Returns
-    /// whether this call completed it.
+    /// whether this call completed the step.
     ///
-    /// If `is_playing` is true, completion is delayed by `SETTLE_MS`. The longer delay applies if `is_flying` is true,
-    /// which means that the diagram shows a network message in flight.
+    /// While the simulation is playing (`is_playing`), completion waits for one of the two delays in `SETTLE_MS`. The
+    /// longer one is used if the diagram shows a network message in flight (`is_flying`).
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -185,8 +185,8 @@ impl Course {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
 
-    /// Marks the current lesson step as started. Also queues the step's commands, such as `kill 1`, if the predicate
-    /// `performs` returns true for the step's kind. On a repeated call, they are queued again only for a
+    /// Marks the current lesson step as started. If `performs` returns true for the step's kind, also queues the step's
+    /// commands, such as `kill 1`. If the step had already started, its commands are queued only if it is a
     /// `StepKind::Act` step.
     pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {

@@ -25,8 +25,9 @@ pub(super) struct Playback {
     /// The simulated time until which playback stays in slow motion, so that the user can follow the effects of an
     /// action or of a notable event such as an election.
     attention_until: Time,
-    /// The time of the latest activity, such as a press of Play or an event other than background traffic. Playback
-    /// pauses itself if the cluster is quiescent and more than `IDLE_MS` has passed since then.
+    /// The time of the latest activity. Activity includes a press of Play and any event that is not background traffic,
+    /// such as heartbeats. Playback pauses itself if the cluster has no pending work and more than `IDLE_MS` has passed
+    /// since this time.
     busy_at: Time,
     idle_at: Option<Time>,
     /// Whether playback is running only to let a CLI tool finish. Set when a tool is started while playback is paused.
@@ -57,7 +58,8 @@ impl Playback {
         self.playing
     }
 
-    /// Whether playback paused itself at `now` because the cluster was idle.
+    /// Whether playback is paused because the cluster was idle. True only if the simulated time `now` is still the time
+    /// at which playback paused itself.
     pub fn is_idle(&self, now: Time) -> bool {
         !self.playing && self.idle_at == Some(now)
     }
@@ -97,8 +99,8 @@ impl Playback {
         self.busy_at = now;
     }
 
-    /// Moves the playback position to the simulated time `to`, but no further than the current run has been simulated.
-    /// Moving backwards pauses playback.
+    /// Moves the playback position to the simulated time `to`, or to the latest time simulated so far if that is
+    /// earlier. Moving backwards pauses playback.
     pub fn seek(&mut self, backend: &mut Backend, to: Time) {
         let to = to.min(backend.head());
         // Rewinding pauses playback, because the user wants to inspect that moment.
@@ -151,9 +153,9 @@ impl Playback {
         self.attention_until = at.plus_ms(pace::ATTENTION_MS);
     }
 
-    /// Returns the playback speed that applies while a lesson's diagram shows no message in flight, as simulated time
-    /// divided by real time. It is the user's speed setting times `step_speed`, the lesson step's multiplier. Returns 1
-    /// for a live cluster.
+    /// Returns the playback speed to use while a lesson's diagram shows no message in flight. The speed is the ratio of
+    /// simulated time to real time. For a simulation, it is the user's speed setting multiplied by the current lesson
+    /// step's factor, `step_speed`. For a live cluster, it is 1.
     pub fn waiting_speed(&self, backend: &Backend, step_speed: f64) -> f64 {
         if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
     }
@@ -178,9 +180,9 @@ impl Playback {
         pace.advance(backend, elapsed_ms, &|frame| !frame.background && scene.slows_for(frame, &brokers));
     }
 
-    /// Updates playback after an animation frame. `new` holds the events that occurred during the frame. Slows down
-    /// after a notable event. Pauses if the cluster is idle, or if playback was running only for a CLI tool that has
-    /// now finished.
+    /// Adjusts playback after an animation frame, during which the events in `new` occurred. Slows playback down after
+    /// a notable event. Pauses it if the cluster is idle, or if it was started only to let a CLI tool run and that tool
+    /// has finished.
     pub fn observe(&mut self, backend: &Backend, new: &[Event]) {
         // Retries repeat for seconds, so they are marked on the timeline but do not slow down playback.
         let notable = |e: &&Event| e.kind.is_interesting() && !matches!(e.kind, EventKind::BatchRetried { .. });

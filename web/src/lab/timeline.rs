@@ -8,14 +8,14 @@ use crate::{
     story::EventHistory,
 };
 
-/// How long before the end of the cluster's startup the timeline begins, in microseconds of simulated time. This lets
-/// the user rewind to before an action that they took as soon as the page opened.
+/// The timeline begins this many microseconds of simulated time before the cluster finishes starting up. The margin
+/// lets the user rewind past an action that they took as soon as the page opened.
 const BEFORE_US: u64 = 1_000_000;
 /// The "next event" and "previous event" buttons skip events that do not change the diagram. This is the maximum number
 /// of distinct event times that one press passes over.
 const MAX_SKIPPED_INSTANTS: usize = 100;
-/// After moving to an event's time, the "next event" or "previous event" button checks whether any event at that time
-/// changes the diagram. This is the maximum number of events that it checks.
+/// The maximum number of simultaneous events that the "next event" and "previous event" buttons examine. After moving
+/// to an event's time, a button looks through the events at that time to see whether any changes the diagram.
 const MAX_EVENTS_PER_INSTANT: usize = 200;
 
 /// The data behind the page's timeline: a cache of the cluster events that the user can see, and the simulated time at
@@ -69,7 +69,7 @@ impl Timeline {
         self.start = self.start.min(backend.now());
     }
 
-    /// Discards the cached events, so that the next update reads them again.
+    /// Discards the page's copy of the cluster's events, so that the timeline reloads them on its next update.
     pub fn invalidate(&mut self) {
         self.history.clear();
     }
@@ -78,15 +78,16 @@ impl Timeline {
         self.jumps += 1;
     }
 
-    /// Records that the page now shows another run of the same cluster, such as a rerun with a changed setting.
-    /// Discards the cached events, and counts the switch as a jump of the playback position.
+    /// Call this when the page switches to another run of the same cluster, such as a rerun with a changed setting. It
+    /// discards the cached events. It also counts the switch as a jump in time, so that the UI does not treat it as
+    /// normal playback.
     pub fn note_other_run(&mut self) {
         self.note_jump();
         self.invalidate();
     }
 
-    /// Records that the page has switched to another cluster, `backend`. Resets the timeline's start and discards the
-    /// cached events.
+    /// Resets the timeline after the page has switched to a different cluster, given by `backend`. Recomputes the time
+    /// at which the timeline starts, and discards the cached events.
     pub fn note_other_cluster(&mut self, backend: &Backend) {
         self.start = opening(backend);
         self.note_other_run();

@@ -4,8 +4,8 @@ use lab_core::seam::Time;
 
 use crate::backend::{Backend, Sim};
 
-/// A lesson's summary can compare two simulated runs. This is the state while the learner watches one of them. It holds
-/// the learner's own cluster, which is restored afterwards.
+/// The page's state while the learner watches one of the two simulation runs that a lesson's summary compares. It keeps
+/// the learner's own cluster, so that the page can restore it afterwards.
 pub(super) struct WhatIf {
     own: Backend,
     run: usize,
@@ -24,14 +24,14 @@ impl WhatIf {
         self.run
     }
 
-    /// Whether the run that the learner is watching ends after the time `from`, and at or before the time `to`. Used to
-    /// pause playback at the run's end.
+    /// Whether the simulation run that the learner is watching ends in the time interval `(from, to]`. Used to pause
+    /// playback at the run's end.
     pub fn ends_between(&self, from: Time, to: Time) -> bool {
         from < self.ends_at && self.ends_at <= to
     }
 
-    /// Ends the comparison run that the learner is watching. Returns the learner's own cluster, for the caller to show
-    /// again.
+    /// Stops showing the run from the lesson's what-if comparison that the learner was watching. Returns the learner's
+    /// own cluster, so that the caller can show it again.
     pub fn end(self) -> Backend {
         self.own
     }

@@ -25,8 +25,8 @@ pub struct LessonProps {
     pub step: usize,
     pub settings: Settings,
     pub snapshot: Rc<Snapshot>,
-    /// The open tab of the inspector, the panel that shows details of the selected item. One step of the guided tour
-    /// checks it.
+    /// The open tab of the inspector, the panel that shows details of the selected item. The guided tour needs it
+    /// because one step is completed by opening the Why tab.
     pub tab: Tab,
 }
 

@@ -65,7 +65,8 @@ pub const STEPS: [TourStep; 6] = [
 
 impl TourStep {
     /// Returns the text of this tour step for the cluster in `snapshot`. The placeholder `{partition}` becomes the
-    /// first partition whose preferred leader is broker 1, so the text stays the same after that broker is killed.
+    /// first partition whose preferred leader is broker 1. Using the preferred leader instead of the current one keeps
+    /// the text the same after broker 1 is killed.
     pub fn words(&self, snapshot: &Snapshot) -> String {
         if snapshot.live.is_some() {
             return self.live.into();
@@ -119,9 +120,9 @@ fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Performs the action of the tour step with index `step` for the user. `live` is whether the cluster is real rather
-/// than simulated. `back` is whether the user has already rewound. It matters only in the "Rewind" step, which then
-/// shuts down broker 1 instead of rewinding.
+/// Performs the action of tour step number `step` on the user's behalf. `live` is true for a real cluster and false for
+/// a simulated one. `back` is true if the user has already rewound, in which case the "Rewind" step shuts down broker 1
+/// instead of rewinding again.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

@@ -19,7 +19,8 @@ const MAX_ANSWERS: usize = 100_000;
 const MAX_STEPPED: i64 = 1_000_000_000;
 
 impl Memory {
-    /// Parses stored progress. Returns the readable part, and the entries that could not be read.
+    /// Parses the learner's saved progress from the JSON `text`. Returns the progress that could be read, and a list of
+    /// the entries that could not.
     pub(super) fn read(text: &str) -> (Self, Vec<Unreadable>) {
         let (mut memory, mut reader) = (Self::default(), Reader::default());
         let mut left = None;
@@ -71,9 +72,9 @@ impl Reader {
         value
     }
 
-    /// Parses the JSON object in `text`, replacing each field that is unparsable or fails `is_valid` with its default.
-    /// Returns `None` if `text` is not a JSON object. On any error, also records the whole text as an unreadable entry
-    /// under `path`.
+    /// Parses the JSON object in `text`, and uses the default for each field that is unparsable or fails `is_valid`.
+    /// Returns `None` if `text` is not a JSON object. On any error, also notes the whole text as an unreadable entry of
+    /// the saved progress, with `path` as its location.
     fn fields<T: DeserializeOwned>(&mut self, path: &str, text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
         self.whole(path, text, is_valid).or_else(|| salvage(text, is_valid))
     }

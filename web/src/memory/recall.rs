@@ -8,9 +8,9 @@ use rs_fsrs::{Card, FSRS, Rating};
 use super::{Answer, Memory};
 
 impl Memory {
-    /// Returns the concepts that are due for review at `now_ms` (milliseconds since the Unix epoch), with their
-    /// urgency. Confident mistakes rank highest, then other mistakes, then correct answers that may have been
-    /// forgotten.
+    /// Returns the concepts that the learner should review at `now_ms` (Unix milliseconds), each with an urgency score.
+    /// The score is highest if the learner's last answer was confident but wrong. Next come other wrong answers, then
+    /// correct answers that may have been forgotten.
     pub fn due(&self, now_ms: f64) -> BTreeMap<String, u32> {
         let (fsrs, mut cards) = (FSRS::default(), BTreeMap::<&str, (Card, &Answer)>::new());
         // A clock that was set back leaves answers out of order, and the model expects time to advance.

@@ -11,17 +11,20 @@ use crate::{
     storage::Storage,
 };
 
-/// The session storage key that holds the URL fragment of the run that the Sandbox showed last.
+/// The key in the browser's session storage that identifies the simulation last shown on the Sandbox page. The stored
+/// value is that simulation's URL fragment.
 const CURRENT: &str = "kafka-lab.current-run";
 
-/// Saves a Sandbox run to session storage under its URL fragment, `address`. `session` is encoded as in a share link,
-/// and `head` is the latest time simulated.
+/// Saves a simulation from the Sandbox (the page's free-play mode) to the browser's session storage, keyed by the URL
+/// fragment `address`. `session` describes the simulation, in the same encoding as a share link. `head` is the furthest
+/// simulated time that it has reached.
 pub fn save(address: &str, session: &str, head: Time) {
     Storage::Session.set(&key(address), to_json(&format!("{} {session}", head.0)));
 }
 
-/// Loads the Sandbox run saved under the URL fragment `address`. Returns (session encoded as in a share link, latest
-/// time simulated).
+/// Loads the simulation that the Sandbox (the page's free-play mode) saved under the URL fragment `address`. Returns
+/// its description, in the same encoding as a share link, and the furthest simulated time that it had reached. Returns
+/// `None` if nothing valid is saved there.
 pub fn load(address: &str) -> Option<(String, Time)> {
     let kept: String = parse(&Storage::Session.get(&key(address))?)?;
     let (head, session) = kept.split_once(' ')?;
@@ -32,8 +35,8 @@ pub fn remove(address: &str) {
     Storage::Session.remove(&key(address));
 }
 
-/// Decides whether opening the URL fragment `fragment` resumes a saved Sandbox run. Returns the fragment under which
-/// that run is saved, or `None` to start a new run.
+/// Returns the URL fragment of the saved simulation run to resume when the page opens at `fragment`, or `None` to start
+/// a new run. Only runs in the Sandbox, the page for free experiments, are saved.
 ///
 /// A reload or the Back button resumes the run recorded in the browser's history entry. A link to `#sandbox` resumes
 /// the run that was shown last.
@@ -44,7 +47,8 @@ pub(crate) fn to_resume(fragment: &str) -> Option<String> {
     recorded.or_else(|| (fragment == SANDBOX).then(current))
 }
 
-/// Returns the URL fragment of the run that the Sandbox showed last, or `sandbox` if there is none.
+/// Returns the URL fragment of the simulation last shown in the Sandbox, the page's free-play mode. Returns the
+/// fragment `sandbox` if there is no such simulation.
 pub(crate) fn current() -> String {
     Storage::Session.get(CURRENT).unwrap_or_else(|| SANDBOX.into())
 }
@@ -53,8 +57,9 @@ pub(crate) fn set_current(address: &str) {
     Storage::Session.set(CURRENT, address.into());
 }
 
-/// Stores `address`, the URL fragment under which a Sandbox run is saved, in the browser's current history entry. A
-/// reload or the Back button then resumes that run.
+/// Stores `address` in the browser's current history entry, so that a reload or the Back button resumes the user's
+/// simulation in the Sandbox (the page's free-play mode). `address` is the URL fragment under which that simulation is
+/// saved.
 pub(crate) fn mark_history(address: &str) {
     let _ = gloo::utils::history().replace_state(&address.into(), "");
 }

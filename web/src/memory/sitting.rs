@@ -11,11 +11,13 @@ use super::Answer;
 #[serde(default)]
 pub struct Sitting {
     pub rounds: Vec<Turn>,
-    /// The index in `rounds` of the current interview question. It equals `rounds.len()` once the interview has ended.
+    /// The index of the current question in `rounds`, the list of this practice interview's questions. It equals
+    /// `rounds.len()` once the interview has ended.
     pub at: usize,
     pub second: bool,
-    /// The learner's answers to the interview questions that were computed from a simulated cluster. Release 0.2.0
-    /// stored only this list, so `upgrade` builds `outcomes` from it.
+    /// The learner's answers to those practice interview questions that were computed from a simulated cluster. An
+    /// interview saved by release 0.2.0 has this list but no `outcomes` field, so `upgrade` fills that field from this
+    /// list.
     pub answers: Vec<Answer>,
     /// The interview's difficulty: `B` (beginner), `I` (intermediate) or `A` (advanced). Empty in an interview stored
     /// by release 0.2.0.
@@ -29,7 +31,7 @@ pub struct Sitting {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Outcome {
-    /// The index of the question in [`Sitting::rounds`].
+    /// The interview question that this result belongs to, as an index into [`Sitting::rounds`].
     pub round: usize,
     pub is_follow_up: bool,
     pub question: String,
@@ -39,8 +41,9 @@ pub(crate) struct Outcome {
     /// The expected answer. For an open-ended question, this is the model answer. For a question computed from a
     /// simulation, it is each correct option with its explanation.
     pub expected: Vec<String>,
-    /// The key points that make up the score, as (text, whether the learner's answer covered it). A simulation-based
-    /// question or a follow-up is simply right or wrong, so it has one point with empty text.
+    /// The key points on which the learner's answer is scored, each as (text, whether the answer covered it). Follow-up
+    /// questions and questions answered by the simulator are simply right or wrong, so they have a single point with
+    /// empty text.
     pub points: Vec<(String, bool)>,
     pub is_skipped: bool,
     pub was_sure: bool,
@@ -128,8 +131,9 @@ impl Sitting {
         self.outcomes.iter().fold((0, 0), |(scored, of), it| (scored + it.score(), of + it.points.len()))
     }
 
-    /// Migrates an interview stored by release 0.2.0, which has `answers` but no `outcomes`. Builds the outcomes from
-    /// the answers, with placeholder question texts. Does nothing if there are outcomes already.
+    /// Converts a saved practice interview from the format of release 0.2.0, which has `answers` but no `outcomes`.
+    /// Builds the outcomes from the answers, with placeholders for the questions' texts. Does nothing if there are
+    /// outcomes already.
     pub(crate) fn upgrade(&mut self) {
         let outcome = |answer: &Answer| {
             let is_it = |item: &Item| (&item.lesson, &item.quiz) == (&answer.lesson, &answer.quiz);

@@ -14,8 +14,8 @@ pub fn api_mark(api_key: i16) -> (&'static str, Family) {
     ApiKey::from_code(api_key).and_then(mark).unwrap_or(("··", Family::Data))
 }
 
-/// Returns the two-character abbreviation and the family that determine how the diagrams draw a message of this API.
-/// Returns `None` for an API that Kafka Lab's brokers and controllers do not serve.
+/// Returns how the diagrams draw a message of this API, as (two-character label, API family). The family determines the
+/// shape of the message's marker. Returns `None` for an API that Kafka Lab's brokers and controllers do not serve.
 #[expect(clippy::too_many_lines, reason = "one flat match")]
 fn mark(api: ApiKey) -> Option<(&'static str, Family)> {
     Some(match api {

@@ -108,11 +108,11 @@ pub(crate) fn contents(external: &ExternalView) -> Vec<String> {
     tables.chain(queues).chain(registry).collect()
 }
 
-/// Returns the most serious problem among the simulated applications and the external systems that they use, such as a
-/// database. Returns `None` if there is none.
+/// Returns the most serious problem of any simulated application, or of an external system such as a database that the
+/// applications use. Returns `None` if there is no problem.
 ///
-/// The result's `symptom` must not reveal the reason, because a troubleshooting lesson shows `symptom` and hides
-/// `cause`.
+/// The result's `symptom` must not give away its `cause`, because a troubleshooting lesson shows the learner only the
+/// symptom.
 #[inline(never)]
 pub(super) fn problem(view: &ClusterView) -> Option<Health> {
     let external = unavailable_external(view);
@@ -153,8 +153,8 @@ fn blocked(view: &ClusterView) -> Option<Health> {
     })
 }
 
-/// Returns an outage for the first application that an error has stopped, or `None` if there is none. An application is
-/// ignored if another instance in its consumer group is still running.
+/// Finds the first application that an error has stopped, and reports it as an outage. An application is skipped if
+/// another instance in its consumer group is still running. Returns `None` if there is nothing to report.
 fn failed(view: &ClusterView) -> Option<Health> {
     topologies(view).find_map(|(application, _)| {
         let (consumer, error) = (&application.consumer, fatal_error(application)?);
@@ -175,8 +175,9 @@ fn restoring(view: &ClusterView) -> Option<Health> {
     Some(Health::new(Level::Outage, format!("Application {} is not processing yet", application.consumer.name), cause))
 }
 
-/// Returns a capitalized name for an application, to begin a health message with. It is `Group billing` if the
-/// application's consumer group has a name of its own, and otherwise `Application T1`, for example.
+/// Returns the capitalized name with which a health message about `application` begins. If the application's consumer
+/// group is named differently from the application, the group is used, as in `Group billing`. Otherwise the application
+/// is used, as in `Application T1`.
 fn subject(application: &ApplicationView) -> String {
     match &application.consumer.group_id {
         Some(group) if *group != application.consumer.name => format!("Group {group}"),

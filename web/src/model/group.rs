@@ -58,7 +58,7 @@ pub struct PartitionProgress {
     pub partition: TopicPartition,
     /// The consumer's position, or -1 if it is unknown.
     pub position: i64,
-    /// The committed offset, or -1 if there is none.
+    /// The group's committed offset in this partition, or -1 if there is none.
     pub committed: i64,
     pub high_watermark: i64,
     /// A status text such as `not read for 1.2 s`. Empty while a member reads the partition.
@@ -323,8 +323,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns the time at which the current rebalance phase of group `id` began: its latest rebalance start or new
-    /// generation.
+    /// Returns the time at which group `id` entered its current rebalance phase. This is the last time that the group
+    /// either started a rebalance or began a new generation. Returns `None` if there is no such event.
     fn phase_start(&self, id: &str) -> Option<Time> {
         self.events.iter().rev().find_map(|event| match &event.kind {
             EventKind::RebalanceStarted { group, .. } | EventKind::GenerationBegan { group, .. } if group == id => {

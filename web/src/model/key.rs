@@ -15,8 +15,8 @@ pub(crate) struct KeyStyle {
 }
 
 impl KeyStyle {
-    /// Returns the style of a key. A key that ends in a number, such as `key-17`, is styled by that number, and any
-    /// other key by its initial.
+    /// Returns the colour and letter with which a record key is drawn. They are derived from the key's trailing number,
+    /// as in `key-17`, or from its first letter if it does not end in a number.
     pub(crate) fn of(key: Option<&str>) -> Self {
         let Some(key) = key else { return Self { class: "key-none", letter: "–".into() } };
         let key = split_window(key).0;

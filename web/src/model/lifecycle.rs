@@ -23,8 +23,10 @@ pub struct LifecycleStage {
 const MAX_CAUSE_DEPTH: usize = 4;
 
 /// Returns the lifecycle stages that the record `id` has passed, such as `sent`, `appended` and `read`, oldest first.
-/// `story` is the list of cluster events to search. The `event` callback looks up by ID an event that is missing from
-/// that list. Returns an empty list if `story` lacks the leader's append of the record.
+/// The stages are found in `story`, a list of cluster events. The result is empty if `story` lacks the leader's append
+/// of the record.
+///
+/// If a needed event is not in `story`, the `event` callback looks it up by ID.
 pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -42,9 +44,11 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// Returns the two producer-side stages of the record `id`: `buffered` (added to a batch) and `sent`. A stage is
-/// omitted if its event is not found in `story`, the list of cluster events. `appended` is the index in `story` of the
-/// leader's append of the record. The `event` callback looks up by ID an event that is missing from `story`.
+/// Returns the two producer-side stages in the life of the record `id`: `buffered` (added to a batch) and `sent`. A
+/// stage is omitted if its event is not found.
+///
+/// `story` is the list of cluster events to search, and `story[appended]` is the event in which the leader appended the
+/// record. The `event` callback takes an event ID and finds an event that is missing from `story`.
 fn sent(
     id: &RecordId,
     story: &[Event],
@@ -101,18 +105,18 @@ fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Optio
 struct RecordTracker<'a> {
     id: &'a RecordId,
     holders: BTreeSet<NodeId>,
-    /// Whether a later leader reused the offset for another record. Further events for that offset then concern the
-    /// other record.
+    /// Whether a later leader wrote a different record at the tracked record's offset. If so, further events for that
+    /// offset are about the new record, not the tracked one.
     replaced: bool,
-    /// Prevents the `committed` and `offset committed` stages from being reported twice. Holds the id of each consumer
-    /// group that has committed an offset past the record. Also holds the empty string once the high watermark has
-    /// passed the record.
+    /// Remembers which commits have already been reported in this record's lifecycle, so that none is reported twice.
+    /// The empty string means that the high watermark has passed the record. Any other entry is the id of a consumer
+    /// group that has committed an offset past the record.
     seen: BTreeSet<String>,
 }
 
 impl RecordTracker<'_> {
-    /// Processes the next `event` of the record's partition. If the event marks a stage in the tracked record's
-    /// lifecycle, returns that stage's name, such as `replicated`. Otherwise returns `None`.
+    /// Checks whether `event` marks a stage in the tracked record's lifecycle. Returns the stage's name, such as
+    /// `replicated`, or `None` if it marks none. Pass the events of the record's partition in order.
     fn of(&mut self, event: &Event) -> Option<&'static str> {
         let offset = self.id.offset;
         match &event.kind {

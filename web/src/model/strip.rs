@@ -43,8 +43,8 @@ pub struct Strip {
     pub segments: Vec<i64>,
     /// The (first, last) offsets, inclusive, of the records that were recently truncated from this log, if any.
     pub cut: Option<(i64, i64)>,
-    /// Whether the truncation may have removed more records than `cut` covers. The cluster view reports only a limited
-    /// number of truncated records.
+    /// Whether the log truncation may have removed records beyond the offset range in `cut`. That range can be
+    /// incomplete, because the cluster view reports only a limited number of truncated records.
     pub cut_more: bool,
     /// The log's newest records, each with its tooltip. Empty if the log is drawn too small for the user to hover over
     /// single records.
@@ -77,7 +77,8 @@ pub struct Pin {
     /// The marker's label: the initials of the consumers at this position, such as `AB` for consumers A and B.
     pub names: String,
     pub position: i64,
-    /// The committed offset of the consumers at this marker, or -1 if there is none.
+    /// The committed offset of the consumers whose position this marker shows on the drawing of the log, or -1 if they
+    /// have none.
     pub committed: i64,
 }
 

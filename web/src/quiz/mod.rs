@@ -128,8 +128,9 @@ fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     button
 }
 
-/// A hook that focuses the element `next` and scrolls it into view when `locked` becomes true, which means that the
-/// answer was submitted. This is needed because submitting removes the focused "Lock in" button.
+/// A hook that moves the keyboard focus to the element `next`, and scrolls it into view, once the learner submits a
+/// quiz answer (`locked` becomes true). Without it the focus would be lost, because submitting removes the "Lock in"
+/// button that had the focus.
 #[hook]
 fn use_focus_after(locked: bool, next: &NodeRef) {
     let next = next.clone();
@@ -152,9 +153,11 @@ fn use_subject(asked: &ActiveQuestion) {
     });
 }
 
-/// Renders the result of a submitted quiz answer: whether it was correct, and the source of the correct answer. Adds a
-/// button to watch the outcome, if there is one. `next` is attached to the element that the caller should focus: that
-/// button, or else the result text.
+/// Renders the result of a submitted quiz answer: whether it was correct, and the source of the correct answer. If the
+/// outcome can be watched in the simulation, also renders a button for that.
+///
+/// The caller uses `next` to move the keyboard focus. It is attached to the button, or to the result text if there is
+/// no button.
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;

@@ -46,9 +46,9 @@ pub struct QuestionsProps {
     pub asked: Option<String>,
 }
 
-/// Renders one button for each Kafka concept that the lesson has optional quiz questions about. Pressing a button asks
-/// the next question on that concept, generated from the cluster's current state. If a question needs a different
-/// cluster state, its concept is listed with that precondition instead.
+/// Renders a button for each Kafka concept on which the lesson has optional quiz questions. Pressing one asks the next
+/// question on that concept, about the cluster's current state. Questions that cannot be asked in this state get no
+/// button; their concepts are listed with the condition that must hold first.
 #[component]
 pub fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();

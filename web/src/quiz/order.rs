@@ -54,9 +54,9 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     }
 }
 
-/// Renders an up or down button for `option`, one item of a quiz question that asks the learner to put events in order.
-/// The button points down if `later` is true. `can` is whether the item can move that way. If it cannot, the button is
-/// marked `aria-disabled` rather than `disabled`, so that it keeps the focus.
+/// Renders a button that moves `option` up or down in a quiz question that asks the learner to put events in order. It
+/// moves the option down if `later` is true. `can` is whether the option can move that way. If not, the button is
+/// marked `aria-disabled` rather than `disabled`, so that it does not lose the keyboard focus.
 fn arrow(option: &AnswerOption, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
     let way = way(later);
     html! {

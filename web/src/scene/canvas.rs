@@ -61,7 +61,7 @@ impl Card {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Line {
     Idle,
-    /// A connection that is currently carrying traffic.
+    /// The line style for a connection that is currently carrying traffic.
     Flowing,
     /// A line that leads failed records from an application to a retry topic or a dead-letter topic.
     Failure,
@@ -122,9 +122,10 @@ impl Canvas {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// Draws the connecting line `wire`, and draws `content` at the position that the message `flight` has reached. The
-    /// message passes through the points in `before`, then follows the line, and then moves to the point `end` if there
-    /// is one. If animation is off, only the line is drawn.
+    /// Draws the connecting line `wire`, and a message that travels along it. The message is drawn as `content`, at the
+    /// position given by the progress of `flight`. If animation is off, only the line is drawn.
+    ///
+    /// The message's route leads through the points in `before`, then along the line, and finally to `end`, if given.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,

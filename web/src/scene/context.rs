@@ -72,8 +72,8 @@ impl<'a> Cx<'a> {
     }
 
     /// Returns the first diagram element of the given `kind`, such as `group`, that the lesson step highlights, or
-    /// `None`. An element that is only hovered over does not count, because callers use the result to decide what to
-    /// draw.
+    /// `None`. An element that is highlighted only by mouse hover does not count. Callers use the result to decide what
+    /// to draw, and hovering should not change that.
     pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
         self.highlights.iter().find(|part| part.kind == kind)
     }
@@ -144,8 +144,8 @@ impl<'a> Cx<'a> {
         self.flights.iter().filter(move |flight| flight.hop == hop && flight.progress >= 0.0)
     }
 
-    /// Returns tiles for the records that the message `flight` carries, or one placeholder tile if their contents are
-    /// unknown.
+    /// Returns a small tile to draw for each record in `flight`, a message that is being animated between two nodes.
+    /// Returns one placeholder tile if the records' contents are unknown.
     pub(super) fn cargo(&self, flight: &Flight) -> Vec<Chip> {
         let payload = &flight.payload;
         let chips: Vec<Chip> = match flight.hop {
@@ -159,8 +159,8 @@ impl<'a> Cx<'a> {
         if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
     }
 
-    /// Returns the offset at which the first record of the Produce request `flight` lands in the broker's log. This is
-    /// the log end offset unless the broker has already appended the record.
+    /// Returns the offset that the first record of the in-flight Produce request `flight` gets in the broker's log. If
+    /// the broker has already appended the record, this is its actual offset. Otherwise it is the log end offset.
     pub(super) fn destination(&self, flight: &Flight) -> i64 {
         let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
         let first = flight.payload.records.first().filter(|_| flight.is_past);

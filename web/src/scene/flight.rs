@@ -61,8 +61,8 @@ impl Hop {
 }
 
 impl Subject {
-    /// Returns the kinds of message that this diagram animates, in the order in which their animations play, such as
-    /// produce, then replicate, then acknowledge. Kinds in the same inner slice play at the same time.
+    /// Returns the kinds of message that this diagram animates, grouped into stages. The stages play in order, such as
+    /// produce, then replicate, then acknowledge. The kinds within one stage (an inner slice) play at the same time.
     fn hops(&self) -> &'static [&'static [Hop]] {
         match self.scene {
             Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
@@ -84,9 +84,9 @@ impl Subject {
         }
     }
 
-    /// Classifies the message `frame` for animation. Returns its kind and that kind's position in the animation order
-    /// that `hops` returns, or `None` if this diagram does not animate the message. `brokers` holds the broker ids,
-    /// which distinguish follower fetches from consumer fetches.
+    /// Classifies the message `frame` for animation, or returns `None` if this diagram does not animate it. Returns the
+    /// kind of message, and the position of that kind in the animation order given by `hops`. `brokers` holds the
+    /// broker ids, which distinguish follower fetches from consumer fetches.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
@@ -140,8 +140,8 @@ impl Flight {
 }
 
 /// Returns the messages to animate now in the diagram that `subject` specifies, each with its progress. `events` is the
-/// event history so far. `speed` is the playback speed while no message slows it down, as cluster time per wall-clock
-/// time.
+/// event history so far. `speed` is the normal playback speed (cluster time per wall-clock time), before any slowdown
+/// to show a message in flight.
 ///
 /// Set `is_live` for a real cluster. A real cluster cannot be slowed down, so its messages are animated after they
 /// arrive.

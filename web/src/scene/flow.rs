@@ -23,12 +23,13 @@ use crate::{
     model::health::{count, runs},
 };
 
-/// How far back to look for duplicate deliveries, in records. A record shown in a consumer's box is labelled `again` if
-/// it repeats another shown record, or one of this many records received before those.
+/// The number of earlier records that are searched to detect a duplicate delivery. A record in a consumer's box is
+/// labelled `again` if it also occurs among the other records in the box, or among this many records received before
+/// them.
 const REPEATS_WITHIN: usize = 200;
 
-/// The layout of one partition in the diagram that follows records from producer to consumer. It holds the partition's
-/// box, its record positions, and the route of the line from the partitioner.
+/// The layout of one partition in the diagram that shows records going from producer to consumer. It holds the
+/// partition's box, the positions of its records, and the route of the line from the partitioner.
 struct Lane {
     name: TopicPartition,
     card: Rect,

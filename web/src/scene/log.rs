@@ -26,8 +26,8 @@ const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
 const GAP: f64 = 5.0;
-/// The diagram shows each consumer's table of the latest value per key. The table is built from at most this many of
-/// the records that the consumer received last.
+/// The number of a consumer's most recently received records from which the diagram builds that consumer's table of the
+/// latest value per key.
 const TABLE_RECORDS: usize = 500;
 
 /// The box drawn for a log segment. A segment that wraps over several rows of the diagram has one box per row.
@@ -76,8 +76,9 @@ impl SegmentLayout {
         shelf
     }
 
-    /// Returns the rectangle of the first drawn record at or after `offset`, so that offsets removed by compaction are
-    /// skipped. The log end offset has an empty rectangle of its own; later offsets return `None`.
+    /// Returns the rectangle in which the record at `offset` is drawn. If that record is not drawn, for example because
+    /// compaction removed it, returns the rectangle of the next drawn record. The log end offset has its own rectangle
+    /// with no record in it, and later offsets return `None`.
     fn slot(&self, offset: i64) -> Option<Rect> {
         self.slots.range(offset..).next().map(|(_, slot)| *slot)
     }

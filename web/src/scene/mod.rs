@@ -81,8 +81,9 @@ pub(crate) struct SceneViewProps {
     /// A subset of [`lab_lessons::SCENE_VERBS`].
     #[prop_or_default]
     pub verbs: Vec<&'static str>,
-    /// The nodes on which the lesson step expects the learner to act. If not empty, only nodes of the same kinds, such
-    /// as brokers, get buttons.
+    /// The nodes on which the lesson step expects the learner to act. If the list is not empty, the diagram shows
+    /// action buttons only on nodes of the same kind as a listed one. For example, listing one broker gives every
+    /// broker buttons.
     #[prop_or_default]
     pub targets: Vec<NodeId>,
     /// The Java code sample of the current lesson step, if any. Only the diagram of stream-processing applications

@@ -23,8 +23,9 @@ use crate::{
     model::{self, health::runs},
 };
 
-/// Each controller's time left until it starts an election is drawn as a ring that empties. A full ring represents this
-/// duration, which is the default of `controller.quorum.fetch.timeout.ms`.
+/// The duration that a full countdown ring represents, in milliseconds. The diagram draws one ring per controller,
+/// which empties as that controller gets closer to starting an election. The value is the default of
+/// `controller.quorum.fetch.timeout.ms`.
 const FULL_TIMER_MS: u64 = 2000;
 
 /// The records of the KRaft metadata log by offset, as (record type name, text of its fields). The text is empty for
@@ -86,8 +87,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     height
 }
 
-/// Reconstructs the metadata log from the `MetadataAppended` events, with each record's type but no details. This is
-/// needed because the cluster view lists only a controller's newest records.
+/// Reconstructs the metadata log from the `MetadataAppended` events, because the cluster view lists only a controller's
+/// newest records. The result gives each record's type but no details.
 fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
     let mut history = Records::new();
     for event in cx.events {

@@ -27,8 +27,8 @@ pub(super) enum Look {
     /// Drawn in grey, because the consumer group has already read the record.
     Read,
     Truncated,
-    /// The style without a key, for tiles that do not show an ordinary record: transaction markers, and placeholders
-    /// for batches whose records are unknown.
+    /// The style of a tile that shows no key because it is not an ordinary record. Used for transaction markers, and as
+    /// a placeholder for a batch whose records are unknown.
     Control,
 }
 
@@ -117,8 +117,9 @@ impl Chip {
         )
     }
 
-    /// Renders the key, value and label inside a record's tile, as far as `shape` has space for them. Set `is_named` if
-    /// the enclosing button has its own accessible name, to hide these contents from screen readers.
+    /// Renders the key, value and label inside a record's tile, omitting what does not fit in `shape`. If `is_named` is
+    /// true, this content is hidden from screen readers. Pass true when the enclosing button has its own accessible
+    /// name.
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =

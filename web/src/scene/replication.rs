@@ -169,8 +169,8 @@ fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: 
     canvas.wire(&Wire::through(&[(x, isr_top), (x, card.bottom() + 2.0)]), Line::Idle);
 }
 
-/// Returns (broker id, milliseconds until it is fenced) for the first of the partition's brokers whose heartbeats have
-/// stopped, if any.
+/// Finds the first broker that has a replica of the partition and has stopped sending heartbeats. Returns its id and
+/// the milliseconds until it is fenced, or `None` if there is no such broker.
 pub(super) fn silent_broker(cx: &Cx<'_>, replicas: &Replicas<'_>) -> Option<(NodeId, u64)> {
     replicas.rows.iter().find_map(|(node, _)| Some((node.id, fenced_in_ms(cx.view, node.id)?)))
 }

@@ -34,9 +34,9 @@ pub(super) fn process_class(process: ProcessState) -> Option<&'static str> {
     }
 }
 
-/// Renders the log of `replica` on broker `node`, with a small box (tile) for each record at the position that `axis`
-/// gives. Recently truncated records are included. The `style` callback can restyle the tile of each record that is
-/// still in the log.
+/// Renders the log of `replica` on broker `node`. Each record, including recently truncated ones, is a small box at the
+/// position that `axis` gives for its offset. The `style` callback can restyle the box of each record that is still in
+/// the log.
 pub(super) fn log(
     cx: &Cx<'_>,
     node: NodeId,
@@ -71,8 +71,9 @@ pub(super) fn placed(cx: &Cx<'_>, partition: &TopicPartition, records: Vec<(&Rec
     html! { <div data-roving="horizontal">{ for records.into_iter().map(chip) }</div> }
 }
 
-/// Returns the tile for `record`, labelled `duplicate` if a non-idempotent producer's retry appears to have written it
-/// twice. Duplicates are recognized by an earlier record in `replica` with the same key, value and timestamp.
+/// Returns the tile that shows `record` in a diagram. The tile is labelled `duplicate` if the record appears to come
+/// from a non-idempotent producer's retry. The evidence for that is an earlier record in `replica` with the same key,
+/// value and timestamp.
 pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) -> Chip {
     let is_original = |other: &RecordView| {
         other.offset < record.offset
@@ -83,8 +84,8 @@ pub(super) fn marked(cx: &Cx<'_>, replica: &ReplicaView, record: &RecordView) ->
     if may_repeat && replica.tail.iter().any(is_original) { Chip { tag: Some("duplicate"), ..chip } } else { chip }
 }
 
-/// Returns the number of records that `node` truncated from the partition's log, or `None` if it has not truncated
-/// within the last `TRUNCATED_MS`.
+/// Returns the number of records that `node` recently removed by truncating its log of partition `name`. Returns `None`
+/// if it has not truncated that log in the last `TRUNCATED_MS` milliseconds.
 pub(super) fn truncated(cx: &Cx<'_>, node: NodeId, name: &TopicPartition) -> Option<i64> {
     let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < TRUNCATED_MS);
     recent.find_map(|event| match &event.kind {
@@ -186,15 +187,18 @@ pub(super) fn ack(flight: &Flight) -> Html {
     }
 }
 
-/// Renders the list of records that a consumer has received, given as (partition, offset), oldest first. `shape` is the
-/// layout of each tile, and `has_origin` adds a caption with its partition and offset.
+/// Renders the records that a consumer has received as a list of tiles, one per record. `records` holds (partition,
+/// offset) pairs, oldest first, and `shape` selects the tiles' layout. If `has_origin` is true, each tile gets a
+/// caption with its record's partition and offset.
 pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: Shape, has_origin: bool) -> Html {
     received_from(cx, records, 0, shape, has_origin)
 }
 
-/// Renders a consumer's received records, given as (partition, offset), as tiles of the given `shape`. Only
-/// `records[first..]` is shown, but the whole list is searched for repeats, which are labelled "again". `has_origin`
-/// captions each tile with its partition and offset.
+/// Renders the records that a consumer has received as tiles of the given `shape`. `records` holds (partition, offset)
+/// pairs, and only those from index `first` on are shown. A record is labelled "again" if it also occurs anywhere
+/// earlier in `records`.
+///
+/// If `has_origin` is true, each tile gets a caption with its partition and offset.
 pub(super) fn received_from(
     cx: &Cx<'_>,
     records: &[(&TopicPartition, i64)],

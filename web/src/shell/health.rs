@@ -20,8 +20,8 @@ pub(crate) struct HealthLineProps {
     /// The partition that the diagram currently shows. If a problem affects several partitions including this one, the
     /// status line names this one.
     pub focus: TopicPartition,
-    /// Extra text that describes the animation now playing in the cluster diagram. It follows the health status, and is
-    /// shown only while the cluster is healthy.
+    /// Text shown after the health status that describes the animation now playing in the cluster diagram. It is shown
+    /// only while the cluster is healthy.
     #[prop_or_default]
     pub note: Option<String>,
     /// Whether the status line ends with a "Why?" button. The button opens the inspector panel's tab that shows the

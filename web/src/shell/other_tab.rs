@@ -9,8 +9,8 @@ use crate::memory;
 #[derive(Properties, PartialEq)]
 pub struct OneTabProps {
     pub address: AttrValue,
-    /// The lesson or interview to show. It is hidden while the user continues it in another browser tab. When the user
-    /// returns to this tab, it is rebuilt from the stored progress.
+    /// The lesson or practice interview to show. This content is hidden while the user continues in another browser
+    /// tab, and is rebuilt from the stored progress when the user returns.
     pub children: Html,
 }
 

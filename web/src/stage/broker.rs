@@ -41,8 +41,9 @@ pub struct Card {
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether this broker is an assigned replica of the partition that the user has selected. If so, and the card has
-    /// no replica to draw, the card says that the broker has not opened that partition yet.
+    /// Whether the metadata assigns this broker a replica of the partition that the user has selected. If so, and the
+    /// broker's card in the diagram has no replica to draw, the card says that the broker has not opened that partition
+    /// yet.
     awaits_picked: bool,
     foot: AttrValue,
     /// The ids of the groups for which this broker is the group coordinator.
@@ -52,10 +53,11 @@ pub struct Card {
     transactions: Vec<String>,
 }
 
-/// Collects the data shown on the card (the box in the cluster diagram) of the broker `node`. `headlines` has a summary
-/// of each partition in the cluster, and `shown` selects the partitions to draw. `foot` is the text at the bottom of
-/// the card. If `foot` is empty, the card shows the broker's delayed Produce requests, or else how many partitions it
-/// leads.
+/// Collects the data shown on the card of the broker `node`, which is its box in the cluster diagram. `headlines` has a
+/// summary of each partition in the cluster, and `shown` selects the partitions to draw.
+///
+/// `foot` is the text at the bottom of the card. If it is empty, the card shows the broker's delayed Produce requests
+/// there or, if there are none, how many partitions the broker leads.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
     let records =
@@ -87,8 +89,8 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
 /// subset.
 pub struct Shown {
     picked: TopicPartition,
-    /// The partitions whose replicas are drawn. Each is an index into the `headlines` slice that was passed to
-    /// `Shown::new`. The indices are in ascending order.
+    /// The partitions whose replicas are drawn, as ascending indices into the list of partitions that was passed to
+    /// `Shown::new`.
     partitions: Vec<usize>,
     unfolded: bool,
     flat: bool,
@@ -308,8 +310,8 @@ fn state_badges(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// Whether to save height by drawing the replica's name and log on one line. Ignored if `big` is set, which means
-    /// that the replica belongs to the selected partition.
+    /// Whether to save height by drawing the replica's name and log on one line. Ignored for a replica of the selected
+    /// partition, for which the field `big` is set.
     pub flat: bool,
     /// Whether this is the first replica on its broker's card. Keyboard navigation with Tab stops only at the first
     /// replica.

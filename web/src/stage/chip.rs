@@ -11,7 +11,8 @@ pub struct ChipProps {
     pub api_key: i16,
     pub response: bool,
     pub records: u32,
-    /// Whether to highlight the marker, for example because its request or response is the selected or newest one.
+    /// Whether to highlight this marker, which stands for one request or response in the diagram. For example, the
+    /// marker of the selected or the newest message is highlighted.
     #[prop_or_default]
     pub hot: bool,
     #[prop_or_default]

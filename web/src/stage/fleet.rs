@@ -41,7 +41,7 @@ pub struct FleetProps {
     pub ui: Rc<Ui>,
 }
 
-/// The state of one replica in the Fleet layout's matrix of brokers and partitions.
+/// The state of one replica in the Fleet layout, a matrix with a row per broker and a column per partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cell {
     Leader,
@@ -280,9 +280,9 @@ fn Row(props: &RowProps) -> Html {
     }
 }
 
-/// Renders the matrix's lag row, with one bar for each partition in `names`. A bar's height shows the partition's lag,
-/// summed over all consumers. A consumer group's lag is measured from its committed offset. The lag of a consumer
-/// without a group is measured from its position.
+/// Renders the row of consumer lag in the broker-by-partition matrix, with one bar for each partition in `names`. A
+/// bar's height is the partition's lag, summed over all consumers. Lag is measured from a group's committed offset, or
+/// from the consumer's position if it has no group.
 fn lags(view: &ClusterView, groups: &[Group], names: &[TopicPartition]) -> Html {
     let alone = model::without_group(view);
     let of = |name: &TopicPartition| -> i64 {

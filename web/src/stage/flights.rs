@@ -160,9 +160,10 @@ fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     (linear * linear * (3.0 - 2.0 * linear)).min(most)
 }
 
-/// Chooses on which side of a message's marker to draw the label text `words`. The marker is at (`x`, `y`). Returns
-/// `Some(true)` for the right side, `Some(false)` for the left, or `None` if neither side has space. The label must fit
-/// within the diagram's `width`, and must not cover any of the markers whose centres `chips` lists.
+/// Chooses on which side of a message's marker at (`x`, `y`) to draw the label `words`. The label must fit within the
+/// diagram's `width`, and must not cover a marker. `chips` holds the centres of the markers to avoid.
+///
+/// Returns `Some(true)` for the right side, `Some(false)` for the left, or `None` if neither side has space.
 fn free_side((x, y): (f64, f64), words: &str, width: f64, chips: &[(f64, f64)]) -> Option<bool> {
     let long = words.chars().count() as f64 * LETTER;
     let is_free = |right: &bool| {

@@ -248,10 +248,9 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position at which a connection line attaches to the bottom edge of a broker's card. The edge has
-    /// evenly spaced attachment points, and `slot` is the index of one of them. `broker` is the card's index. Both
-    /// indices count from the left. Lines to other brokers use the outer points, and lines from clients use the middle
-    /// ones.
+    /// Returns the x position of an attachment point for connection lines on the bottom edge of a broker's card.
+    /// `broker` is the index of the card and `slot` the index of the point, both counted from the left. The points are
+    /// evenly spaced: lines to other brokers use the outer ones, and lines from clients the middle ones.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;

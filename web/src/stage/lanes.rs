@@ -91,9 +91,9 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns the status text of each broker's heartbeat session with the controller, as (broker id, text, whether the
-/// text is a warning). The text is a warning if the broker is fenced, or if the broker is down or paused and its
-/// session is expiring or has expired. Otherwise the text shows the broker's offset in the metadata log.
+/// Returns a status label for each broker's heartbeat session with the controller, as (broker id, text, whether the
+/// text is a warning). The text normally shows the broker's offset in the metadata log. It becomes a warning if the
+/// broker is fenced, or if the session of a down or paused broker is running out or has expired.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;

@@ -132,9 +132,9 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
     active.or_else(|| furthest(true)).or_else(|| furthest(false))
 }
 
-/// Returns a label such as "held by 101, 102" with the ids of the controllers that have fully replicated the displayed
-/// metadata log. `log` is the state of the controller whose log is displayed. A controller is listed if it is in the
-/// same quorum epoch and has reached that log's end offset. The label is empty if no controller qualifies.
+/// Returns a label such as "held by 101, 102", which lists the controllers that have the whole displayed metadata log.
+/// Returns an empty string if there are none. `log` describes the displayed log, and a controller is listed if it has
+/// the same quorum epoch and has reached the same end offset.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
     let whole = |n: &&lab_core::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)

@@ -26,9 +26,9 @@ pub(super) fn move_replica(lab: &Lab, partition: &PartitionView, from: NodeId, t
     }
 }
 
-/// Returns the value for the `data-replica` HTML attribute of the element that shows the replica `strip`. The value is
-/// the partition's name, and the attribute lets the user drag the replica to another broker. Returns `None` if
-/// `editing` forbids moves, or if no broker can take the replica.
+/// Returns the value of the `data-replica` HTML attribute, which lets the user drag the replica `strip` to another
+/// broker. The value is the partition's name. Returns `None` if `editing` forbids moves, or if no broker can take the
+/// replica.
 pub(super) fn drag_handle(strip: &Strip, editing: Editing) -> Option<String> {
     (editing.moves_replicas && strip.is_movable).then(|| strip.partition.to_string())
 }

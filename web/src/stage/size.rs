@@ -6,25 +6,27 @@ use crate::model::Strip;
 /// records get cells wide enough for a label.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Size {
-    /// The number of newest records that are drawn as wide, labelled cells. Each takes `wide_pitch` pixels.
+    /// The number of newest records that the drawing of a log shows as wide, labelled cells, each `wide_pitch` pixels
+    /// wide.
     pub wide: i64,
     pub wide_pitch: f64,
-    /// The number of older records that are drawn as narrow, unlabelled cells to the left of the wide ones. Each takes
-    /// `pitch` pixels.
+    /// The number of older records that the drawing of a log shows as narrow, unlabelled cells, each `pitch` pixels
+    /// wide. They are to the left of the newer records, which get wide cells.
     pub narrow: i64,
     pub pitch: f64,
-    /// The number of records drawn for a replica that lags too far behind to appear on the offset axis that the
-    /// partition's replicas share. The drawing then shows this many of that replica's own newest records.
+    /// The number of records to draw for a replica that lags far behind. Replicas of a partition are normally drawn on
+    /// a shared offset axis. If a replica is too far behind to appear on that axis, this many of its newest records are
+    /// drawn instead.
     pub tail: i64,
-    /// The y position of the top edge of the border around the records, in pixels.
+    /// The top y position, in pixels, of the frame that surrounds the records in the drawing of a log.
     pub top: f64,
     pub height: f64,
     /// The vertical padding in pixels between the record cells and the border around them.
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// The limit below which the log end offset's label has a prefix, as in "LEO 42". From this offset on, the label
-    /// shows only the number, to save space.
+    /// The log end offset from which its label shows only the number, to save space. For smaller offsets the label has
+    /// a prefix, as in "LEO 42".
     pub word_below: i64,
 }
 
@@ -80,8 +82,8 @@ impl Size {
         ..Self::BIG
     };
 
-    /// Returns a narrower copy of these dimensions, so that the drawing of a log fits a narrow broker card. The record
-    /// counts `wide`, `narrow` and `tail` are each reduced by one.
+    /// Returns a copy of these dimensions for drawing a log on a narrow broker card. The copy shows fewer records: each
+    /// of the record counts `wide`, `narrow` and `tail` is one lower.
     pub(super) fn narrowed(self) -> Self {
         Self { wide: self.wide - 1, narrow: self.narrow - 1, tail: self.tail - 1, ..self }
     }

@@ -388,8 +388,8 @@ fn log_end(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// The minimum distance in pixels between the names above two consumer position markers. Closer names are merged into
-/// one label.
+/// The minimum distance in pixels between two consumer names, each drawn above the marker of that consumer's position.
+/// Names that would be closer are merged into one label.
 const LETTER: f64 = 10.0;
 
 /// Draws each consumer's progress above a replica's log. A small triangle, labelled with the consumer's name, marks the

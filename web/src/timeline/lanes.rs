@@ -220,8 +220,8 @@ fn actions_lane(events: &[Event], scale: &Scale, clients: &[(NodeId, String)]) -
 }
 
 /// Renders a timeline row of labelled bars at vertical position `y`. `changes` holds each bar's (start time, label,
-/// style), and a bar ends where the next one starts. If the parameter `of` holds a partition, the partition's name is
-/// prefixed to each label whose bar is wide enough.
+/// style), and a bar ends where the next one starts. If `of` is set, labels start with that partition's name wherever
+/// there is room.
 fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&TopicPartition>) -> Html {
     let end = scale.right();
     let boxes = changes.iter().enumerate().map(|(i, (at, text, kind))| {

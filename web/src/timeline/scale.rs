@@ -8,8 +8,7 @@ use lab_core::{seam::Time, trace::Event};
 const SLICE_US: u64 = 50_000;
 /// A period without events that lasts longer than this many microseconds is drawn compressed on the timeline's axis.
 const SILENCE_US: u64 = 1_500_000;
-/// The width of a long period without events on the timeline's axis, as a fraction of the width of an ordinary period
-/// of the same duration.
+/// The scale at which the timeline's axis draws a long period without events, relative to the normal scale.
 const FOLDED: f64 = 0.1;
 const PLAIN: f64 = 1.0;
 const NOTABLE_SHARE: f64 = 0.35;
@@ -44,9 +43,11 @@ impl Scale {
     }
 
     /// Returns the time at the right end of the timeline's axis. Normally this is `head`, the latest time that the
-    /// cluster has reached. It is rounded up to the next half second, so that the axis does not shift on every
-    /// animation frame. If the playback position `now` would then be off the left end of the axis, returns an earlier
-    /// time that keeps `now` in view.
+    /// cluster has reached, rounded up to the next half second so that the axis does not shift on every animation
+    /// frame.
+    ///
+    /// The axis covers a limited duration. If the playback position `now` is too far before `head` to fit, returns an
+    /// earlier time that keeps `now` in view.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {
@@ -120,8 +121,8 @@ impl Scale {
         Time(self.start + ((index as f64 + inside) * self.slice as f64) as u64)
     }
 
-    /// Returns the (x position, text) of each time label under the axis. Labels go at whole seconds, then at tenths of
-    /// a second, wherever there is space.
+    /// Returns the (x position, text) of each time label under the axis. Labels are placed first at whole seconds,
+    /// wherever there is space. Labels at tenths of a second then fill the remaining space.
     fn find_ticks(&self) -> Vec<(f64, String)> {
         let mut ticks: Vec<(f64, String)> = Vec::new();
         let end = self.start + (self.edges.len() as u64 - 1) * self.slice;

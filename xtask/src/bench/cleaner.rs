@@ -21,7 +21,8 @@ const TOPIC: &str = "compacted";
 const RECORDS: usize = 5_000_000;
 const KEYS: usize = 200_000;
 const TIMEOUT: Duration = Duration::from_secs(300);
-/// Broker settings for the benchmark. The short backoff keeps the cleaner's idle time out of the measurement.
+/// Broker settings for the log cleaner benchmark. The cleaner sleeps only briefly when it has no work, so that its idle
+/// time does not distort the measurement.
 const CONFIG: [(&str, &str); 2] = [("log.cleaner.backoff.ms", "100"), ("log.segment.bytes", "67108864")];
 
 pub fn cleaner(binary: &Path) -> Result<()> {

@@ -19,8 +19,9 @@ use crate::{
 };
 
 const IDS: usize = 10_000;
-/// The number of transactional ids in the benchmark's baseline run, whose restart time is compared with that for `IDS`
-/// ids. This many ids are enough to cover all 50 partitions of `__transaction_state`.
+/// The number of transactional ids in the benchmark's baseline run. The broker's restart time with this many ids is
+/// compared with its restart time with `IDS` ids. The number is large enough to cover all 50 partitions of
+/// `__transaction_state`.
 const FEW: usize = 500;
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Broker settings that allow `__transaction_state` to be created and written on a single-node cluster.

@@ -164,8 +164,8 @@ fn timed_metadata(address: &str) -> Result<f64> {
     Ok(begun.elapsed().as_secs_f64())
 }
 
-/// Sends a Metadata v1 request for all topics to the broker at `address`. Returns the number of brokers, of
-/// non-internal partitions, and of those that are fully in sync.
+/// Sends a Metadata v1 request for all topics to the broker at `address`. Returns three counts: the brokers, the
+/// partitions of non-internal topics, and how many of those partitions are fully in sync.
 fn metadata(address: &str) -> Result<MetadataSummary> {
     let bytes = call(&mut connect(address)?, 3, 1, &[0xff; 4])?;
     let mut answer = ResponseReader(&bytes);

@@ -63,7 +63,7 @@ pub enum Damage {
     Cut(usize),
     Append(Vec<u8>),
     Prepend(Vec<u8>),
-    /// Corrupts the data by repeating it, so that all its bytes occur twice.
+    /// Corrupts the encoded bytes by appending a second copy of them.
     Twice,
     /// Flips one bit, given as (byte position, bit index). The position is in thousandths of the data's length, so 500
     /// is the middle byte.

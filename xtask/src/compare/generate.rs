@@ -292,9 +292,9 @@ impl Generator<'_> {
     }
 }
 
-/// Sets the config key of `config`, one entry of a generated request, to a random key. If the entry also has a non-null
-/// value, sets that to a random value for the key. `resource_type` is the `ConfigResource.Type` id that the key should
-/// belong to, such as 2 for a topic.
+/// Gives `config`, a config entry in a generated request, a random config key. If the entry has a non-null value,
+/// replaces the value with a random one for that key. `resource_type` is the `ConfigResource.Type` id of the resource
+/// that the key should apply to, such as 2 for a topic.
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {

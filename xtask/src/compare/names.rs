@@ -5,15 +5,16 @@
 //! replaces them with symbols when decoding the response. This lets a request be replayed in another round and
 //! responses be compared.
 
-/// The placeholder for a test round's unique prefix on topic names, group ids and transactional ids. It has the same
-/// length as a real [`prefix`], so it can be overwritten in an encoded request.
+/// The placeholder for the unique prefix that each test round puts on topic names, group ids and transactional ids. It
+/// has the same length as a real [`prefix`], so the real one can replace it in place in an encoded request.
 pub const PREFIX: &str = "cmp-000000-";
 
-/// The placeholder for the first producer id that a broker assigns in a test round; later ids count up from it.
-/// Placeholders are needed because Apache Kafka and Kafka Lab assign different ids.
+/// Apache Kafka and Kafka Lab assign different producer ids, so the comparison test replaces them with placeholders.
+/// This value stands for the first id assigned in a test round, and the placeholders for later ids count up from it.
 pub const PRODUCER: i64 = 7_000_000;
-/// The placeholder for the first fetch session id that a broker assigns in a test round; later ids count up from it.
-/// Placeholders are needed because Apache Kafka and Kafka Lab assign different ids.
+/// The placeholder for the first fetch session id that a broker assigns in a test round. Placeholders for later
+/// sessions count up from it. Apache Kafka and Kafka Lab assign different ids, so the comparison uses placeholders
+/// instead.
 pub const SESSION: i64 = 7_700_000;
 
 /// Returns the prefix, such as `cmp-aaaaab-`, that makes topic names, group ids and transactional ids unique to the
@@ -56,18 +57,19 @@ impl Names {
         &self.prefix
     }
 
-    /// Returns the numbers of topic ids, member ids, producer ids and fetch session ids that this cluster's responses
-    /// have contained so far, in that order. Pass the result to [`Self::forget`] later to discard the ids seen since
-    /// this call.
+    /// Counts the distinct ids seen so far in this cluster's responses. Returns four counts: topic ids, member ids,
+    /// producer ids and fetch session ids. Pass the result to [`Self::forget`] later to discard the ids seen since this
+    /// call.
     pub fn known(&self) -> [usize; 4] {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Discards the real ids that were recorded after an earlier call of [`Self::known`]. The parameter `known` is that
-    /// call's result.
+    /// Forgets the topic, member, producer and session ids that were first seen after a call of [`Self::known`]. The
+    /// parameter `known` is that call's result.
     ///
-    /// Placeholders are numbered in order of first appearance. Discarding ids keeps the numbering for Apache Kafka and
-    /// Kafka Lab aligned when one of their responses has more new ids than the other.
+    /// To compare responses from Apache Kafka and Kafka Lab, ids are replaced by placeholders, numbered in order of
+    /// first appearance. Forgetting ids keeps the two numberings aligned when one response has more new ids than the
+    /// other.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
@@ -108,8 +110,9 @@ impl Names {
         topic_id(position(&mut self.uuids, id))
     }
 
-    /// Returns `text` with the test round's name prefix and any member id's UUID replaced by cluster-independent
-    /// placeholders. A new member id is recorded and gets the next placeholder.
+    /// Replaces the parts of `text` that differ between the two compared clusters with placeholders, and returns the
+    /// result. These parts are the prefix that makes names unique to one test round, and the UUID in a member id. A
+    /// UUID not seen before is remembered and gets the next placeholder.
     pub fn symbol_text(&mut self, text: &[u8]) -> Vec<u8> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -120,8 +123,9 @@ impl Names {
         text
     }
 
-    /// Returns `text` with the test round's name prefix and any member id's UUID replaced by cluster-independent
-    /// placeholders. Returns `None` if the member id has not been seen before.
+    /// Replaces the run-specific parts of `text` with placeholders that are the same for Apache Kafka and Kafka Lab.
+    /// Those parts are the unique prefix that the test puts on names, and the UUID in a member id. Returns `None` if
+    /// `text` contains a member id that has not been seen before.
     pub fn known_text(&self, text: &[u8]) -> Option<Vec<u8>> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -170,7 +174,7 @@ fn position<T: PartialEq>(known: &mut Vec<T>, one: T) -> usize {
 }
 
 /// Whether the topic `id` is the zero UUID or one of Kafka's other reserved UUIDs. These are the same on every cluster,
-/// so they need no placeholder.
+/// so they can be compared directly instead of being replaced by placeholders.
 fn is_reserved(id: [u8; 16]) -> bool {
     id[..15] == [0; 15]
 }

@@ -37,7 +37,8 @@ pub fn normalize(api: &Api, answer: &Value, names: &mut Names) -> Value {
     Normalizer { key: api.key, names }.normalize_struct(fields, &sorted)
 }
 
-/// Formats a timestamp as milliseconds, or as `now` if it is within a day of the current time.
+/// Formats a timestamp as milliseconds, or as `now` if it is within a day of the current time. This makes timestamps
+/// that the two clusters took from their own clocks compare equal.
 pub fn time(ms: i64) -> String {
     if is_now(ms) { "now".into() } else { ms.to_string() }
 }

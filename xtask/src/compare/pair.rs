@@ -62,7 +62,8 @@ impl Received {
     }
 }
 
-/// The time to wait for the response to a request that brokers do not delay, unlike a Fetch or JoinGroup.
+/// The response timeout for requests that a broker answers immediately. It does not apply to requests that a broker may
+/// hold back, such as Fetch or JoinGroup.
 const SHORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 const API_VERSIONS: i16 = 18;

@@ -45,14 +45,15 @@ struct Counts {
     /// The number of occurrences and the total duration of each timed activity, such as an API's requests or a round's
     /// setup, by name. Printed in the verbose report.
     spent: BTreeMap<String, (u64, Duration)>,
-    /// The number of times that each known difference occurred, by its index in `Report::rows`.
+    /// How often each known difference between the responses of Apache Kafka and Kafka Lab occurred, keyed by the
+    /// difference's index in `Report::rows`.
     known: BTreeMap<usize, u64>,
     /// The number of occurrences of each kind of difference that is not listed as known. The key is the difference's
     /// signature: its API, field and two values. Only the first occurrence of each kind is minimized and reported.
     kinds: BTreeMap<String, u64>,
     unexplained: u64,
-    /// Descriptions of the differences that did not occur again when their requests were replayed on fresh topics and
-    /// groups.
+    /// Descriptions of the differences between Apache Kafka's and Kafka Lab's responses that could not be reproduced by
+    /// replaying the requests on fresh topics and groups.
     unrepeated: BTreeSet<String>,
 }
 
@@ -96,8 +97,9 @@ impl Report {
         differences.iter().filter(|one| !is_known(one)).cloned().collect()
     }
 
-    /// Records one occurrence of a difference, and returns whether it is the first of its kind. `kind` is a signature
-    /// made of the API, the field and the two values. The caller investigates only the first occurrence.
+    /// Records one occurrence of a difference between Apache Kafka's and Kafka Lab's responses. Returns whether it is
+    /// the first of its `kind`, because the caller investigates only the first. `kind` is a string made of the API, the
+    /// field and the two values.
     pub fn is_new(&self, kind: &str) -> bool {
         let mut counts = self.counts();
         let seen = counts.kinds.entry(kind.to_owned()).or_default();

@@ -14,7 +14,7 @@ use super::{
 };
 
 /// Returns the topic or group `name` with the placeholder `PREFIX` in front. When a request is encoded, the placeholder
-/// is replaced with a prefix that is unique to the current test round.
+/// is replaced with a unique prefix. Each round of the comparison test thereby gets its own topics and groups.
 fn of_round(name: &str) -> String {
     format!("{PREFIX}{name}")
 }
@@ -106,8 +106,8 @@ pub fn propagates_asynchronously(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
 }
 
-/// A way to wait until the Apache Kafka and Kafka Lab brokers have applied all earlier metadata changes. It changes a
-/// config of its own dedicated topic, and polls until both brokers report the new value.
+/// Waits until both the Apache Kafka broker and the Kafka Lab broker have applied all earlier metadata changes. To do
+/// so, it changes a config of a topic reserved for this purpose, and polls until both brokers report the new value.
 pub struct Barrier {
     topic: String,
     count: i64,
@@ -123,8 +123,9 @@ impl Barrier {
         Ok(barrier)
     }
 
-    /// Waits until the Apache Kafka and Kafka Lab brokers have both applied all earlier metadata changes. It changes a
-    /// config of the barrier's topic and polls until both report the new value.
+    /// Waits until the Apache Kafka and Kafka Lab brokers have both applied all earlier metadata changes. To detect
+    /// that, it changes a config of a topic reserved for this purpose, and polls until both brokers report the new
+    /// value.
     pub fn pass(&mut self, pair: &mut Pair) -> Result<()> {
         self.count += 1;
         let value = self.count.to_string();
@@ -200,8 +201,8 @@ pub fn clean_up(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
-/// Adds to `names` each distinct string in the response `value` that starts with the test round's name prefix. For a
-/// Metadata response, these are the round's topics.
+/// Adds to `names` the topics of the current test round that appear in the Metadata response `value`, without
+/// duplicates. Any string that starts with `PREFIX`, the round's name prefix, counts as such a topic.
 fn collect_topics(value: &Value, names: &mut Vec<String>) {
     match value {
         Value::Text(text) if text.starts_with(PREFIX.as_bytes()) => {

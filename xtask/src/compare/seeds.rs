@@ -29,8 +29,8 @@ pub enum RoundKind {
     Mixed,
     /// Only Produce requests, most of which carry a malformed record batch.
     Batches,
-    /// Requests for APIs that Kafka Lab does not implement. They change state only on Apache Kafka, so they are not
-    /// mixed with other requests.
+    /// A test round that sends only requests for APIs that Kafka Lab does not implement. They are kept apart from other
+    /// requests, because they change the state of the Apache Kafka cluster but not of Kafka Lab's.
     Unbuilt,
 }
 
@@ -44,8 +44,9 @@ impl RoundKind {
     }
 }
 
-/// Generates the random requests of one test round from `seed`. The parameter `sort` is the kind of round. A `Batches`
-/// round has Produce requests, mostly with malformed batches. Other rounds use the APIs and version ranges in `served`.
+/// Generates from `seed` the random requests for one round of comparing Kafka Lab with Apache Kafka. If `sort` is
+/// `Batches`, they are Produce requests, mostly with malformed batches. Otherwise they use the APIs and version ranges
+/// in `served`.
 pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == RoundKind::Batches {
@@ -113,7 +114,8 @@ fn request(rng: &mut Rng, apis: &Apis, served: &Served, keys: &[i16]) -> Request
     request
 }
 
-/// Generates a Produce request with one batch or occasionally two, mostly malformed.
+/// Generates a Produce request with one record batch, which is usually malformed. Occasionally adds a second, valid
+/// batch.
 fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     let topic = ["a", "a", "a", "b", "c", "t"][rng.usize(..6)];
     let acks = if rng.u8(..10) == 0 { 1 } else { -1 };
@@ -133,9 +135,9 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     request
 }
 
-/// Adds the test round's name prefix to the request's `GroupId`, unless the id is empty or already has the prefix.
-/// Concurrent test rounds then ignore the group. Otherwise they would report a difference if the request creates the
-/// group only on Apache Kafka.
+/// Adds the current test round's name prefix to the request's `GroupId`, unless the id is empty or already has the
+/// prefix. The prefix makes concurrent test rounds ignore the group. Without it, a group that the request creates on
+/// Apache Kafka but not on Kafka Lab would make those rounds report a difference.
 fn keep_groups_in_round(api: &Api, request: &mut Request) {
     let Value::Struct(values) = &mut request.body else { return };
     for (field, value) in api.request.fields.iter().zip(values) {
@@ -172,8 +174,8 @@ fn mentions_internal(value: &Value) -> bool {
     }
 }
 
-/// Whether an AlterConfigs or IncrementalAlterConfigs request `body` targets only resources with the current test
-/// round's name prefix. False if it targets a broker or the cluster-wide default.
+/// Whether an AlterConfigs or IncrementalAlterConfigs request `body` affects only the test's own resources, recognized
+/// by their name prefix. False if it targets a broker or the cluster-wide default.
 fn mentions_only_round(body: &Value) -> bool {
     let Value::Struct(values) = body else { return true };
     let of_round = |resource: &Value| match resource {

@@ -26,9 +26,9 @@ pub struct Worker<'a> {
     served: &'a BothServed,
     report: &'a Report,
     barrier: Barrier,
-    /// The number of this worker's current test round, from which the round's prefix for topic and group names is
-    /// derived. Each worker starts at a different number and adds 64 per round, so that workers never use the same
-    /// names.
+    /// The number of this worker's current round, which is one set of test requests against newly created topics and
+    /// groups. Their names have a prefix derived from this number. Each worker starts at a different number and adds 64
+    /// per round, so workers never use the same names.
     round: u64,
     pub only: Option<String>,
 }
@@ -203,8 +203,9 @@ impl<'a> Worker<'a> {
         Ok(outcome)
     }
 
-    /// Returns a short signature of the first difference in `unknown`: the API, the field path and both values,
-    /// abbreviated. Differences with the same signature are investigated only once.
+    /// Returns a short text that classifies the first of the `unknown` differences between Apache Kafka's and Kafka
+    /// Lab's responses. It holds the API, the field path and both values, abbreviated. Differences with the same text
+    /// are investigated only once.
     fn kind(&self, request: &Request, unknown: &[Difference]) -> String {
         let api = self.pair.apis[&request.key].name();
         let first = &unknown[0];
@@ -215,9 +216,9 @@ impl<'a> Worker<'a> {
         format!("{api} {}: Kafka {}, lab {}", first.kind(), short(&first.kafka), short(&first.lab))
     }
 
-    /// Minimizes a sequence of `requests` whose last one got different responses from Apache Kafka and Kafka Lab.
-    /// `kind` is the signature of that difference (its API, field and values), which the minimized sequence must
-    /// reproduce. Returns that sequence and its difference, or `None` if the difference does not occur again.
+    /// Shortens a sequence of `requests` whose last request got different responses from Apache Kafka and Kafka Lab.
+    /// `kind` identifies that difference by its API, field and values. Returns the shortest sequence found that
+    /// reproduces it, together with the difference, or `None` if the difference does not occur again.
     fn shrink(&mut self, requests: &[Request], kind: &str) -> Result<Option<(Vec<Request>, Stop)>> {
         let alone = &requests[requests.len() - 1..];
         let mut best = match self.repeats(alone, kind)? {
@@ -250,12 +251,12 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Repeatedly simplifies the last of `requests`, as long as it still causes the same difference between the
-    /// responses. `kind` is that difference's signature (its API, field and values). Returns the whole sequence, ending
-    /// with the simplified request.
+    /// Repeatedly simplifies the last of `requests`, as long as Apache Kafka's and Kafka Lab's responses still differ
+    /// in the same way. `kind` identifies that difference by its API, field and values. Returns the whole sequence,
+    /// ending with the simplified request.
     ///
-    /// The attempts share one test round and may affect each other, so the caller must verify the result in a fresh
-    /// round.
+    /// All attempts use the same topics and groups, so they may affect each other. The caller must verify the result
+    /// with fresh ones.
     fn simplest(&mut self, requests: &[Request], kind: &str) -> Result<Vec<Request>> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
         self.prepare()?;

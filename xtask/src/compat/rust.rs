@@ -51,9 +51,9 @@ struct Item<'a> {
     json: &'a Value,
 }
 
-/// The members of a Rust module or type. Each key is (member name, whether it is a function, constant, static or
-/// macro), because such a member may share its name with a type or module. Each value is the member's rustdoc item, or
-/// `None` if it is defined outside the workspace.
+/// The members of a Rust module or type, keyed by (name, whether the member is a value). A value is a function,
+/// constant, static or macro; the flag is needed because a value may have the same name as a type or module. Each key
+/// maps to the member's rustdoc item, or to `None` if the member is defined outside the workspace.
 type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
 
 struct Workspace<'a> {
@@ -155,7 +155,8 @@ mod tests {
 
     use super::*;
 
-    /// Checks that a re-exported item keeps its members, and that an explicit item shadows a glob import.
+    /// Tests the listing of a crate's public API. A re-exported item must be listed with its members, such as an enum's
+    /// variants. An item that the crate defines itself must hide a glob-imported item of the same name.
     ///
     /// The test input describes a crate with `pub use inner::*; pub use inner::New as Old; pub mod hidden {}`.
     #[test]

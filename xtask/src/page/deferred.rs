@@ -45,7 +45,8 @@ const DEFERRED: &[Paths] = &[
     ("lab_web::site", "articles course handbook reference search"),
 ];
 
-/// Paths that match [`DEFERRED`] but stay in the first WASM file, because the home page needs them.
+/// Rust modules and functions that the home page needs, so they stay in the first WASM file. They are exceptions to
+/// [`DEFERRED`], which would move them to the file that is loaded later.
 const EXCEPTIONS: &[Paths] = &[
     ("lab_storage::log::cleaner", "cleanable::cleaned_to swap::finish_or_undo"),
     ("lab_server", "broker::transactions transaction::queries"),
@@ -60,12 +61,12 @@ const EXCEPTIONS: &[Paths] = &[
 const DEFERRED_CRATES: [&str; 10] =
     ["lz4_flex", "miniz_oxide", "plotters", "regex_lite", "rs_fsrs", "ruzstd", "sha2", "snap::", "toml", "zlib_rs"];
 
-/// Private modules of serde and the standard library that go into the second, later-loaded WASM file. Their existence
-/// is not checked, because it depends on the compiler version.
+/// Private modules of serde and the standard library whose code goes into the page's second WASM file, which is loaded
+/// later. The build does not check that these modules exist, because that depends on the compiler version.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Fragments of function names that override the rules for deferring code: a function whose name contains one is not
-/// selected for the later-loaded WASM file by its name.
+/// Exceptions to the name patterns that select functions for the page's second, later-loaded WASM file. A function
+/// whose name contains one of these fragments is never selected by those patterns.
 ///
 /// The compiler merges identical generic and derived functions under one arbitrary name. The home page may therefore
 /// need such a function even if its name suggests otherwise.

@@ -11,8 +11,8 @@ use crate::lab::Build;
 /// The maximum number of bytes that a browser may download to show the first screen of a `Dist` (release) build of the
 /// page.
 ///
-/// Other builds are about 270 KB larger, but their budget (`QUICK`) is only 220 KB higher. When the page grows, `cargo
-/// xtask test` therefore fails before a release build does.
+/// Other builds are about 270 KB larger, but their limit (`QUICK`) is only 220 KB higher, so they have less headroom.
+/// As the page grows, `cargo xtask test` therefore fails before a release build does.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_720_000;
 

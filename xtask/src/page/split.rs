@@ -17,10 +17,11 @@ use walrus::{
 
 use super::deferred;
 
-/// The import module name under which the later-loaded WASM file imports functions, tables, memory and globals from the
-/// first WASM file.
+/// The module name in the imports of the web page's second WASM file, which is loaded later. The name refers to the
+/// first WASM file, which provides functions, tables, memory and globals.
 const FIRST: &str = "first";
-/// The name of the exported WASM global that the page's JavaScript sets once the second WASM file has been loaded.
+/// The name of an exported WASM global that tells whether all of the page's code has loaded. The code is split into two
+/// WASM files, and JavaScript sets this global once the second file has loaded.
 const IS_HERE: &str = "later_is_here";
 
 pub struct Parts {
@@ -110,11 +111,11 @@ enum Kind {
     Global,
 }
 
-/// Turns `module`, a copy of the page's whole WASM program, into the second, later-loaded WASM file. Returns the items
-/// that it must import from the first file.
+/// Builds the second of the page's two WASM files, the one that is loaded later. `module` starts as a copy of the whole
+/// program, and keeps only the functions whose indexes are in `moved`. Those are appended to the function table, whose
+/// original size is `slots`.
 ///
-/// Only the functions whose indexes are in `moved` remain. They are appended to the function table, whose original size
-/// is `slots`.
+/// Returns the items that the second file must import from the first.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -171,8 +172,9 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// Turns `module`, a copy of the page's whole WASM program, into the first WASM file. The parameter `wanted` lists the
-/// items to export for the second, later-loaded file.
+/// The page's WASM program is split into two files, and the second is loaded later. This function turns `module`, a
+/// copy of the whole program, into the first file. `wanted` lists the items that it must export for the second file to
+/// use.
 ///
 /// The functions whose indexes are in `moved` become stubs. A stub loads the second file if necessary, then calls the
 /// real function through the function table. `slots` is that table's original size.
@@ -223,8 +225,8 @@ fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted:
 mod tests {
     use super::*;
 
-    /// Checks that a helper called only by a deferred function moves to the later-loaded WASM file with it, while a
-    /// function that `main` also calls stays in the first file.
+    /// Checks how the page's WASM is split into a first file and one that is loaded later. A helper that is called only
+    /// from the later file must move there too. A function that `main` also calls must stay in the first file.
     #[test]
     fn what_only_the_later_part_calls_goes_with_it() {
         let mut module = Module::default();

@@ -19,8 +19,8 @@ use crate::{lab, tools::print_status};
 /// An installed Kafka client library that can run a member in the consumer group test.
 pub struct Library {
     pub name: &'static str,
-    /// The command that starts a group member using this library. The bootstrap servers, topic and group id are
-    /// appended as arguments.
+    /// The command that starts a consumer group member written with this Kafka client library. The bootstrap servers,
+    /// topic and group id are appended as arguments.
     program: Program,
 }
 

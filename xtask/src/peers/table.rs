@@ -83,8 +83,8 @@ fn tables() -> Vec<Table> {
     ]
 }
 
-/// The test results of one client library on one cluster: its version, and each step's outcome keyed by (table index,
-/// step index).
+/// The results of testing one client library against one cluster. Holds the library's version and the outcome of each
+/// test step, keyed by (index of the result table, index of the step in that table).
 #[derive(Default)]
 pub struct Row {
     version: String,

@@ -7,8 +7,8 @@ use xshell::{Shell, cmd};
 
 use crate::examples::applications::Application;
 
-/// The number of most recently edited lessons that `cargo xtask test` checks without `--full`. It also checks as many
-/// further lessons as `OTHERS` specifies.
+/// The number of recently edited lessons that `cargo xtask test` checks without `--full`. It also checks a sample of
+/// the remaining lessons, whose size is `OTHERS`.
 const RECENT: usize = 6;
 const OTHERS: usize = 6;
 
@@ -44,8 +44,9 @@ fn rank(name: &str, commit: &str) -> u64 {
     hasher.finish()
 }
 
-/// Returns the lessons to test from `names`: the most recently edited ones, followed by some others chosen by the Git
-/// `commit` hash. `edited` lists the paths of recently edited files, newest first.
+/// Selects which of the lessons `names` to test. The most recently edited lessons come first, followed by a
+/// pseudo-random sample of the rest, seeded by the Git `commit` hash. `edited` lists the paths of recently edited
+/// files, newest first.
 fn choose(mut names: Vec<String>, edited: &str, commit: &str) -> Vec<String> {
     let age = |name: &String| edited.find(&format!("lessons/{name}/")).unwrap_or(usize::MAX);
     names.sort_by_key(age);

@@ -11,7 +11,7 @@ use crate::{
     tools::{self, which},
 };
 
-/// The divisor applied to the number of fuzzer seeds when `cargo xtask test` runs without `--full`.
+/// Without `--full`, `cargo xtask test` divides the number of fuzzer seeds by this value.
 const FUZZ_DIVISOR: u32 = 8;
 
 pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
@@ -101,8 +101,8 @@ fn missing(check: &str, programs: &[&str]) -> Vec<Skip> {
     programs.iter().filter(|name| which(name).is_none()).map(|name| Skip::missing_tool(check, name)).collect()
 }
 
-/// Runs the integration tests of the `native` package that start real processes on the loopback interface. Returns no
-/// skipped checks, because those tests report theirs through a file.
+/// Runs the integration tests of the `native` package that start real processes on the loopback interface. The returned
+/// list of skipped checks is always empty, because these tests write the checks that they skip to a file instead.
 pub(super) fn native(sh: &Shell) -> Result<Vec<Skip>> {
     peer::jars()?;
     let mut names = integration_tests(sh, "native".as_ref())?;

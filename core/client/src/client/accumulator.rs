@@ -18,7 +18,7 @@ const MAX_PREVIEWED_BYTES: usize = 32 << 10;
 
 #[derive(Clone, Debug)]
 pub(super) struct Batch {
-    /// Identifies the batch when its response arrives.
+    /// The batch's ID within the producer. It is used to find the batch again when the Produce response arrives.
     pub(super) serial: u64,
     content: Content,
     pub(super) handles: Vec<u64>,
@@ -87,8 +87,9 @@ impl Batch {
         }
     }
 
-    /// Overwrites the header of a sealed batch with `numbered`, a (producer ID, epoch, base sequence), and recomputes
-    /// the CRC. Safe only if the batch is known not to have been appended (KIP-360).
+    /// Overwrites the (producer ID, epoch, base sequence) in a sealed batch's header with `numbered`, and recomputes
+    /// the CRC. `None` sets all three to -1. This is safe only if the broker is known not to have appended the batch
+    /// (KIP-360).
     fn renumber(&mut self, numbered: Option<(i64, i16, i32)>) {
         let Content::Sealed(bytes) = &mut self.content else { return };
         let (id, epoch, sequence) = numbered.unwrap_or((-1, -1, -1));
@@ -126,13 +127,14 @@ pub(super) struct Queue {
     /// The producer ID and epoch that the sequence numbers belong to.
     pub(super) producer: Option<(i64, i16)>,
     pub(super) next_sequence: i32,
-    /// Highest sequence that was acknowledged.
+    /// The highest sequence number that the broker has acknowledged for this partition. `None` if it has acknowledged
+    /// none under the current producer ID and epoch.
     pub(super) acked_sequence: Option<i32>,
     /// Whether a batch timed out after it was sent, so the broker may or may not have appended it. While this is set,
     /// new batches get no sequence numbers.
     pub(super) unresolved: bool,
-    /// Whether the partition's sequence numbers must restart at 0 under a new producer epoch. Set when they have a gap,
-    /// which the broker would reject.
+    /// Whether the partition's sequence numbers must restart at 0 under a new producer epoch. Set when there is a gap
+    /// in the sequence, because the broker would reject the batches after it.
     pub(super) renumber: bool,
     pub(super) acked_offset: Option<i64>,
 }
@@ -198,7 +200,8 @@ impl Queue {
         self.in_flight.remove(at)
     }
 
-    /// Records the last sequence of an acknowledged batch. Acknowledgements can arrive out of order
+    /// Records that a batch ending in the sequence number `sequence` was acknowledged. Does nothing if a later sequence
+    /// number was already acknowledged, because acknowledgements can arrive out of order
     /// (`TxnPartitionEntry.maybeUpdateLastAckedSequence`).
     pub(super) fn acked(&mut self, sequence: i32) {
         if self.acked_sequence.is_none_or(|acked| follows(sequence, acked)) {

@@ -12,7 +12,7 @@ use super::PollingConfig;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Acks {
-    /// The broker sends no response, so a record can be lost silently.
+    /// `acks=0`: the broker sends no response, so a record can be lost silently.
     None,
     /// The leader responds after its own append, without waiting for followers.
     Leader,
@@ -59,7 +59,7 @@ pub struct ProducerConfig {
     /// The display name, also used as `client.id`.
     pub name: String,
     pub bootstrap: Vec<Endpoint>,
-    /// Seed of the partitioner and of back-off jitter.
+    /// The seed for the producer's random choices: those of its partitioner, and the jitter in its backoff delays.
     pub seed: u64,
     pub acks: Acks,
     pub enable_idempotence: bool,
@@ -137,7 +137,7 @@ pub struct ConsumerConfig {
     /// The display name, also used as `client.id`.
     pub name: String,
     pub bootstrap: Vec<Endpoint>,
-    /// Seed of back-off jitter.
+    /// The seed of the random jitter that the consumer applies to its back-off times.
     pub seed: u64,
     /// The consumer group. Without one, the consumer reads all partitions of `topics`.
     pub group_id: Option<String>,
@@ -175,8 +175,8 @@ pub struct ConsumerConfig {
     /// The consumer sends no Fetch requests while at least this many fetched records are waiting for `poll()` to return
     /// them.
     pub max_buffered_records: usize,
-    /// The settings of a built-in, simulated `poll()` loop. If `None`, the code that runs the consumer must call
-    /// [`super::Consumer::poll`] itself.
+    /// The settings of a simulated application that calls `poll()` on this consumer in a loop. If `None`, there is no
+    /// such application, and the consumer's owner must call [`super::Consumer::poll`] itself.
     pub application: Option<PollingConfig>,
 }
 

@@ -98,8 +98,8 @@ impl<T> Links<T> {
     }
 
     /// Returns the highest version of request `R`, at most `limit`, that both this client and the broker `peer`
-    /// support. If the broker is connected but no version fits, also sets [`Self::request_error`]
-    /// (`UnsupportedVersionException`).
+    /// support. Returns `None` if there is no such version or the broker's versions are not known yet. If the broker is
+    /// connected but no version fits, also sets [`Self::request_error`] (`UnsupportedVersionException`).
     pub(crate) fn negotiate<R: Request>(&mut self, peer: Peer, limit: i16) -> Option<i16> {
         let version = self.version::<R>(peer, limit);
         if version.is_none() && self.network.is_ready(NodeId(peer)) {
@@ -110,13 +110,14 @@ impl<T> Links<T> {
     }
 
     /// Returns the reason why a request could not be sent: the broker lacks the API, or the request cannot be encoded.
-    /// Retrying does not help.
+    /// Retrying does not help in either case. Returns `None` if neither has happened.
     pub(crate) fn request_error(&self) -> Option<&str> {
         self.request_error.as_deref().or(self.network.encode_error())
     }
 
     /// Returns `cannot connect to HOST:PORT` for the server that last refused a connection, if any. The error is
-    /// cleared when that server responds, or when any server responds if it was a bootstrap address.
+    /// cleared when that server responds. If the refusing server was a bootstrap address, a response from any server
+    /// clears it.
     pub(crate) fn connect_error(&self) -> Option<String> {
         self.unreachable.map(|peer| format!("cannot connect to {}", self.address(peer)))
     }
@@ -190,7 +191,8 @@ impl<T> Links<T> {
         events
     }
 
-    /// The next time at which [`Self::expire`] has work or a reconnect backoff ends.
+    /// Returns the next time at which [`Self::expire`] must be called to handle a timeout, or at which a reconnect
+    /// backoff ends, whichever is earlier. Returns `None` if neither is pending.
     pub(crate) fn deadline_ms(&self, now_ms: u64) -> Option<u64> {
         let retry_at = self.network.next_retry_at(Time::from_ms(now_ms));
         self.network.deadline().into_iter().chain(retry_at).min().map(Time::as_ms)

@@ -44,8 +44,8 @@ impl Sticky {
         self.partition
     }
 
-    /// Returns the sticky partition for keyless records. If there is none, picks one of the topic's `count` partitions
-    /// at random, preferring those for which `has_leader` is true.
+    /// Returns the current sticky partition, to which records without a key are sent. If none is chosen yet, picks one
+    /// of the topic's `count` partitions at random, preferring those for which `has_leader` is true.
     pub(super) fn choose(
         &mut self,
         count: usize,
@@ -63,9 +63,9 @@ impl Sticky {
         partition.min(count - 1)
     }
 
-    /// Counts `bytes` as appended to the current sticky partition, and releases that partition once it has received
-    /// enough (`BuiltInPartitioner.updatePartitionInfo`). The threshold is `batch_size` bytes if `all_full` is set, and
-    /// twice that otherwise. `all_full` means that all pending batches of the partition are full.
+    /// Adds `bytes` to the amount appended to the current sticky partition (`BuiltInPartitioner.updatePartitionInfo`).
+    /// Once that amount reaches a threshold, the partitioner stops sticking to the partition. The threshold is
+    /// `batch_size` if all pending batches of the partition are full (`all_full`), and twice that otherwise.
     pub(super) fn record_append(&mut self, bytes: usize, batch_size: usize, all_full: bool) {
         self.bytes += bytes;
         if self.bytes >= batch_size.saturating_mul(2) || self.bytes >= batch_size && all_full {
@@ -107,8 +107,8 @@ mod tests {
         assert_eq!(murmur2(&all), -1_948_347_274);
     }
 
-    /// Checks that the partitioner switches partitions after as many bytes as Kafka's
-    /// `BuiltInPartitioner.updatePartitionInfo` does, and that it avoids a partition without a leader.
+    /// Checks that the sticky partitioner sends the same number of bytes to a partition before switching as Kafka's
+    /// does (`BuiltInPartitioner.updatePartitionInfo`). Also checks that it avoids a partition without a leader.
     #[test]
     fn sticks_until_full_batches_are_worth_it_and_avoids_partitions_without_leader() {
         let mut rng = fastrand::Rng::with_seed(1);

@@ -12,7 +12,8 @@ use super::{
     FetchedRecord, PRODUCER_SETTINGS, Producer, ProducerConfig, TOPOLOGY_SETTINGS, application::ALL_SETTINGS,
 };
 
-/// The interface that every client offers in addition to being a state machine.
+/// The methods common to all clients, beyond those of the `Machine` trait. They report the client's current state and
+/// its results.
 pub trait Client: Machine {
     fn client_view(&self) -> ClientView;
 
@@ -130,7 +131,7 @@ impl ClientConfig {
         }
     }
 
-    /// Changes a setting. The error lists the valid values.
+    /// Sets this client's setting `name` to `value`. If that fails, the error lists the valid values.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         match self {
             Self::Producer(config) => config.set(name, value),

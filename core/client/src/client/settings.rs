@@ -75,11 +75,12 @@ impl ProducerConfig {
         }
     }
 
-    /// Sets one of [`PRODUCER_SETTINGS`]. The error lists the valid values.
+    /// Sets the producer setting `name`, one of [`PRODUCER_SETTINGS`], to `value`. If the value is invalid, the error
+    /// lists the valid ones.
     ///
-    /// - `transaction`: the time in milliseconds after which the application commits.
-    /// - `aborts`: the application aborts one in this many transactions.
-    /// - `deletes`: one in this many generated records is a tombstone.
+    /// Some settings describe the simulated application rather than Kafka's producer. `transaction` is the time in
+    /// milliseconds after which the application commits. With `aborts=N`, it aborts one in N transactions. With
+    /// `deletes=N`, one in N generated records is a tombstone.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));

@@ -98,8 +98,8 @@ impl External {
         system
     }
 
-    /// Rebuilds the system's state at startup by executing the requests in its on-disk journal. Truncates the journal's
-    /// last line if a power loss left that line incomplete.
+    /// Rebuilds the state of this simulated database, queue broker or schema registry at startup, by executing the
+    /// requests in its on-disk journal. Removes the journal's last line if a power loss left it incomplete.
     fn replay(&mut self, ctx: &mut Ctx<'_>) {
         let bytes = ctx.disk.read(JOURNAL).unwrap_or_default();
         let mut end = 0;
@@ -171,8 +171,9 @@ impl External {
         self.carry_out(ctx, effects);
     }
 
-    /// Records the trace events in `effects`, and sends the messages in `effects` to the applications. If a journal
-    /// fsync is in progress, the messages are held until the latest fsync completes.
+    /// Records the trace events in `effects`, and sends the messages in `effects` to the applications. If this external
+    /// system is still syncing its journal to disk, the messages are held until the most recently started sync
+    /// completes.
     fn carry_out(&mut self, ctx: &mut Ctx<'_>, effects: Effects) {
         for event in effects.events {
             ctx.out.trace(|| event.into());

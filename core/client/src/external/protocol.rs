@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::schema::Schema;
 
-/// The longest key or value, in bytes, that a table or a queue stores.
+/// The maximum length in bytes of a key or value in a simulated database table or message queue outside Kafka.
 pub(crate) const MAX_TEXT_BYTES: usize = 1000;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

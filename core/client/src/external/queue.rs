@@ -124,9 +124,9 @@ impl QueueBroker {
         }
     }
 
-    /// Deletes the message with the given `number` from `queue`, or makes it deliverable again if `requeue` is set.
-    /// Does nothing unless the message is currently delivered to the connection `conn`. During journal replay, `conn`
-    /// is `None`, which matches an undelivered message.
+    /// Deletes message `number` from `queue`, or makes it deliverable again if `requeue` is set. Does nothing unless
+    /// the connection `conn` holds the message. While the queue is being rebuilt from its journal, no connection holds
+    /// any message, so `conn` is `None`.
     pub(super) fn settle(
         &mut self,
         conn: Option<ConnId>,

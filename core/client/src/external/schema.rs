@@ -149,7 +149,7 @@ impl fmt::Display for Schema {
     }
 }
 
-/// The rule by which the schema registry compares a new schema with the subject's latest version.
+/// The compatibility that the schema registry requires between a new schema and the subject's latest version.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Compatibility {

@@ -28,8 +28,8 @@ use crate::client::{AdminConfig, Links};
 /// `default.api.timeout.ms` of Kafka's admin client.
 const API_TIMEOUT_MS: u64 = 60_000;
 
-/// The reason why a command-line tool stops before the end of its work: a failure, a usage error, or a response that
-/// has not arrived yet.
+/// The reason why a command-line tool returned early: a failure, a usage error, or a response that has not arrived yet.
+/// A tool cannot block, so in the last case it is run again from the start when the response arrives.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Stop {
     /// The tool needs a response that has not arrived yet. This is not a failure: the tool is run again from the start
@@ -156,7 +156,8 @@ impl ResponseCache {
     }
 
     /// Handles a network or timer input, and caches the response if one arrived. Returns `true` if no request is in
-    /// flight, in which case the caller should run the admin tool again.
+    /// flight. An admin tool cannot block, so the caller should then rerun it from the start, and the tool continues
+    /// with the cached responses.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
         self.links.handle(ctx, input);
         self.links.expire(ctx);
@@ -200,8 +201,9 @@ impl ResponseCache {
     }
 }
 
-/// An admin tool's blocking-style access to the cluster. A request returns its cached response if there is one.
-/// Otherwise it returns `Stop::Waits`, and the tool's function is run again once the response arrives.
+/// Lets an admin tool be written as if its requests to the cluster blocked. A request whose response has not arrived
+/// returns `Stop::Waits`, which ends the tool's function. When the response arrives, it is cached and the function runs
+/// again from the start, so the same request now returns the response.
 pub(super) struct Cluster<'a, 'b> {
     pub ctx: &'a mut Ctx<'b>,
     pub memory: &'a mut ResponseCache,
@@ -211,9 +213,10 @@ pub(super) struct Cluster<'a, 'b> {
 impl Transport for Cluster<'_, '_> {
     type Error = Stop;
 
-    /// Returns the response to this request if an earlier run of the tool cached it. Otherwise sends the request once
-    /// the broker is ready, and returns `Stop::Waits`. Fails with UNSUPPORTED_VERSION if the broker lacks the API, or
-    /// the request cannot be encoded in the negotiated version.
+    /// Returns the cached response to this request, if there is one. Otherwise sends the request once the broker is
+    /// ready, and returns `Stop::Waits`, so that the tool is run again from the start when the response arrives. Fails
+    /// with UNSUPPORTED_VERSION if the broker lacks the API, or the request cannot be encoded in the negotiated
+    /// version.
     fn request_with<R: Request>(
         &mut self,
         limit: i16,
@@ -281,9 +284,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Self { ctx, memory, next: 0 }
     }
 
-    /// Marks the requests made so far as final, so that they are never sent again. After a retriable error, the tool
-    /// resends all requests since the last checkpoint. Call this after a change that must not be applied twice, such as
-    /// shifting a group's offsets.
+    /// Marks the requests made so far as final, so that they are never sent again. Without this, a retriable error
+    /// makes the tool resend every request since the previous checkpoint. Call it after a change that must not be
+    /// applied twice, such as shifting a group's offsets.
     pub fn checkpoint(&mut self) {
         if self.next > self.memory.kept {
             (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
@@ -301,9 +304,9 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(())
     }
 
-    /// Returns the ID of a broker that matches the destination and can take a request now, or `None`. If the API
-    /// timeout has expired or the requested broker is unknown, also caches an error as the request's result. `call`
-    /// names the operation in that error.
+    /// Returns the ID of a broker that matches the destination `to` and can take a request now, or `None` if there is
+    /// none. If the API timeout has expired or the requested broker is unknown, the request also fails with an error.
+    /// `call` names the operation in the error message.
     fn ready(&mut self, call: &str, to: Destination) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
@@ -328,10 +331,12 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Advances past the current cached response, whose error code is `code`, and decides whether to retry. Returns
-    /// `Ok` if the tool should use the response. If the newest response has a transient error, such as NOT_COORDINATOR,
-    /// returns `Stop::Waits` instead. All requests since the last `checkpoint` are then sent again, until the API
-    /// timeout expires.
+    /// Consumes the next cached response, whose error code is `code`, and decides whether the tool should use it or
+    /// retry. Returns `Ok` to use it.
+    ///
+    /// Returns `Stop::Waits` to retry if this is the newest response and its error is transient, such as
+    /// NOT_COORDINATOR. A retry sends all requests since the last `checkpoint` again. Retries end when the API timeout
+    /// expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,

@@ -49,8 +49,8 @@ pub(super) struct ConsoleConsumer {
     timeout_ms: Option<u64>,
     last_ms: u64,
     read: u64,
-    /// Whether the tool runs as a program, whose caller confirms each write to standard output. `false` in the web
-    /// page's console, where a write completes immediately.
+    /// Whether the tool runs as a command-line program, where a write to standard output is complete only once the
+    /// caller confirms it. `false` in the web page's console, where a write completes immediately.
     is_piped: bool,
     /// The number of printed records that the caller has not yet confirmed as written to standard output. `None` if no
     /// write is pending.
@@ -63,8 +63,10 @@ pub(super) struct ConsoleConsumer {
 
 impl ConsoleConsumer {
     /// Starts `kafka-console-consumer` with the given flags. `client` supplies the node ID, random seed and bootstrap
-    /// servers. `is_piped` means that output goes to a real standard output, not the web console. The caller must then
-    /// confirm each write by calling `written`.
+    /// servers.
+    ///
+    /// Set `is_piped` if output goes to a real standard output instead of the web console. In that case, the caller
+    /// must confirm each write by calling `written`.
     pub fn start(
         flags: &Flags,
         client: &AdminConfig,
@@ -146,8 +148,8 @@ impl ConsoleConsumer {
         true
     }
 
-    /// Prints an error saying that the last offsets may not be committed. Called when the tool exits before its
-    /// consumer has closed.
+    /// Prints an error saying that the consumer's last offsets might not have been committed. Called when the tool
+    /// exits before its consumer has closed.
     pub fn abandon(&self, out: &mut Out) {
         out.error("ERROR The consumer did not close in time: its last offsets may not be committed.");
     }

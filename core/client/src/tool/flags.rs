@@ -29,16 +29,18 @@ const JSON_FILES: [&str; 3] = ["offset-json-file", "reassignment-json-file", "pa
 /// The kind of a flag. In a tool's flag list, a suffix after the flag's name selects the kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
-    /// A flag that takes no value. It has no suffix in a tool's flag list.
+    /// A flag that takes no value. In a tool's list of accepted flags, its name is written without a suffix such as
+    /// `=`.
     Switch,
-    /// A flag that takes exactly one value. Its suffix in a tool's flag list is `=`.
+    /// A flag that takes exactly one value. A tool declares such a flag by appending `=` to the name, as in `topic=`.
     Value,
     /// A flag that takes a value and may be repeated. Its suffix in a tool's flag list is `*`.
     Values,
-    /// A flag whose value may be omitted. Its suffix in a tool's flag list is `?`.
+    /// A flag whose value may be omitted. A tool declares such a flag by appending `?` to its name in the tool's list
+    /// of flags.
     Optional,
-    /// A flag of Apache Kafka's tool that this implementation rejects as unsupported. Its suffix in a tool's flag list
-    /// is `!`.
+    /// A flag that Apache Kafka's tool accepts, but that this implementation rejects as unsupported. In the string that
+    /// declares a tool's flags, such a flag ends with `!`.
     Unsupported,
 }
 
@@ -68,9 +70,11 @@ pub(super) struct Flags {
 }
 
 impl Flags {
-    /// Parses `words`, the arguments that follow a tool's name. `list` declares the accepted flags: their names
-    /// separated by spaces, each with the suffix of its `Kind`. Returns an error message for the user if a flag is
+    /// Parses `words`, the arguments that follow a tool's name. Returns an error message for the user if a flag is
     /// unknown, unsupported or misused.
+    ///
+    /// `list` holds the names of the tool's flags, separated by spaces. A suffix on a name gives the flag's `Kind`: for
+    /// example, `topic=` takes a value.
     pub fn read(list: &'static str, words: &[String]) -> Result<Self, String> {
         let mut flags = Self::default();
         let mut words = words.iter().peekable();
@@ -137,8 +141,10 @@ impl Flags {
     }
 
     /// Returns the one flag among `actions`, such as `list` or `describe`, that the user gave. If the user gave none or
-    /// several, fails with a usage error that lists `actions`. `last` is the text between the last two actions in that
-    /// list, such as `" or "`, because Kafka's tools differ in their wording.
+    /// several, fails with a usage error that lists `actions`.
+    ///
+    /// In that message, `last` separates the last two actions, for example `" or "`. It is a parameter because Kafka's
+    /// tools word this message differently.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {

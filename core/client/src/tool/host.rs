@@ -19,14 +19,15 @@ pub trait Host {
 /// The `Host` for tools that run in the web page's console. It has no files and reaches only the brokers in `cluster`.
 pub(super) struct Console<'a> {
     pub cluster: &'a [Endpoint],
-    /// Whether the console is connected to a real cluster rather than a simulated one. For a real cluster, a
-    /// `localhost` address is accepted only with the port of one of its brokers or one of `USUAL_PORTS`. Other ports
-    /// may belong to a different local cluster.
+    /// Whether the console is connected to a real cluster rather than a simulated one.
+    ///
+    /// If so, a `localhost` address is accepted only if its port belongs to one of the cluster's brokers or is in
+    /// `USUAL_PORTS`. Any other port might belong to a different cluster on the same machine.
     pub is_live: bool,
 }
 
-/// The conventional ports of a local Kafka cluster, as used in books and lessons. The console redirects `localhost`
-/// with these ports to its own cluster.
+/// The conventional ports of a local Kafka cluster, as used in books and lessons. In the web page's console, a
+/// `localhost` address with one of these ports means the cluster shown on the page.
 const USUAL_PORTS: [&str; 3] = ["9092", "9093", "9094"];
 
 impl Host for Console<'_> {

@@ -152,8 +152,8 @@ pub struct Tool {
     flags: Flags,
     work: Work,
     out: Out,
-    /// The text shown in the web page's console: standard output and standard error combined. `None` if the tool runs
-    /// as a program, whose caller takes the output.
+    /// The tool's standard output and standard error combined, for display in the web page's console. `None` if the
+    /// tool runs as a command-line program, where the caller collects the output instead.
     screen: Option<String>,
 }
 
@@ -214,8 +214,8 @@ impl Tool {
     }
 
     /// Like [`Self::start`], but for a web console that is connected to a real cluster. A `localhost` bootstrap address
-    /// selects that cluster only if the port belongs to one of its brokers, or is from 9092 to 9094. Other ports may
-    /// belong to a different local cluster.
+    /// is taken to mean that cluster only if the port is one of its brokers' ports, or is from 9092 to 9094. Any other
+    /// port could belong to a different local cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
@@ -383,8 +383,9 @@ impl Tool {
         Ok(())
     }
 
-    /// Runs an admin tool's main function from the start, replaying the cached responses to its earlier requests. The
-    /// run ends when the tool finishes or needs a response that has not arrived.
+    /// Runs an admin tool's main function again from the start, until it finishes or needs a response that has not
+    /// arrived. This is how the tool resumes after waiting: requests that it made in earlier runs are answered from a
+    /// cache.
     fn rerun(&mut self, ctx: &mut Ctx<'_>) {
         let (Run::Asks(run), Work::Asks(answers)) = (&self.spec.run, &mut self.work) else { return };
         self.out = answers.warnings.clone();
@@ -406,8 +407,8 @@ impl Tool {
         }
     }
 
-    /// Moves the tool's pending output to the web page's console, if the tool runs there. If a console producer or
-    /// consumer exceeds `KEPT_BYTES` of output, the older half is dropped.
+    /// Moves the tool's pending output to the web page's console, if the tool runs there. For a console producer or
+    /// consumer, the older half of the displayed output is dropped once it exceeds `KEPT_BYTES`.
     fn show(&mut self) {
         let Some(screen) = &mut self.screen else { return };
         while let Some((_, chunk)) = self.out.take() {

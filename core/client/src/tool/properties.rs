@@ -60,7 +60,8 @@ pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
 }
 
 /// Applies the client properties from the command line and from properties files to `config`. Fails on an invalid value
-/// or an unsupported key. A key in a file that belongs to another client type only prints a warning to `out`.
+/// or an unsupported key. One file often serves several client types, so a key meant for another type only prints a
+/// warning to `out`, unless it was given on the command line.
 pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
     // Checked first, because this error also explains any `ssl.` and `sasl.` keys.
     if let Some(protocol) = get(flags, "security.protocol").filter(|value| !value.eq_ignore_ascii_case("PLAINTEXT")) {

@@ -8,7 +8,7 @@ use lab_common::printable::printable;
 /// above 65535, and an escaped name can be that long.
 pub(super) const MAX_WIDTH: usize = 1000;
 
-/// One of a process's two output streams.
+/// Standard output or standard error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
     Stdout,
@@ -64,8 +64,9 @@ impl Out {
         self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
     }
 
-    /// Writes `text` to `stream`, escaping control characters other than tabs and line feeds. Callers must first escape
-    /// untrusted names with [`printable`], so that a name cannot add a table column or row.
+    /// Writes `text` to `stream`, escaping control characters other than tabs and line feeds. A tab or line feed in an
+    /// untrusted name could therefore add a column or row to a table. Callers must first escape such names with
+    /// [`printable`].
     fn text(&mut self, stream: Stream, text: &str) {
         for piece in text.split_inclusive(['\n', '\t']) {
             let (content, layout) = piece.split_at(piece.trim_end_matches(['\n', '\t']).len());

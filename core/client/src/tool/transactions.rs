@@ -38,8 +38,8 @@ pub(super) const TRANSACTIONS: Spec = Spec {
 const USAGE: &str = "usage: kafka-transactions.sh (list | describe | describe-producers | abort | find-hanging | \
                      forceTerminateTransaction) ...";
 
-/// The transaction timeout in the InitProducerId request that fences a producer. Kafka's admin client sends its
-/// `request.timeout.ms`, and this is that setting's default.
+/// The transaction timeout in the InitProducerId request that fences a producer. It equals the default of
+/// `request.timeout.ms`, because Kafka's admin client uses that setting as the transaction timeout here.
 const FENCING_TIMEOUT_MS: i32 = 30_000;
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {

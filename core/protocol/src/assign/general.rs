@@ -17,8 +17,8 @@ pub(super) struct General<'a> {
     /// can neither gain nor lose a partition.
     current: BTreeMap<&'a str, Vec<TopicPartition>>,
     owner: BTreeMap<TopicPartition, &'a str>,
-    /// The member ID of each partition's former owner, which claims it from an older generation. Balancing prefers to
-    /// move a partition back to that member.
+    /// For each partition, the ID of a member that reports having owned it in an older generation. Balancing prefers to
+    /// move the partition back to that member.
     previous: BTreeMap<TopicPartition, &'a str>,
     moves: Moves<'a>,
 }
@@ -165,8 +165,8 @@ impl<'a> General<'a> {
         }
     }
 
-    /// Moves `partition` to the given member. If a partition of the same topic was moved the opposite way earlier,
-    /// undoes that move instead, so that fewer partitions change owner.
+    /// Moves `partition` from its current owner to the member `to`. If another partition of the same topic was moved
+    /// earlier from `to` to that owner, moves that partition back instead, so that fewer partitions change owner.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
         let partition = self.moves.actual_partition_to_move(partition, from, to);
@@ -188,9 +188,9 @@ fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     pairs.sum()
 }
 
-/// Maps each partition to the member ID of its former owner (`prepopulateCurrentAssignments`). A former owner is a
-/// member that claims the partition from an outdated generation. Among several, the one with the latest generation
-/// wins.
+/// Maps each partition to the member ID of its former owner (Kafka: `prepopulateCurrentAssignments`). A former owner is
+/// a member that still claims the partition, but whose generation is older than the newest among `members`. If a
+/// partition has several former owners, the one with the highest generation is chosen.
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
@@ -239,8 +239,9 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// Returns the bucket, from 0 to 15, of `partition` in a default-sized Java `HashSet`. Sorting by bucket reproduces the
-/// set's iteration order, by which Kafka picks a partition to move back.
+/// Returns the hash bucket, from 0 to 15, into which `partition` falls in a default-sized Java `HashSet`. When several
+/// partitions could be moved back to their original owner, Kafka's sticky assignor takes the first one in such a set.
+/// Sorting by bucket reproduces that choice.
 fn bucket(partition: &TopicPartition) -> u32 {
     let hash = 31_i32.wrapping_mul(31_i32.wrapping_add(partition.partition)).wrapping_add(java_hash(&partition.topic));
     let hash = hash as u32;

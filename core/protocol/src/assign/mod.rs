@@ -35,7 +35,8 @@ pub enum Assignor {
     CooperativeSticky,
 }
 
-/// A group member, as seen by the group leader.
+/// The input to a partition assignor for one group member: its ids, its subscribed topics and the partitions that it
+/// currently owns.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Member {
     pub id: String,

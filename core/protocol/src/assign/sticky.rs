@@ -112,8 +112,8 @@ struct Constrained {
     over_min_expected: usize,
     over_min: usize,
     assignment: Assignment,
-    /// The partitions taken from members that owned more than their quota. Each maps to the member ID of that previous
-    /// owner, which shows whether the partition ends up changing owner.
+    /// Maps each partition that was taken from a member over its quota to that member's ID. The ID is kept to tell
+    /// later whether the partition really changed owner.
     revoked: BTreeMap<TopicPartition, String>,
     under_min: Vec<String>,
     exactly_min: VecDeque<String>,

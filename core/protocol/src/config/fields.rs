@@ -81,8 +81,8 @@ pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// Parses a validated config value as the integer type `T`, or returns the given fallback if it does not fit. For
-/// `u64`, a negative number means "never" and becomes `i64::MAX`.
+/// Parses a validated config value as the integer type `T`. A number that does not fit in `T` becomes `i64::MAX`, or
+/// `otherwise` if that does not fit either. So for `u64`, a negative time, which means "never", becomes `i64::MAX`.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
     // A negative time means "never".

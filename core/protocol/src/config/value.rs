@@ -16,8 +16,8 @@ pub enum Limit {
         words: &'static str,
         any_case: bool,
     },
-    /// The value is a list. Each item must be one of the comma-separated `words`. If `words` is `None`, any non-empty
-    /// item is valid. A list with no items is valid only if `empty` is true.
+    /// The value must be a list. `words` holds the allowed items, separated by commas; if it is `None`, any non-empty
+    /// item is allowed. `empty` says whether the list may have no items.
     List {
         words: Option<&'static str>,
         empty: bool,

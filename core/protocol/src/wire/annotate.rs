@@ -40,7 +40,8 @@ pub struct Note {
     pub value: String,
 }
 
-/// The maximum number of field annotations (`Note`s) per frame. One final annotation covers all remaining bytes.
+/// The maximum number of field annotations (`Note`s) per frame. Once the limit is reached, one final annotation covers
+/// all remaining bytes.
 const MAX_NOTES: usize = 20_000;
 /// The maximum number of characters that an annotation shows of a string or bytes field. Longer values are truncated.
 const MAX_CHARS: usize = 120;
@@ -372,7 +373,7 @@ impl<'a> Walk<'a> {
 
     /// Calls the closure `walk` to annotate the bytes up to position `end`, and returns whether that succeeded. If
     /// `walk` fails or does not stop exactly at `end`, its annotations are discarded and the reader is rewound. Returns
-    /// an error only if `MAX_NOTES` is reached.
+    /// an error only if the number of annotations reaches the limit `MAX_NOTES`.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -469,8 +470,8 @@ impl<'a> Walk<'a> {
         self.length_prefixed("value")
     }
 
-    /// Annotates a `__cluster_metadata` value: the frame version, record type and record version, then the record
-    /// (KIP-631).
+    /// Annotates the value of a `__cluster_metadata` record, noting which bytes belong to which field. The value holds
+    /// the frame version, the record type and the record version, followed by the record's own fields (KIP-631).
     fn metadata_record(&mut self) -> Result<(), Stop> {
         let mut numbers = [0; 3];
         for (number, name) in numbers.iter_mut().zip(["frame_version", "api_key", "version"]) {

@@ -68,8 +68,8 @@ impl AdminCommand {
         }
     }
 
-    /// Parses a command from its tokens, such as `["grow", "orders", "6"]`. An error is a sentence fragment, such as
-    /// `has "x" where a number is expected`. The caller must put the name of the input before it.
+    /// Parses a command from its words, such as `["grow", "orders", "6"]`. An error message has no subject, so the
+    /// caller must prefix it with the name of the input. An example is `has "x" where a number is expected`.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
             word.parse().map_err(|_| format!("has {word:?} where a number is expected"))
@@ -189,14 +189,16 @@ pub fn elect(partitions: impl IntoIterator<Item = TopicPartition>) -> ElectLeade
     ElectLeadersRequest { topic_partitions: Some(partitions.into_iter().map(asked).collect()), ..Default::default() }
 }
 
-/// A transport for the Kafka request that an [`AdminCommand`] builds. The implementation decides how to send the
-/// request and what to return.
+/// A way to send the Kafka request that an [`AdminCommand`] builds. Each implementation decides how the request is
+/// sent, and what the caller gets back.
 pub trait AdminSender {
     type Answer;
 
-    /// Sends `request` in the given API `version`, and returns the implementation's own `Answer` type. The function
-    /// `result` extracts the error code and message from the response. That function returns `None` if the response has
-    /// no entry for the requested topic or partition.
+    /// Sends `request` in the given API `version`. Each implementation chooses what to return through its `Answer`
+    /// type.
+    ///
+    /// The `result` callback extracts the error code and message from the response, or returns `None` if the response
+    /// has no entry for the requested topic or partition.
     fn ask<R: Request>(
         self,
         version: i16,

@@ -42,8 +42,8 @@ impl ConsumerCommand {
         }
     }
 
-    /// Parses a command from its tokens, such as `["seek", "orders-0", "5"]`. An error is a sentence fragment, such as
-    /// `has "x" where a partition is expected`. The caller must put the name of the input before it.
+    /// Parses a command from its words, such as `["seek", "orders-0", "5"]`. An error message has no subject, so the
+    /// caller must prefix it with the name of the input. An example is `has "x" where a partition is expected`.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         let partition = |text: &str| {
             let (topic, index) = text.rsplit_once('-').filter(|(topic, _)| !topic.is_empty())?;
@@ -95,8 +95,8 @@ pub enum OffsetReset {
 }
 
 impl OffsetReset {
-    /// Returns this rule as a value of `auto.offset.reset`, in the form that [`Self::parse`] reads. `Offset` and
-    /// `Timestamp` have no such value, and give `latest`.
+    /// Returns the `auto.offset.reset` value for this policy, in the form that [`Self::parse`] reads. The variants
+    /// `Offset` and `Timestamp` have no equivalent in that setting, so they return `latest`.
     pub fn name(self) -> String {
         match self {
             Self::Earliest => "earliest".into(),

@@ -29,8 +29,8 @@ pub fn add_clients(view: &mut ClusterView) {
     view.clients.extend(foreign);
 }
 
-/// Returns the displayed state of `client` as an external producer, or `None` if no broker has received a Produce
-/// request from it.
+/// Describes `client` for display as a producer that Kafka Lab does not run itself. Returns `None` if no broker has
+/// received a Produce request from this client.
 fn producer(client: &ConnectedClient) -> Option<ProducerView> {
     client.versions.iter().any(|(api, _)| api == "Produce").then(|| ProducerView {
         id: client.id,
@@ -45,8 +45,8 @@ fn name(client: &ConnectedClient) -> String {
     if client.client_id.is_empty() { "unnamed".into() } else { client.client_id.clone() }
 }
 
-/// Builds one consumer view for each of `members`, the group members that use the client id of `client`. If `members`
-/// is empty, builds one view of a consumer without a group.
+/// Builds the consumer views for the connected `client`, one for each of `members`. These are the group members that
+/// have the same client id as `client`. If there are none, builds a single view of a consumer without a group.
 fn consumers_of(
     view: &ClusterView,
     client: ConnectedClient,
@@ -82,9 +82,8 @@ fn consumers_of(
     }
 }
 
-/// Determines which of the group `members` owns each fetching connection of `client`. This is needed when several
-/// members share one client id. Returns (index into `members`, connection) pairs, and omits connections whose owner is
-/// ambiguous.
+/// Works out which group member owns each fetching connection, when several `members` share the client id of `client`.
+/// Returns (index into `members`, connection) pairs, and omits connections whose owner is ambiguous.
 ///
 /// A member can own a connection only if the member is assigned all partitions that the connection fetches. Each member
 /// owns at most one connection per broker. Recently used connections are matched first, because older ones may predate
@@ -157,8 +156,9 @@ mod tests {
     /// A consumer's position, as (partition index, offset).
     type Position = (i32, i64);
 
-    /// Runs `add_clients` on a cluster with these groups and these connections per broker. Returns (member id, known
-    /// positions) for each consumer that it infers.
+    /// Builds a test cluster view and runs `add_clients` on it. `groups` holds the consumer groups, and `brokers` holds
+    /// each broker's client connections. Returns the member id and known positions of each consumer that `add_clients`
+    /// infers.
     fn inferred_consumers(
         groups: Vec<GroupView>,
         brokers: Vec<Vec<ConnectionView>>,

@@ -27,8 +27,8 @@ pub struct Update {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "section", rename_all = "snake_case")]
 pub enum Section {
-    /// A node's identity and process state. Its broker and controller state are sent in the `Broker` and `Controller`
-    /// variants.
+    /// The section of the cluster view that holds a node's identity and process state. The node's broker and controller
+    /// state are separate sections, `Broker` and `Controller`.
     Node {
         id: NodeId,
         kind: NodeKind,
@@ -82,7 +82,7 @@ pub struct Changes {
 
 impl Changes {
     /// Returns the parts of `view` that differ from the last view sent, and remembers `view` as sent. Returns `None` if
-    /// nothing changed, except on the first call.
+    /// nothing changed. The first call always returns an update.
     pub fn of(&mut self, view: &ClusterView) -> Option<Update> {
         let mut sections = Vec::new();
         for node in &view.nodes {

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use lab_protocol::wire::{api::Request, api_versions::ApiVersionsResponse};
 
-/// Returns the version of request `R` to use on connections that skip ApiVersions: the latest that this build supports
-/// (Kafka: `NodeApiVersions.create`).
+/// Returns the version of request `R` to use on connections that skip the ApiVersions exchange. It is the latest
+/// version that this build supports (Kafka: `NodeApiVersions.create`).
 ///
-/// Apache Kafka differs: its followers derive the version from `metadata.version`, and its quorum and controller
-/// channels negotiate it.
+/// Apache Kafka chooses differently. Its followers derive the version from `metadata.version`, and its connections to
+/// the quorum and the controller negotiate the version.
 pub fn assumed_version<R: Request>() -> i16 {
     *R::versions().end()
 }
@@ -22,7 +22,8 @@ impl NodeApiVersions {
         Self(response.api_keys.iter().map(|key| (key.api_key, (key.min_version, key.max_version))).collect())
     }
 
-    /// Returns the highest version of `R` that both sides support, at most `limit`.
+    /// Returns the highest version of the request type `R` that both this client and the remote node support, and that
+    /// does not exceed `limit`. Returns `None` if there is no such version.
     pub(super) fn latest_usable<R: Request>(&self, limit: i16) -> Option<i16> {
         let &(low, high) = self.0.get(&R::KEY.code())?;
         let version = high.min(*R::versions().end()).min(limit);

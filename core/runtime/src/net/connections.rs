@@ -18,8 +18,9 @@ use crate::{
     trace::EventKind,
 };
 
-/// The maximum number of requests queued on a connection behind the one in progress. The I/O driver stops reading a
-/// muted connection, so the queue holds only frames that it had already read.
+/// The maximum number of requests queued on a connection behind the one in progress. While a request is in progress,
+/// the I/O driver stops reading from the connection. The queue therefore holds only requests that had already been
+/// read.
 const WAITING_MAX: usize = 128;
 
 /// A server's inbound connections. `C` is the server's own per-connection state.
@@ -28,8 +29,8 @@ pub struct Connections<C> {
     conns: BTreeMap<ConnId, Connection<C>>,
     /// The connections that have a queued request and none in progress, in the order in which they are served.
     ready: VecDeque<ConnId>,
-    /// The connections from which `next_frame` has returned a request since the last call to `mute_busy`. The next
-    /// `mute_busy` stops reading from each of them whose request is still incomplete.
+    /// The connections from which `next_frame` has returned a request since the last call to `mute_busy`. The next call
+    /// to `mute_busy` stops reading from those that have not sent their response yet.
     begun: Vec<ConnId>,
     quotas: Quotas,
     /// New connections that the connection limits have not admitted yet, oldest first. Nothing is read from them while
@@ -106,7 +107,8 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// The time at which [`Self::admit`] can admit the next waiting connection.
+    /// Returns the time at which [`Self::admit`] can admit the next waiting connection. Returns `None` if no connection
+    /// is waiting, or if the maximum number of connections is already open.
     pub fn admission_deadline(&self) -> Option<Time> {
         self.backlog.front().and_then(|_| self.quotas.next_admission())
     }
@@ -207,8 +209,8 @@ impl<C: Default> Connections<C> {
         None
     }
 
-    /// Stops reading from each connection whose newly started request has no response yet. Reading resumes when the
-    /// request completes.
+    /// Stops reading from each connection that has just started a request and is still waiting for the response.
+    /// Reading resumes when the request completes.
     pub fn mute_busy(&mut self, ctx: &mut Ctx) {
         while let Some(conn) = self.begun.pop() {
             if let Some(c) = self.conns.get_mut(&conn)
@@ -238,8 +240,8 @@ impl<C: Default> Connections<C> {
 
     /// Sends an encoded response and completes the request, unless the connection has closed.
     ///
-    /// The trace shows the current event as the response's cause, whereas `respond_with_frame` uses `reply.cause`. Use
-    /// this when the current event has completed a delayed request.
+    /// Use this for a delayed request that the most recent trace event has just completed. That event is then recorded
+    /// as the cause of the response, whereas `respond_with_frame` records `reply.cause`.
     pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);

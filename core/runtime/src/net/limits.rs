@@ -6,8 +6,8 @@ use lab_protocol::config::value::items;
 
 use crate::seam::{Listener, Time};
 
-/// The window over which Kafka measures the connection creation rate: ten seconds. One window's allowance can be spent
-/// in a single burst.
+/// The window over which Kafka measures the connection creation rate: ten seconds. All the connections that the rate
+/// limit allows in one window may be opened in a single burst.
 const RATE_WINDOW_US: u64 = 10_000_000;
 
 /// The effective connection limits of one server.
@@ -41,9 +41,9 @@ impl Limits {
     }
 }
 
-/// Returns the lower-case name of the node's only broker listener or only controller listener, as selected by `kind`.
-/// Returns `None` if the node has none or several of that kind. Per-listener limits then do not apply, because
-/// connections are not counted by listener name. The closure `value` looks up a broker config key.
+/// Returns the lower-case name of the node's listener of this `kind` (broker or controller), or `None` unless there is
+/// exactly one. Connections are counted by kind and not by listener name, so a per-listener limit can be enforced only
+/// if the kind has a single listener. The closure `value` looks up a broker config key.
 fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let names = |key: &str| -> Vec<String> {
         let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();

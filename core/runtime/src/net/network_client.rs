@@ -23,8 +23,9 @@ use super::{
 };
 use crate::seam::{Ctx, Input, Part, Time};
 
-/// The client software version sent in ApiVersions requests. It is updated only when the clients' requests change,
-/// because shared links and recordings store a hash of the simulated traffic.
+/// The client software version sent in ApiVersions requests. Changing it changes the simulated traffic, which then no
+/// longer matches the hash stored in shared links and recordings. It is therefore updated only when the clients'
+/// requests change anyway.
 pub const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
 
 /// Network client settings, named after Kafka's config keys.
@@ -206,7 +207,8 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// Returns the time at which [`Self::expire`] must next be called.
+    /// Returns the time of the next connection or request timeout, at which [`Self::expire`] must be called. Returns
+    /// `None` if no timeout is pending.
     pub fn deadline(&self) -> Option<Time> {
         self.connections().map(|(_, connection)| connection.deadline()).min().filter(|&at| at < Time::MAX)
     }

@@ -103,8 +103,8 @@ impl<T> NetworkClient<T> {
         }
     }
 
-    /// Closes the connection after an invalid response or a timeout. Reports its in-flight requests as lost and starts
-    /// the backoff.
+    /// Closes the connection to `node`, reports its in-flight requests as lost, and starts the reconnect backoff. Call
+    /// it after an invalid response or a timeout.
     pub fn disconnect(&mut self, ctx: &mut Ctx<'_>, node: NodeId) {
         if let Some(connection) = self.connection(node) {
             ctx.out.push(Output::Close { conn: connection.conn });

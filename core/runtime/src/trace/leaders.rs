@@ -7,8 +7,8 @@ use lab_common::{
 
 use super::{Event, EventKind};
 
-/// A change of a partition's leader, as (time, new leader). The leader is its broker id and, if known, its leader
-/// epoch. `None` means that the partition became unavailable.
+/// A change of a partition's leader, as (time, new leader). The new leader is (broker id, leader epoch if known), or
+/// `None` if the partition became unavailable.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
 /// Returns the changes of leader of `partition`, oldest first, as reconstructed from the trace `events`. The partition

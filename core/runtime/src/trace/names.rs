@@ -28,8 +28,8 @@ pub trait Names {
     }
 }
 
-/// Lets a single (id, kind) pair act as a `Names` lookup that knows only that node. Every other id is displayed as "a
-/// client".
+/// A minimal source of display names that knows only one node, given by its id and kind. Any other id is displayed as
+/// "a client".
 impl Names for (NodeId, NodeKind) {
     fn known(&self, id: NodeId) -> Option<(NodeKind, &str)> {
         (self.0 == id).then_some((self.1, ""))

@@ -42,11 +42,12 @@ pub struct Payload {
     pub name: TopicPartition,
     /// The offset of the first record, or -1 in a Produce request, where the leader has yet to assign it.
     pub base_offset: i64,
-    /// The number of records, or 0 in a Produce response.
+    /// The number of records that the message carries for this partition. It is 0 in a Produce response, which carries
+    /// no records.
     pub count: u32,
     /// The partition's Kafka error code (0 for success). It is meaningful only in a Produce response.
     pub error: i16,
-    /// Previews of the first records, set only for a Produce request. The records of a Fetch response can be looked up
-    /// in the leader's log.
+    /// Previews of the first records, set only for a Produce request. A Fetch response needs none, because its records
+    /// can be looked up in the leader's log.
     pub records: Vec<RecordPreview>,
 }

@@ -11,7 +11,7 @@ use strum::IntoStaticStr;
 pub enum PipelineEvent {
     /// An attempt to process a record ended with an exception.
     Failed { partition: TopicPartition, offset: i64, key: String, attempt: u32, exception: String, then: Recovery },
-    /// A processor discarded a record without an error.
+    /// One of an application's processing steps discarded an input record. This does not count as a failure.
     Dropped { partition: TopicPartition, offset: i64, key: String, why: DropReason },
     /// An application finished restoring a state store from the changelog `partition`. `records` is the number of
     /// changelog records that it read.

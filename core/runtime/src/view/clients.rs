@@ -239,12 +239,13 @@ pub struct ConsumerView {
     pub pool: Option<PoolView>,
 }
 
-/// The worker pool of a simulated consumer.
+/// The state of the workers that process a simulated consumer's polled records in parallel, for display.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PoolView {
     pub workers: usize,
-    /// The (partition, offset) of each record that the consumer has polled but not fully processed. Each worker is
-    /// processing one record from the front of this list, and the remaining records wait for a worker.
+    /// The (partition, offset) of each record that the consumer has polled but not fully processed. The consumer
+    /// processes records in parallel with a pool of simulated workers. The records in progress, one per worker, come
+    /// first, followed by those that wait for a free worker.
     pub unfinished: Vec<(TopicPartition, i64)>,
 }
 

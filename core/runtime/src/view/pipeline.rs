@@ -6,12 +6,13 @@ use strum::IntoStaticStr;
 
 use super::ProcessState;
 
-/// The displayed definition and progress of an application that a scenario defines as a chain of processing steps
-/// (processors). The counters in this view are reset when the application restarts.
+/// The definition and progress of an application, for display. Used for applications that a scenario defines as a chain
+/// of processing steps (processors). The counters are reset when the application restarts.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TopologyView {
     pub source: SourceKind,
-    /// The names of the topics, the table or the queue that the application reads. Excludes retry topics.
+    /// The names of the application's inputs: Kafka topics, a database table, or a queue in a message broker outside
+    /// Kafka. Retry topics are not included.
     pub inputs: Vec<String>,
     /// The application's processing steps in order, each as written in the scenario, such as `filter value>0`.
     pub steps: Vec<String>,
@@ -37,12 +38,12 @@ pub struct TopologyView {
     /// The state stores of this application instance, one for each task (input partition) that the instance owns. Empty
     /// for a stateless application.
     pub stores: Vec<StoreView>,
-    /// For an application that reads a database table, the number of the table's changes that have been passed to
-    /// Kafka. `None` unless this application instance runs the task that reads the table.
+    /// How many changes of a database table the application has passed to Kafka. `None` if it reads no table, or if
+    /// this instance of the application is not the one that is currently reading it.
     pub position: Option<i64>,
 }
 
-/// The kind of input that an application processes.
+/// Where an application gets its input: from Kafka topics, a database table, a queue or direct requests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SourceKind {
@@ -51,7 +52,8 @@ pub enum SourceKind {
     /// The application reads the committed changes of a database table, as in change data capture.
     Table,
     Queue,
-    /// Requests sent directly to the application. They are not stored, so a crash loses them.
+    /// The application's input is requests that a user or scenario sends directly to it, not through Kafka. They are
+    /// not stored, so a crash loses them.
     Requests,
 }
 
@@ -88,7 +90,7 @@ pub struct AttemptCounts {
 /// input partition.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StoreView {
-    /// The number of the input partition that the task processes.
+    /// The stream task that owns this state store, identified by the number of the input partition that it processes.
     pub task: i32,
     /// The store's first entries in key order, as (key, value). In a windowed store, a key is written `KEY@START`,
     /// where `START` is the window's start time in milliseconds.
@@ -174,7 +176,7 @@ pub struct Row {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct QueueView {
     pub name: String,
-    /// The oldest messages that have not been acknowledged, in order of publication.
+    /// A sample of the queue's unacknowledged messages: the oldest ones, in order of publication.
     pub messages: Vec<MessageView>,
     /// The number of messages that wait for a consumer.
     pub ready: usize,

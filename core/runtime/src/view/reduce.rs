@@ -11,8 +11,8 @@ use super::{
 };
 use crate::trace::Names;
 
-/// A summary of one partition: the active controller's view of it, plus the offsets that its leader reports. Both
-/// offsets are -1 if the leader's state is unknown.
+/// A summary of one partition: its state according to the active controller, plus the high watermark and log end offset
+/// that its leader reports. Both offsets are -1 if the leader's state is unknown.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Headline {
     pub partition: PartitionView,

@@ -131,7 +131,7 @@ fn invalid_request<T>(why: &str) -> Result<T, Rejection> {
 }
 
 /// Builds the response to a config change that was partly forwarded to the controller, with one result per resource in
-/// `changes`. It merges the broker's own results (`answered`) with the controller's (`rest`), and prefers the broker's.
+/// `changes`. Each resource gets the broker's own result from `answered`, or else the controller's result from `rest`.
 /// A resource with neither gets UNKNOWN_SERVER_ERROR.
 pub(super) fn merged<R: AlterRequest>(
     changes: &[ResourceChange],

@@ -28,12 +28,12 @@ pub struct BrokerChannel<T> {
     answers: Vec<BrokerResponse<T>>,
 }
 
-/// The outcome of a request that this broker sent to a broker: the items that it carried, and the response if one
-/// arrived.
+/// The outcome of a request that this broker sent to another broker or to itself. It holds the queued items from which
+/// the request was built, and the response if one arrived.
 #[derive(Clone, Debug)]
 pub struct BrokerResponse<T> {
-    /// The work items that the request carried, or would have carried if it could not be sent. The caller queued them
-    /// with `BrokerChannel::enqueue`.
+    /// The items that the caller queued with `BrokerChannel::enqueue` and that were batched into this request. They are
+    /// returned even if the request could not be sent.
     pub items: Vec<T>,
     /// The response's version and frame. `None` if the request failed or the broker is unavailable.
     frame: Option<(i16, Bytes)>,
@@ -96,11 +96,11 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Sends the queued work items, in one request per destination broker, connecting first if needed. The closure
-    /// `write` builds a request from one broker's items, and `version` is that request's API version.
+    /// Sends the items queued with `enqueue`, in one request per destination broker, connecting first if needed. The
+    /// closure `write` builds the request from one broker's items, and `version` is its API version.
     ///
     /// An item fails if its request times out, or if its destination broker is fenced or unknown. `take_responses`
-    /// later returns the failed items in a `BrokerResponse` that contains no response.
+    /// later returns the failed items, with no response attached.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

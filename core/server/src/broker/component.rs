@@ -11,13 +11,13 @@ use super::{Broker, COMPONENTS, observer::Delta};
 /// Implement it on a unit struct, and keep the subsystem's state in a field of [`Broker`], where other subsystems can
 /// reach it. Every method does nothing by default.
 pub(super) trait Component {
-    /// Whether this component opened the connection.
+    /// Whether this subsystem of the broker opened the given connection.
     fn owns(&self, _broker: &Broker, _conn: ConnId) -> bool {
         false
     }
 
-    /// Handles a connection event. A component receives `Input::Opened` and `Input::Frame` only for the connections
-    /// that it opened, but `Input::Closed` for every connection.
+    /// Handles a connection event. This broker subsystem receives `Input::Opened` and `Input::Frame` only for the
+    /// connections that it opened, but `Input::Closed` for every connection.
     fn handle_connection(&self, _broker: &mut Broker, _ctx: &mut Ctx, _conn: ConnId, _input: &Input) {}
 
     /// Drops the pending requests of a connection that either side has closed.
@@ -30,18 +30,20 @@ pub(super) trait Component {
     /// `Delta` lists what changed.
     fn metadata_changed(&self, _broker: &mut Broker, _ctx: &mut Ctx, _delta: &Delta) {}
 
-    /// Fires the timers that are due. Called once per input, whether or not the deadline has passed.
+    /// Fires this component's timers that are due. The broker calls it once for every input that it handles, even if no
+    /// timer is due.
     fn tick(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// Continues this component's work on pending client requests, and responds to those that are complete. The broker
-    /// calls it before and after handling each request.
+    /// Continues this subsystem's work on pending client requests, and responds to those that are complete. The broker
+    /// calls this method before and after handling each request.
     fn poll(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// Opens or closes connections and sends this component's own requests. Called when no more client requests are
-    /// ready, so that the work of several requests is batched.
+    /// Opens or closes this subsystem's connections and sends its own requests. Called only when no more client
+    /// requests are ready to handle, so that the work caused by several of them is sent together.
     fn poll_transmit(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// Returns the time of this component's next timer, at which the broker must wake up. `None` if it has no timer.
+    /// Returns the time at which the broker must wake up for this subsystem's next timer, or `None` if the subsystem
+    /// has no timer set.
     fn deadline(&self, _broker: &Broker) -> Option<Time> {
         None
     }
@@ -76,8 +78,8 @@ impl Broker {
         self.conns.mute_busy(ctx);
     }
 
-    /// Polls every component, which sends the responses that are complete, and then handles the next client request.
-    /// Repeats until no client request is ready.
+    /// Handles client requests until none is ready. Before each one, it polls every broker subsystem so that completed
+    /// responses are sent.
     fn process_requests(&mut self, ctx: &mut Ctx) {
         loop {
             // In reverse, because work flows toward the log: verified transactional offsets pass on to the group

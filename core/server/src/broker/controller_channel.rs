@@ -113,7 +113,8 @@ impl<P: Clone> ControllerChannel<P> {
         self.network.in_flight(self.node).next()
     }
 
-    /// Handles a connection event. Returns the response, if one arrived.
+    /// Handles `input`, an event on the connection to the controller. Returns the controller's response to the pending
+    /// request, if that has now arrived.
     pub fn handle(&mut self, ctx: &mut Ctx, input: &Input) -> Option<ControllerResponse<P>> {
         self.network.handle(ctx, input);
         self.take_events(ctx.now.mono)

@@ -10,9 +10,9 @@ pub struct Deduplicator<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// The position of a partition in the deduplicated list of topics that the caller is building. `topic` indexes that
-/// list, and `partition` indexes that topic's list of partitions. An index equal to the list's length means that the
-/// entry is new, and the caller must append it.
+/// Where one of a request's partitions belongs while the caller builds a copy of the request's topic list without
+/// duplicates. `topic` is an index into that new list, and `partition` is an index into that topic's partitions. An
+/// index equal to its list's length means that the entry is new, and the caller must append it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub topic: usize,

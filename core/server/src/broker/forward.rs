@@ -122,9 +122,9 @@ impl Broker {
         Some(())
     }
 
-    /// Responds to a config change after forwarding part of it to the controller has failed. Resources that the broker
-    /// handled itself keep their results, and all others get `error`. Returns `Err`, without responding, if the
-    /// original request cannot be decoded.
+    /// Responds to a config change request when the part that was forwarded to the controller has failed. Resources
+    /// that the broker handled itself keep their results, and all others get `error`. Returns `Err`, without
+    /// responding, if the original request cannot be decoded.
     fn reject_merged<R: AlterRequest>(
         &mut self,
         ctx: &mut Ctx,
@@ -139,9 +139,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Passes the controller's DescribeQuorum response on to the client. `question` is the original request, which is
-    /// resent instead if the responding node is not the quorum leader. If `response` is `None` because it was
-    /// malformed, the client gets UNKNOWN_SERVER_ERROR.
+    /// Passes the controller's DescribeQuorum response on to the client. If the responding node is not the quorum
+    /// leader, resends the original request, `question`, instead. A `response` of `None` means that it was malformed,
+    /// and the client gets UNKNOWN_SERVER_ERROR.
     pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,

@@ -55,8 +55,8 @@ impl Api for SyncGroupRequest {
 
 impl Guarded for SyncGroupRequest {
     /// Returns the group on which the client needs permission for this SyncGroup request. Returns `None`, which skips
-    /// authorization, if the request lacks a required protocol type or name. Kafka reports that error before it
-    /// authorizes the request.
+    /// authorization, if the request lacks a required protocol type or name. This matches Kafka, which rejects such a
+    /// request before it checks permissions.
     fn needs(&self, version: i16) -> Option<Resource<'_>> {
         names_its_protocol(self, version).then_some(Resource::Group(&self.group_id))
     }

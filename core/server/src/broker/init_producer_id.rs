@@ -40,8 +40,9 @@ pub struct ProducerIds {
 }
 
 impl ProducerIds {
-    /// Returns the next producer ID, for use by the transaction coordinator. If the block is used up, returns `None`
-    /// and schedules a request for a new block (`RPCProducerIdManager.generateProducerId`).
+    /// Takes the next producer ID from the block that the controller allocated to this broker, for use by the
+    /// transaction coordinator. If the block is used up, returns `None` and schedules a request for a new block
+    /// (`RPCProducerIdManager.generateProducerId`).
     pub fn take(&mut self) -> Option<i64> {
         self.wanted = self.left == 0;
         if self.wanted {

@@ -43,8 +43,8 @@ pub struct Lifecycle {
     /// Whether the broker is requesting a controlled shutdown.
     pub wants_shutdown: bool,
     pub may_shut_down: bool,
-    /// The time at which the controller last responded to this broker's registration or accepted a heartbeat. It is
-    /// reset when a controlled shutdown begins, which uses it to detect an unresponsive controller.
+    /// The time at which the controller last responded to this broker's registration or accepted a heartbeat. A
+    /// controlled shutdown resets this time when it begins, and then uses it to detect an unresponsive controller.
     pub last_answer: Time,
 }
 

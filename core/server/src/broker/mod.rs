@@ -94,13 +94,14 @@ use crate::{
 /// The directory of the broker's replica of the metadata log. In a combined node, the controller has a separate one.
 pub const METADATA_DIR: &str = "__cluster_metadata-observer-0";
 
-/// The broker's subsystems, in the order in which the broker calls their methods. To add a subsystem, give [`Broker`] a
-/// field for its state and list it here.
+/// The broker's subsystems. The broker calls their methods in this order, except for [`Component::poll`], which it
+/// calls in reverse order. To add a subsystem, give [`Broker`] a field for its state and list it here.
 ///
-/// The order matters. [`Component::poll`] is the only method that is called in reverse order. A coordinator must
-/// therefore be listed after the replicas, and after any other coordinator that it passes work to. A subsystem that
-/// sends requests to the controller must be listed before `ControllerChannelsComponent`. Reordering the list also
-/// reorders the broker's outputs, which changes the hash of every simulated run.
+/// A coordinator must be listed after the replicas, and after any other coordinator that it passes work to, so that it
+/// is polled before them. A subsystem that sends requests to the controller must be listed before
+/// `ControllerChannelsComponent`.
+///
+/// Reordering the list also reorders the broker's outputs, which changes the hash of every simulated run.
 const COMPONENTS: &[&dyn Component] = &[
     &observer::ObserverComponent,
     &replicas::ReplicasComponent,
@@ -124,7 +125,7 @@ pub struct Broker {
     image: MetadataImage,
 
     replicas: ReplicaManager,
-    /// The Produce requests whose records a background job is validating, keyed by the job's token.
+    /// The Produce requests whose records a background job is validating, keyed by the ID (token) of that job.
     validating: BTreeMap<Token, PendingValidation>,
 
     producer_ids: ProducerIds,
@@ -202,7 +203,7 @@ impl Broker {
         &self.groups
     }
 
-    /// The transaction coordinator.
+    /// Returns this broker's transaction coordinator, which manages the transactions of some of the transactional IDs.
     pub fn transactions(&self) -> &TransactionCoordinator {
         &self.transactions.coordinator
     }

@@ -36,18 +36,17 @@ use crate::{
 /// The first Produce version that identifies topics by ID instead of by name.
 const BY_ID_SINCE: i16 = 13;
 
-/// A Produce request (`plan`) that is waiting for a background job to validate its record batches. For each batch in
-/// the job, `opened` holds the batch's position in `plan`: an index into the topics, and an index into that topic's
-/// partitions.
+/// A Produce request (`plan`) that is waiting for a background job to validate its record batches. `opened` tells where
+/// each of the job's batches is in the request, as (topic index, partition index).
 #[derive(Clone, Debug)]
 pub struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
-/// The batches of a Produce request that need validation in a background job. `jobs` pairs each batch with its topic's
-/// validation rules. For each of those batches, `opened` holds an index into the request's topics and an index into
-/// that topic's partitions.
+/// The batches of a Produce request that must be validated in a background job. `jobs` holds each batch with its
+/// topic's validation rules. `opened` holds, in the same order, each batch's position in the request as (topic index,
+/// partition index).
 #[derive(Default)]
 struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -233,10 +232,10 @@ impl Broker {
     }
 }
 
-/// Rejects every partition of a Produce request with INVALID_RECORD if one partition's `records` field is null.
-/// Partitions that were already rejected do not trigger this.
+/// Rejects every partition of a Produce request with INVALID_RECORD if any partition's `records` field is null. A null
+/// field is ignored in a partition that was already rejected for another reason.
 ///
-/// Apache Kafka also appends nothing in this case, but it throws an exception and sends no response
+/// Apache Kafka also appends nothing for such a request, but it throws an exception and sends no response
 /// (`ReplicaManager.handleProduceAppend`).
 fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
@@ -251,8 +250,8 @@ fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
 /// The partitions of a Produce request, with one entry for each partition even if the request repeats it
 /// (`KafkaApis.handleProduceRequest`).
 ///
-/// A later batch for a partition normally replaces the earlier batch. If the later batch fails the initial request
-/// checks, the earlier batch is still appended, but the response reports the later batch's error.
+/// If a partition appears twice, its second batch normally replaces the first. But if the second fails the initial
+/// request checks, the first is appended, and the response reports the second's error.
 #[derive(Default)]
 struct Merged {
     topics: Vec<PlannedTopic>,
@@ -260,12 +259,12 @@ struct Merged {
 }
 
 impl Merged {
-    /// Adds one partition entry of a Produce request, merging it with any earlier entry for that partition.
+    /// Adds one partition entry of a Produce request, merging it with any earlier entry for that partition. `planned`
+    /// is the partition's index, paired with its `PartitionKey` if the topic ID is known.
     ///
-    /// `planned` is the partition's index, paired with its `PartitionKey` if the topic ID is known. `checked` is the
-    /// entry's batch, or an error from the initial checks, such as a failed authorization. Such an error leaves an
-    /// earlier entry's batch in place. `refused` is an error from the later checks, such as invalid `acks`. That error
-    /// replaces any earlier batch.
+    /// `checked` is the entry's batch, or an error from the initial checks, such as a failed authorization. With such
+    /// an error, an earlier entry's batch is still appended. `refused` is an error from the later checks, such as
+    /// invalid `acks`; it replaces an earlier entry's batch.
     fn add(
         &mut self,
         name: &str,

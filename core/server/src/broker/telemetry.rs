@@ -15,7 +15,8 @@ use super::{Broker, api::Api};
 const PUSH_INTERVAL_MS: i32 = 300_000;
 /// The maximum size of the metrics in one PushTelemetry request (`telemetry.max.bytes`).
 const MAX_BYTES: i32 = 1 << 20;
-/// The accepted compression types: zstd, lz4, gzip and snappy. Uncompressed data is always accepted.
+/// The IDs of the compression types that clients may use for pushed telemetry: zstd, lz4, gzip and snappy. Uncompressed
+/// data is always accepted.
 const COMPRESSION_TYPES: [i8; 4] = [4, 3, 1, 2];
 /// The checksum of a telemetry subscription that has no metrics and a push interval of `PUSH_INTERVAL_MS`. Each
 /// client's subscription ID is derived from it.

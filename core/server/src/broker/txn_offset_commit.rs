@@ -145,9 +145,10 @@ impl Broker {
         })
     }
 
-    /// Resumes a TxnOffsetCommit request after transaction verification. `verified` is either the verification guard (a
-    /// token that permits the append) or the verification error. On success, passes the offsets and the guard to the
-    /// group coordinator. On failure, sends the error to the client.
+    /// Resumes a TxnOffsetCommit request after the broker has checked that the group's offsets partition is part of the
+    /// producer's transaction. If the check passed, `verified` holds the verification guard, a number that permits the
+    /// append, and the guard goes to the group coordinator with the offsets. Otherwise `verified` holds the error,
+    /// which is sent to the client.
     pub(super) fn offset_commit_verified(
         &mut self,
         ctx: &mut Ctx,

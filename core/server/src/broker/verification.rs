@@ -40,8 +40,9 @@ const REQUEST_VERSION: i16 = 5;
 const RETRY_MS: u64 = 20;
 const RETRIES: u32 = 5;
 
-/// The level of transaction protocol support that a client's request version implies (`TransactionSupportedOperation`).
-/// `Neither` is an old client, which has none of the features of the other variants.
+/// Which transaction protocol features a client supports, judging by its request version
+/// (`TransactionSupportedOperation`). `Neither` is an old client: it does not understand `TRANSACTION_ABORTABLE`, and
+/// adds partitions to its transactions itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SupportedOperation {
     Neither,
@@ -59,8 +60,9 @@ pub enum SupportedOperation {
 pub enum PendingWrite {
     /// A Produce request, and the number of times that its verification has been retried.
     Produce(ProducePlan, u32),
-    /// A TxnOffsetCommit request, as (response handle, request, verification guard). The guard is a token that the
-    /// later append must present to the log.
+    /// A TxnOffsetCommit request that waits for its transaction to be verified, as (response handle, request,
+    /// verification guard). The guard is a number that identifies this verification, and must be passed to the log when
+    /// the offsets are appended.
     OffsetCommit(Reply, Box<TxnOffsetCommitRequest>, u64),
 }
 
@@ -285,8 +287,9 @@ fn newest(items: &[Verification]) -> BTreeMap<String, Producer> {
     newest
 }
 
-/// Builds the AddPartitionsToTxn request that asks a coordinator to verify or add the partitions in `items`. It has one
-/// entry per transactional ID, for the newest producer epoch.
+/// Builds the AddPartitionsToTxn request that asks a coordinator to verify or add the partitions in `items`. The
+/// request has one entry per transactional ID. If that ID's items have different producer epochs, only those with the
+/// newest are included.
 fn request(items: &[Verification]) -> AddPartitionsToTxnRequest {
     let transactions = newest(items).into_iter().map(|(transactional_id, producer)| {
         let of_it = items.iter().filter(|item| item.transactional_id == transactional_id && item.producer == producer);

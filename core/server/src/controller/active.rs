@@ -45,8 +45,8 @@ struct DeferredResponse {
     offset: i64,
     to: Reply,
     answer: Vec<Part>,
-    /// The encoded NOT_CONTROLLER response, which is sent instead if this controller loses leadership before the
-    /// records are committed.
+    /// The encoded NOT_CONTROLLER response to send in place of the real one if this controller loses leadership before
+    /// the request's metadata records are committed.
     not_controller: Vec<Part>,
 }
 

@@ -20,8 +20,8 @@ use crate::metadata::{
     registration::BrokerRegistration,
 };
 
-/// The active controller's state, as passed to a request handler or periodic task. Its `image` includes this leader's
-/// uncommitted records.
+/// The active controller's state, as passed to a request handler or periodic task. The cluster metadata in `image`
+/// already reflects records that this controller has appended but the quorum has not yet committed.
 pub(super) struct State<'a> {
     pub config: &'a NodeConfig,
     pub image: &'a MetadataImage,
@@ -29,7 +29,7 @@ pub(super) struct State<'a> {
     pub sessions: &'a mut Sessions,
     pub rng: &'a mut fastrand::Rng,
     pub now: Time,
-    /// The offset in the metadata log at which the handler's first record will be appended.
+    /// The metadata log offset that the first record produced by this request will get.
     pub next_offset: i64,
     /// The trace event for the request's arrival. It is cited as the cause of later events that result from the
     /// request.
@@ -65,8 +65,9 @@ pub(super) trait Command: Request {
         Some(Resource::Cluster)
     }
 
-    /// Handles the request: returns the metadata records to append and the response to send once they are committed. It
-    /// changes no metadata itself, only in-memory state such as broker sessions.
+    /// Decides the outcome of the request. Returns the metadata records to append, and the response to send once those
+    /// records are committed. This method does not change the metadata itself, but may change in-memory state such as
+    /// broker sessions.
     fn decide(&self, version: i16, state: &mut State<'_>) -> Decision<Self::Response>;
 
     /// Returns the request's timeout in milliseconds. If it is 0 or less, the request fails immediately with
@@ -98,7 +99,8 @@ impl State<'_> {
         self.asker.is_none_or(|(_, api)| self.is_authorized_for(api, resource))
     }
 
-    /// Whether the request's principal is authorized to call another API, `api`, on `resource`.
+    /// Whether the request's principal is authorized to call `api` on `resource`. Use it to check an API other than the
+    /// one being handled.
     pub(super) fn is_authorized_for(&self, api: ApiKey, resource: Resource<'_>) -> bool {
         let acls = self.config.acls.as_deref();
         self.asker.is_none_or(|(principal, _)| authorize::may(acls, principal, api, resource))

@@ -32,9 +32,9 @@ const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
 ];
 const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// A quota entity as a request names it, before validation. The entity identifies the clients that a quota applies to,
-/// as (entity type, name) pairs such as `("user", Some("alice"))`. A `None` name selects the default quota for that
-/// type. Each type appears once, and the types are in the order that Kafka's responses use.
+/// The clients that a quota applies to, as given in a request and not yet validated. It is a list of (entity type,
+/// name) pairs such as `("user", Some("alice"))`, where a `None` name selects the default quota for that type. Each
+/// type appears once, and the types are in the order that Kafka's responses use.
 type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {

@@ -105,12 +105,12 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether validating `change` reaches an operation other than SET, DELETE, APPEND and SUBTRACT. Such an unknown
-/// operation fails the whole request.
+/// Whether `change` has an unknown operation that must fail the whole request. The known operations are SET, DELETE,
+/// APPEND and SUBTRACT.
 ///
-/// Kafka checks the keys in Java `HashMap` order, and stops at the first error. This function therefore returns `false`
-/// if an APPEND or SUBTRACT on a non-list key comes before the unknown operation. That earlier error fails only this
-/// resource.
+/// Kafka checks the keys in Java `HashMap` order, and stops at the first error. If an APPEND or SUBTRACT on a non-list
+/// key comes first, Kafka fails only this resource and never sees the unknown operation. This function returns `false`
+/// in that case.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));

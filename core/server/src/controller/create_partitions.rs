@@ -50,8 +50,9 @@ impl Command for CreatePartitionsRequest {
         Decision { batch, response: CreatePartitionsResponse { results, ..Default::default() } }
     }
 
-    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic in it is a duplicate. Kafka rejects
-    /// duplicates before it queues the request, so such a request never times out (`ControllerApis.createPartitions`).
+    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic in the request is listed more than
+    /// once. Kafka rejects repeated topics before it queues the request, so such a request never times out
+    /// (`ControllerApis.createPartitions`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
         let repeated = repeated(&names);

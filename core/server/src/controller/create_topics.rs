@@ -33,8 +33,8 @@ use crate::metadata::{
 const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Command for CreateTopicsRequest {
-    /// Returns `None`: the request as a whole needs no permission, because each of its topics is authorized separately.
-    /// The Create permission on either the cluster or the topic is enough (`ControllerApis.createTopics`).
+    /// Returns `None`, meaning that the request as a whole needs no permission. Instead, each topic is authorized
+    /// separately, and needs the Create permission on either that topic or the cluster (`ControllerApis.createTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }

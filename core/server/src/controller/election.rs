@@ -23,8 +23,8 @@ use crate::metadata::{
 /// The type of leader election (Kafka: `PartitionChangeBuilder.Election`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Election {
-    /// Elect the preferred replica, the first in the assignment, if it is live and has every committed record.
-    /// Otherwise behave like `Online`.
+    /// Elect the preferred replica (the first in the assignment) if it is live and has every committed record.
+    /// Otherwise, fall back to the rule of the `Online` variant, which keeps the current leader if possible.
     Preferred,
     /// Keep the current leader if it can still lead, or else elect the first live replica that has every committed
     /// record.
@@ -59,9 +59,8 @@ pub(super) struct PartitionChange<'a> {
 }
 
 /// The outcome of a partition leader election. `Stays` means that the leader is unchanged, and `NoCandidate` means that
-/// no replica can lead. The other variants tell why the new leader qualified. It is the preferred replica, an ISR
-/// member, an eligible leader replica (ELR), the last known leader, or an out-of-sync replica chosen by an unclean
-/// election.
+/// no replica can lead. The other variants say which kind of replica was elected: the preferred replica, an ISR member,
+/// an eligible leader replica (ELR), the last known leader, or an out-of-sync replica chosen by an unclean election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionResult {
     Stays,
@@ -357,11 +356,11 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// Adds records to `batch` that remove `broker`, whose disk is full, from its ISRs and move its leaderships to other
-/// brokers (KIP-858). `why` is the (trigger, description) to show in the event log.
+/// Removes `broker`, whose disk is full, from its ISRs and moves its leaderships to other brokers (KIP-858). The
+/// changes are added to `batch` as metadata records. `why` is the (trigger, description) to show in the event log.
 ///
-/// If no other ISR member of a partition is unfenced and running, that partition is left unchanged, so that `broker`
-/// can keep serving reads. This differs from Kafka's `ReplicationControlManager.handleDirectoriesOffline`.
+/// A partition is left unchanged if none of its other ISR members is unfenced and running, so that `broker` can keep
+/// serving reads. This differs from Kafka's `ReplicationControlManager.handleDirectoriesOffline`.
 pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(

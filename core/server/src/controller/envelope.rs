@@ -17,8 +17,9 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 use super::Controller;
 
 impl Controller {
-    /// Handles an Envelope request, in which a broker forwards a client's request, as if the client had sent that
-    /// request directly. The response goes to `to`. Returns `None` if `body` cannot be decoded as an Envelope request.
+    /// Handles an Envelope request, in which a broker forwards a client's request. The enclosed request is handled as
+    /// if the client had sent it directly, and the response goes to `to`. Returns `None` if `body` cannot be decoded as
+    /// an Envelope request.
     pub(super) fn open_envelope(&mut self, ctx: &mut Ctx<'_>, to: Reply, body: &Bytes) -> Option<()> {
         if !self.is_authorized(&to, ApiKey::Envelope) {
             self.conns.respond_now(ctx, &to, to.frame_envelope_error(Resource::Cluster.denied()));

@@ -54,8 +54,8 @@ pub(super) fn elr_safety(image: &MetadataImage, config: &NodeConfig) -> Batch {
 /// Returns the records that initialize a new cluster's metadata log, or an empty batch if `image` is already
 /// initialized (Kafka: `ActivationRecordsGenerator`).
 ///
-/// The result is the bootstrap `records`, wrapped in one metadata transaction. If they enable eligible leader replicas,
-/// it also sets the cluster-wide `min.insync.replicas` that this feature requires.
+/// The batch holds the bootstrap `records`, wrapped in one metadata transaction. If those records enable eligible
+/// leader replicas, the batch also sets a cluster-wide `min.insync.replicas`, which that feature requires.
 pub(super) fn bootstrap(image: &MetadataImage, records: &[MetadataRecord], config: &NodeConfig) -> Batch {
     let mut batch = Batch::default();
     if image.feature_level(configs::METADATA_VERSION) > 0 {

@@ -144,8 +144,9 @@ fn take<K: Ord>(sets: &mut BTreeMap<K, BTreeSet<Key>>, of: &K, key: Key) {
     }
 }
 
-/// Returns a topic name with each `.` replaced by `_`, as in metric names. Returns `None` if it contains neither
-/// character, and so cannot collide with another name.
+/// Returns the topic `name` with each `.` replaced by `_`, as Kafka does in metric names. Two topics collide if this
+/// gives the same result for both. Returns `None` if `name` contains neither `.` nor `_`, because it then cannot
+/// collide.
 fn unified(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }

@@ -52,9 +52,9 @@ pub(super) fn check_assignment(brokers: &[i32], state: &State<'_>) -> Result<(),
     Ok(())
 }
 
-/// Returns the initial state of partition `id`, whose replicas a client manually assigned to `brokers`. Fails if
-/// `brokers` is invalid, or if all those brokers are fenced or shutting down. `factor` is the replication factor of the
-/// topic's other partitions, if there are any, and the length of `brokers` must equal it.
+/// Returns the initial state of partition `id`, whose replicas a client manually assigned to `brokers`. Fails if the
+/// assignment is invalid, or if all those brokers are fenced or shutting down. If the topic has other partitions,
+/// `factor` is their replication factor, and `brokers` must list that many brokers.
 pub(super) fn assigned_partition(
     id: i32,
     brokers: &[i32],

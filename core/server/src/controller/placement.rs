@@ -56,9 +56,9 @@ struct Rack {
     fenced: Ring,
 }
 
-/// A round-robin cursor over either the fenced or the unfenced brokers of one rack, used for replica placement. It
-/// yields each broker at most once per partition, and starts one broker further on for each new partition. `epoch` is a
-/// counter that changes with each partition, which tells the ring when to restart.
+/// A round-robin cursor that picks brokers from one rack for replica placement. It covers either the rack's fenced
+/// brokers or its unfenced ones, and yields each at most once per partition. A change in the counter `epoch` signals a
+/// new partition, for which the cursor starts one broker further on.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,

@@ -51,8 +51,8 @@ impl Reassignment {
         done.then_some((replicas, isr))
     }
 
-    /// Returns the (replicas, ISR) that result from cancelling the reassignment, given the current `isr`. Both lack the
-    /// replicas that were being added.
+    /// Returns the (replicas, ISR) that result from cancelling the reassignment, given the current `isr`. The replicas
+    /// that were being added are removed from both lists.
     pub(super) fn revert(&self, isr: &[NodeId]) -> (Vec<NodeId>, Vec<NodeId>) {
         let old = |ids: &[NodeId]| ids.iter().filter(|id| !self.adding.contains(id)).copied().collect();
         (old(&self.replicas), old(isr))

@@ -28,8 +28,8 @@ pub(super) struct Batch {
     /// For each entry of `records`, at the same index, the reason that the controller wrote it. The reason is empty if
     /// the record needs no explanation.
     why: Vec<ChangeReason>,
-    /// If this batch fences a broker because its session expired, how long the broker was silent and the trace event of
-    /// its last heartbeat. Otherwise `None`.
+    /// Set only if this batch of metadata records fences a broker whose session expired. Holds how long the broker was
+    /// silent, and the trace event of its last heartbeat.
     pub silence: Option<SessionExpiry>,
 }
 

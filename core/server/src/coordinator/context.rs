@@ -126,8 +126,8 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         self.complete_committed_writes(env);
     }
 
-    /// Records the partition's new high watermark, and runs the follow-up action of each pending write that is now
-    /// committed.
+    /// Records the partition's new high watermark, and completes each pending write that the high watermark now covers.
+    /// Completing a write runs the action that was waiting for it to commit.
     pub(super) fn update_high_watermark(&mut self, env: &mut Env<S>, high_watermark: i64) {
         self.high_watermark = self.high_watermark.max(high_watermark);
         self.complete_committed_writes(env);

@@ -34,13 +34,13 @@ pub enum Effect<S: CoordinatorShard> {
     Own(S::Effect),
 }
 
-/// Whether and how a coordinator's write belongs to a producer's transaction. `Nothing` is an ordinary write outside
-/// any transaction.
+/// The role of a coordinator's write in a producer's transaction: it is part of the transaction, or it ends the
+/// transaction. `Nothing` is an ordinary write outside any transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteKind {
     Nothing,
     /// A write that is part of a producer's transaction, and takes effect when the transaction commits. `guard`, if
-    /// set, is a token proving that the transaction coordinator has verified this partition.
+    /// set, is proof that the transaction coordinator has confirmed that this partition is part of the transaction.
     Transaction {
         producer_id: i64,
         producer_epoch: i16,

@@ -68,8 +68,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         }
     }
 
-    /// Asks the broker to perform `effect`, such as sending a response. Unlike an operation on a partition, this needs
-    /// no loaded partition and does not wait for pending writes.
+    /// Asks the broker to perform `effect`, such as sending a response. The effect is not tied to a partition of the
+    /// coordinator's topic. It therefore needs no partition to be loaded, and does not wait for pending writes.
     pub fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
@@ -117,8 +117,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.contexts().filter_map(|(partition, context)| Some((partition, context.loading()?.next_offset))).collect()
     }
 
-    /// Applies the next `batches` of a loading partition's log to the coordinator's state. `end` is true if they are
-    /// the last, which completes the load.
+    /// Rebuilds the coordinator's state for a partition that is being loaded, by applying the next `batches` from the
+    /// partition's log. `end` is true for the final batches, which complete the load.
     pub fn replay(&mut self, ctx: &mut Ctx, image: &MetadataImage, partition: i32, batches: &[Batch], end: bool) {
         self.with_context(ctx, image, partition, |context, env| context.replay(env, batches, end));
     }

@@ -79,8 +79,9 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// Handles the transaction marker at `offset`, which commits or aborts the transaction of `producer_id`.
     fn transaction_ended(&mut self, _offset: i64, _producer_id: i64, _committed: bool) {}
 
-    /// Notifies the shard that all records below `high_watermark` are committed. Override it if the shard serves reads
-    /// from committed state without waiting for pending writes. The default does nothing.
+    /// Notifies the shard (the coordinator's state for one partition) that all records below `high_watermark` are
+    /// committed. The default does nothing. Override it if the shard serves reads from committed state without waiting
+    /// for pending writes.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
     /// Called once the partition's whole log has been replayed, before the first request. `records` is the number of

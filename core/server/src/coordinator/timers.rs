@@ -36,7 +36,7 @@ impl<Name: Clone + Ord> Timers<Name> {
         }
     }
 
-    /// Cancels each of the partition's timers for whose name the predicate `about` returns true.
+    /// Cancels the timers of `partition` whose names match the predicate `about`.
     pub fn cancel_all(&mut self, partition: i32, about: impl Fn(&Name) -> bool) {
         let gone = |(of, name): &(i32, Name)| *of == partition && about(name);
         self.by_name.retain(|id, _| !gone(id));

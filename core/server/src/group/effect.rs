@@ -47,9 +47,11 @@ pub enum GroupResponse {
 /// or has failed.
 #[derive(Clone, Debug)]
 pub enum Continuation {
-    /// Do nothing, because no request is waiting for the write.
+    /// The group coordinator does nothing when its write to `__consumer_offsets` completes, because no request is
+    /// waiting for that write.
     Nothing,
-    /// Send the response. If the write failed, first convert it to an error response.
+    /// Send this response once the coordinator's write has completed. If the write failed, send it as an error response
+    /// instead.
     Answer(Reply, GroupResponse),
     /// Remove the newly created `group` from memory if the write of its first record failed. Nothing is done on
     /// success.
@@ -60,8 +62,8 @@ pub enum Continuation {
     /// Respond to the JoinGroup request of a static member that rejoined under a new member id without a rebalance
     /// (KIP-345).
     StaticRejoin(Box<StaticRejoin>),
-    /// Add the partial results `part` to the pending DeleteGroups or OffsetFetch response. `gather` is the id of that
-    /// response.
+    /// Add `part`, the results for some of a request's groups, to the DeleteGroups or OffsetFetch response that is
+    /// being assembled. `gather` is the ID of that response.
     Part { gather: u64, part: Part },
     /// Tell the broker whether a transaction marker was written, so that it can respond to WriteTxnMarkers.
     Marked(MarkerPart),

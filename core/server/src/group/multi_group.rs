@@ -40,9 +40,9 @@ impl GroupCoordinator {
     /// Handles OffsetFetch for one or more groups. The callback `may` checks whether the client may describe a group or
     /// topic.
     ///
-    /// `stable` is the request's `require_stable` flag. If it is set, the response includes the latest offset commits,
-    /// and is delayed until they are replicated. With that flag, a partition that has an offset commit in an open
-    /// transaction gets `UNSTABLE_OFFSET_COMMIT`.
+    /// `stable` is the request's `require_stable` flag. If it is set, the response includes even offset commits that
+    /// are not yet replicated, and is held back until they are. The flag also makes a partition fail with
+    /// `UNSTABLE_OFFSET_COMMIT` if an open transaction has an offset commit for it.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -127,9 +127,9 @@ impl GroupCoordinator {
         self.last_gather
     }
 
-    /// Adds the results in `part` to the pending DeleteGroups or OffsetFetch response with this `id`. Returns the
-    /// complete results in request order, or `None` while some groups are missing. The trace event `cause` is recorded
-    /// as the cause of the response.
+    /// Adds `part`, the results for some of the requested groups, to the pending DeleteGroups or OffsetFetch response
+    /// with this `id`. Returns all results in request order once every group has one, and `None` until then. The trace
+    /// event `cause` is recorded as the cause of the response.
     pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
         let gather = self.gathers.get_mut(&id)?;
         gather.parts.push(part);

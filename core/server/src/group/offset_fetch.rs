@@ -20,11 +20,11 @@ use lab_protocol::{
 use super::shard::Shard;
 
 impl Shard {
-    /// Returns the group's committed offsets for `topics`, or for all topics if that is `None`. The callback `may`
+    /// Returns the group's committed offsets for `topics`, or for all topics if `topics` is `None`. The callback `may`
     /// checks whether the client may describe a topic.
     ///
-    /// If `latest` is true, unreplicated offset commits are included. Partitions with an offset in an open transaction
-    /// then get `UNSTABLE_OFFSET_COMMIT`.
+    /// Setting `latest` has two effects. Offset commits that are not replicated yet are included, and a partition with
+    /// an offset commit in an open transaction gets `UNSTABLE_OFFSET_COMMIT`.
     pub(super) fn offset_fetch(
         &self,
         group_id: &str,

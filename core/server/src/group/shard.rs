@@ -104,8 +104,8 @@ impl CoordinatorShard for Shard {
         self.offsets.transaction_ended(offset, producer_id, committed);
     }
 
-    /// Applies a record that was just appended to the log at `offset`, if it is an offset commit or a tombstone. A
-    /// group metadata record is skipped, because the group was updated in memory before the record was written.
+    /// Updates the in-memory state for a record that was just appended to the log at `offset`. Only offset commits and
+    /// tombstones need this. For any other group metadata record, the group was updated before the record was written.
     fn written(&mut self, env: &mut Env, offset: i64, record: GroupRecord) {
         match &record {
             GroupRecord::Group(_, Some(_)) => return,

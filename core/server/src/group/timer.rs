@@ -6,7 +6,7 @@ pub struct GroupTimer {
     pub what: GroupTimerKind,
 }
 
-/// The timeout that a group timer tracks.
+/// Identifies which of a group's timeouts a timer is for: the join phase, the sync phase or a member's session.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum GroupTimerKind {
     /// The timer that ends the join phase of a rebalance. It runs for the rebalance timeout, or for the initial
@@ -14,6 +14,6 @@ pub enum GroupTimerKind {
     Join,
     /// The timeout for the members of this generation to send SyncGroup.
     Sync,
-    /// The member's session timeout.
+    /// The timer that fires when this member's session times out.
     Session { member: String },
 }

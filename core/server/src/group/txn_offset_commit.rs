@@ -20,8 +20,8 @@ use super::{
 };
 use crate::{coordinator::WriteKind, metadata::image::MetadataImage};
 
-/// Identifies one marker write of a pending WriteTxnMarkers request. `conn` is the request's connection, and `part` is
-/// the write's index within the request.
+/// Identifies the write of one commit or abort marker to one partition, as part of a pending WriteTxnMarkers request.
+/// `conn` is the connection on which the request arrived, and `part` is the index of this write within the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MarkerPart {
     pub conn: ConnId,
@@ -31,9 +31,9 @@ pub struct MarkerPart {
 impl GroupCoordinator {
     /// Handles TxnOffsetCommit on the group's `__consumer_offsets` partition.
     ///
-    /// `response` must have one entry per requested partition, in request order. Partitions that already have an error
-    /// there are skipped. `guard`, if set, is a token proving that the transaction coordinator has verified the
-    /// `__consumer_offsets` partition.
+    /// `response` must have one entry per requested partition, in request order. A partition whose entry already has an
+    /// error is skipped. `guard`, if set, is proof that the transaction coordinator has confirmed that the
+    /// `__consumer_offsets` partition is part of the transaction.
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -52,8 +52,8 @@ impl GroupCoordinator {
     }
 
     /// Commits or aborts a transaction's pending offsets by writing its marker to `partition` of `__consumer_offsets`
-    /// (`completeTransaction`). The result arrives later in an `Effect::Marked`, which carries `part` to identify this
-    /// write.
+    /// (`completeTransaction`). The result arrives later in an `Effect::Marked`. That effect hands `part` back, so that
+    /// the caller can tell which write finished.
     pub fn complete_transaction(
         &mut self,
         ctx: &mut Ctx,

@@ -81,8 +81,9 @@ pub fn topic_value(image: &MetadataImage, topic: &str, key: &str, node: &NodeCon
         .or_else(|| inherited(image, key, node))
 }
 
-/// Returns the value that a topic or group without an override inherits from the broker, or `None` if the key is unset
-/// and has no default (Kafka: `extractLogConfigMap`, `GroupCoordinatorConfig.extractGroupConfigMap`).
+/// Returns the value of the config `key` that a topic or group inherits from the broker when it has no override of its
+/// own. Returns `None` if the key is unset and has no default (Kafka: `extractLogConfigMap`,
+/// `GroupCoordinatorConfig.extractGroupConfigMap`).
 pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> Option<String> {
     match inherited_raw(image, key, node) {
         (Some(value), Source::Default) => Some(value),
@@ -90,9 +91,9 @@ pub fn inherited(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> O
     }
 }
 
-/// Returns the value that a topic or group inherits for `key` from the broker's configs or Kafka's default, and the
-/// source of that value. Times are converted to the unit of `key`. Unlike `inherited`, this does not put the text in
-/// canonical form.
+/// Returns the value that a topic or group inherits for `key`, and where that value comes from: a broker config or
+/// Kafka's default. A duration is converted to the unit of `key`. Unlike the function `inherited`, this does not
+/// normalize the value's text.
 pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) -> (Option<String>, Source) {
     let (broker, cluster) = (ConfigResource::broker(node.node_id), ConfigResource::cluster());
     for (resource, source) in [(broker, Source::Broker), (cluster, Source::DefaultBroker)] {
@@ -225,8 +226,8 @@ impl<'a> Layers<'a> {
         self.value(name)?.parse().ok()
     }
 
-    /// Returns the values that each source, including the defaults, gives to the broker config `name` or its synonyms.
-    /// The highest precedence comes first (Kafka: `ConfigHelper.configSynonyms`).
+    /// Returns the values set for the broker config `name` or its synonyms in every source, from dynamic configs down
+    /// to the defaults. The value with the highest precedence comes first (Kafka: `ConfigHelper.configSynonyms`).
     fn candidates(&self, name: &str) -> Vec<Candidate> {
         let names = table::broker_synonyms(name);
         let mut all = Vec::new();

@@ -18,9 +18,8 @@ use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
     ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Validates a dynamic change to a broker's configuration. `old` is the current configuration, and `proposed` is the
-/// complete new set of dynamic configs at one level. That level is this broker if `per_broker` is set, and the
-/// cluster-wide defaults otherwise.
+/// Validates a dynamic change to a broker's configuration. `old` is the current configuration. `proposed` is the
+/// complete new set of per-broker dynamic configs if `per_broker` is set, and of cluster-wide defaults otherwise.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -309,12 +308,13 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the value that the list-typed broker config `name` has before an APPEND or SUBTRACT operation. The value
-/// comes from the dynamic configs in `set`, or else from Kafka's default. `what` is "append" or "subtract", and is used
-/// only in the error message.
+/// Returns the current value of the list-typed broker config `name`, to which an APPEND or SUBTRACT will be applied.
+/// The value comes from the dynamic configs in `set`, or else from Kafka's default. `what` is "append" or "subtract",
+/// for the error message.
 ///
 /// # Errors
-/// The key is unknown or is not a list. As in Kafka, a required key that is unset fails without a message.
+/// The key is unknown or is not a list. A required key that is not in `set` gives UNKNOWN_SERVER_ERROR with no message,
+/// as in Kafka.
 pub fn list_before<'a>(
     set: &'a BTreeMap<String, String>,
     name: &str,

@@ -51,12 +51,12 @@ pub(super) fn check(layers: &Layers<'_>) -> Result<(), String> {
     require(advertised.iter().all(|name| names.contains(name)), why)
 }
 
-/// Returns the connection limits and network thread counts that `new` sets dynamically for individual listeners. Each
-/// is returned as (key without its listener prefix, value). For example, `listener.name.external.max.connections`
-/// yields the key `max.connections`.
+/// Returns the per-listener overrides of connection limits and network thread counts in the dynamic config `new`, as
+/// (key, value). The key loses its listener prefix, so `listener.name.external.max.connections` becomes
+/// `max.connections`.
 ///
-/// Only the listeners that exist in `old` are considered, except controller listeners. The listener name in a key must
-/// be lowercase (Kafka: `ListenerName.configPrefix`).
+/// Skips controller listeners, and listeners that the previous config `old` does not have. The listener name in a key
+/// must be lowercase (Kafka: `ListenerName.configPrefix`).
 pub(super) fn overridden(old: &Layers<'_>, new: &Layers<'_>) -> Vec<(&'static str, String)> {
     let text = |key: &str| old.value(key).unwrap_or_default();
     let (listeners, controllers) = (text(LISTENERS), text("controller.listener.names"));

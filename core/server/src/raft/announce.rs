@@ -17,8 +17,8 @@ use super::{
 };
 
 impl Raft {
-    /// On the leader, sends BeginQuorumEpoch to every voter that has not fetched or acknowledged this request recently.
-    /// The request tells the voter which node leads, as a heartbeat does in standard Raft.
+    /// On the leader, sends BeginQuorumEpoch to every voter that has recently neither sent a Fetch nor acknowledged a
+    /// BeginQuorumEpoch. The request tells the voter which node leads, as a heartbeat does in standard Raft.
     pub(super) fn announce_epoch(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leader) = &self.role else { return };
         let due = leader.voters.iter().filter(|(_, progress)| progress.begin_at <= self.now);
@@ -66,7 +66,8 @@ impl Raft {
         }
     }
 
-    /// Handles a new leader's announcement of its epoch (`KafkaRaftClient.handleBeginQuorumEpochRequest`).
+    /// Handles a BeginQuorumEpoch request, with which a newly elected Raft leader announces itself and its epoch
+    /// (`KafkaRaftClient.handleBeginQuorumEpochRequest`).
     pub(super) fn handle_begin_quorum_epoch(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -164,8 +165,8 @@ impl Raft {
         }
     }
 
-    /// Handles a leader's resignation, which lists its preferred successors
-    /// (`KafkaRaftClient.handleEndQuorumEpochRequest`).
+    /// Handles an EndQuorumEpoch request, with which the Raft leader announces that it is resigning and lists its
+    /// preferred successors (`KafkaRaftClient.handleEndQuorumEpochRequest`).
     pub(super) fn handle_end_quorum_epoch(&mut self, ctx: &mut Ctx<'_>, to: &Reply, request: &EndQuorumEpochRequest) {
         let partition = match request.topics.as_slice() {
             [end::TopicData { topic_name, partitions }] if topic_name == TOPIC => partitions.first(),
@@ -208,9 +209,9 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Handles the response of the voter `from` to a BeginQuorumEpoch or EndQuorumEpoch request. Adopts any newer epoch
-    /// or leader in the response. After an error, delays the next request to that voter. Returns true if the voter
-    /// accepted the request and this node's role has not changed since sending it.
+    /// Handles voter `from`'s response to a BeginQuorumEpoch or EndQuorumEpoch request. Adopts any newer epoch or
+    /// leader in the response, and backs off from that voter after an error. Returns true if the voter accepted the
+    /// request and this node's role has not changed since the request was sent.
     ///
     /// `heard` is the response's (leader epoch, leader id, error code), or `None` if the response has no partition
     /// entry.
@@ -264,9 +265,10 @@ impl Raft {
     }
 }
 
-/// Returns how long a voter waits before starting an election after the leader resigns. `position` is its index among
-/// the `count` preferred successors: the first does not wait, and the delay then doubles up to `max_ms`
-/// (`KafkaRaftClient.strictExponentialElectionBackoffMs`).
+/// Returns how long a voter waits before starting an election after the leader resigns
+/// (`KafkaRaftClient.strictExponentialElectionBackoffMs`). `position` is the voter's index among the leader's `count`
+/// preferred successors. The first successor does not wait. The second waits briefly, and the delay doubles for each
+/// later one, up to `max_ms`.
 fn succession_backoff_ms(position: usize, count: usize, max_ms: u64) -> u64 {
     if position == 0 {
         return 0;

@@ -95,8 +95,9 @@ impl Raft {
     }
 }
 
-/// Builds one replica's entry in a DescribeQuorum response from its fetch `progress`. For a voter, pass a zero
-/// `directory_id`, as Kafka 4.3.1 reports for a static quorum (`kraft.version` 0).
+/// Builds one replica's entry in a DescribeQuorum response. `progress` is what the leader knows from that replica's
+/// fetches. For a voter, pass a zero `directory_id`, because that is what Kafka 4.3.1 reports for a static quorum
+/// (`kraft.version` 0).
 fn state(id: NodeId, directory_id: Uuid, progress: &Progress) -> ReplicaState {
     ReplicaState {
         replica_id: id.0,

@@ -34,9 +34,9 @@ pub enum RaftEvent {
     Snapshot { end_offset: i64, epoch: i32, records: Vec<Bytes> },
 }
 
-/// The error from appending to the metadata log when this node is not the leader of the requested epoch, or when the
-/// disk write failed and the node resigned. The fields hold the leader and epoch that the node knew at the time of the
-/// append.
+/// The error from a failed append to the metadata log. Either this node is not the leader in the epoch that the caller
+/// gave, or the disk write failed and the node resigned. The fields hold the leader and epoch that the node knew at the
+/// time of the append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("not the quorum leader (epoch {epoch}, leader {leader:?})")]
 pub struct NotLeader {

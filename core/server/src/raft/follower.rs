@@ -36,9 +36,9 @@ pub(super) struct SnapshotDownload {
 }
 
 impl Raft {
-    /// Sends a Fetch to the node `to`, or to any voter if `to` is `None`; during a snapshot download, sends
-    /// FetchSnapshot instead. A voter sends nothing until its log is durable, because its fetch offset acknowledges all
-    /// earlier records.
+    /// Sends a Fetch request to the node `to`, or to any voter if `to` is `None`. During a snapshot download, sends
+    /// FetchSnapshot instead. A voter sends nothing until its log is synced to disk, because the leader takes the fetch
+    /// offset as an acknowledgement of all earlier records.
     pub(super) fn fetch_from(&mut self, ctx: &mut Ctx<'_>, to: Option<NodeId>) {
         let is_durable = self.log.durable_end() >= self.log.end_offset();
         bug!(VoterAcksUnsynced => is_durable = true);

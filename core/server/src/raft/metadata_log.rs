@@ -23,28 +23,30 @@ use crate::node::StartError;
 /// The maximum size of a log segment (`metadata.log.segment.bytes`).
 const SEGMENT_BYTES: u32 = 1 << 30;
 
-/// The maximum number of batches that an observer keeps in memory while its disk is full. An idle cluster takes more
-/// than a day to write this many.
+/// The maximum number of metadata log batches that a quorum observer, such as a broker, keeps in memory while its disk
+/// is full. An idle cluster takes more than a day to produce this many.
 const BACKLOG_MAX: usize = 200_000;
 
 /// The error from an append to the metadata log that could not be written. The log is unchanged.
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// The id of a snapshot that was written to disk, and its decoded records if it was downloaded from the leader. Those
-/// records will replace this replica's state. A snapshot taken locally has `None`.
+/// A snapshot that was written to disk, as (id, decoded records). The records are present only if the snapshot was
+/// downloaded from the leader, and will then replace this replica's state. They are `None` for a snapshot that this
+/// replica took itself.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
 pub(super) struct MetadataLog {
     dir: String,
     log: Log,
-    /// Batches that follow the end of `log` but are held in memory because the disk is full. Only an observer has any.
+    /// Batches that could not be appended to `log` because the disk is full, and are held in memory instead. Only a
+    /// Raft observer (a node that does not vote) does this.
     backlog: VecDeque<Batch>,
     /// Whether the last append failed for lack of space.
     is_full: bool,
-    /// The log flush in progress, with the tokens of its disk syncs that have not completed. Records appended meanwhile
-    /// wait for the next flush.
+    /// The log flush in progress, with the IDs (tokens) of the disk syncs that it is still waiting for. Records
+    /// appended meanwhile wait for the next flush.
     flush: Option<(Flush, BTreeSet<Token>)>,
     /// The ids of the snapshots on disk, oldest first, excluding the bootstrap checkpoint. There is never a gap between
     /// the newest snapshot and the start of the log.
@@ -55,8 +57,9 @@ pub(super) struct MetadataLog {
 }
 
 impl MetadataLog {
-    /// Opens the metadata log in `dir`, and returns it with the newest snapshot, if any. Neither counts as durable yet,
-    /// because the process may have died between a write and its sync.
+    /// Opens the metadata log in `dir`, and returns it with the newest snapshot, if any. The log and the snapshot are
+    /// not yet treated as durable, because the previous process may have died after writing them but before syncing
+    /// them.
     pub(super) fn open(
         disk: &mut dyn Disk,
         dir: &str,
@@ -231,9 +234,9 @@ impl MetadataLog {
         self.writing.contains_key(&token) || self.flush.as_ref().is_some_and(|(_, tokens)| tokens.contains(&token))
     }
 
-    /// Handles the result of the disk sync `token`, which is for the log or for a snapshot file. If a sync of the log
-    /// failed, returns an error message, and the replica must stop. The page cache may then still serve records that
-    /// never reached the disk.
+    /// Handles the completion of the disk sync identified by `token`, which is for the log or for a snapshot file.
+    /// Returns an error message if a sync of the log failed. The replica must then stop, because reads could return
+    /// records from the page cache that never reached the disk.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>) -> Result<(), String> {
         if let Some(written) = self.writing.remove(&token) {
             // A lost checkpoint is harmless, since the log is still there.

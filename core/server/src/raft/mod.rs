@@ -95,11 +95,11 @@ pub struct Raft {
     held: Vec<HeldResponse>,
     download: Option<SnapshotDownload>,
 
-    /// The offset of the next committed record to pass, in a `RaftEvent`, to the controller or broker that owns this
-    /// replica.
+    /// The offset of the next committed record to deliver to this replica's owner, which is a controller or a broker.
+    /// Records are delivered in a `RaftEvent`.
     delivered: i64,
-    /// The append time, in Unix milliseconds, of the last committed record that was passed to the controller or broker
-    /// that owns this replica.
+    /// The append time, in Unix milliseconds, of the last committed record that this Raft replica delivered to its
+    /// owner (the controller or broker).
     delivered_timestamp: i64,
     /// Whether more committed records are waiting to be emitted as `RaftEvent`s. Each step emits a limited number of
     /// bytes, so the replica requests an immediate wakeup while this is true.
@@ -257,7 +257,8 @@ impl Raft {
         self.election.epoch
     }
 
-    /// Whether this node is the leader of its epoch. [`RaftEvent::BecameLeader`] may not have been emitted yet.
+    /// Whether this node is the Raft leader in its current epoch. This can be true before [`RaftEvent::BecameLeader`]
+    /// has been emitted.
     pub fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }

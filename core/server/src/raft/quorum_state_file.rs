@@ -94,13 +94,15 @@ impl ElectionState {
 pub(super) struct Store {
     path: String,
     voters: Vec<NodeId>,
-    /// The sequence number of the latest write of the `quorum-state` file, whether or not it has been synced.
+    /// Counts the writes of the `quorum-state` file, synced or not. The count also serves as the sequence number of the
+    /// latest write.
     written: u64,
-    /// The sequence number of the latest write that has been synced to disk. It equals `written` when the current state
-    /// is durable.
+    /// Writes to the `quorum-state` file are numbered, and this is the number of the latest one that has been synced to
+    /// disk. It equals `written` when no write is waiting to be synced.
     durable: u64,
     in_flight: BTreeMap<Token, u64>,
-    /// The time at which to retry a failed write. The node sends nothing until the write succeeds.
+    /// The time at which to retry a failed write of the `quorum-state` file. The node sends nothing until the write
+    /// succeeds.
     retry_at: Option<Time>,
     /// Whether the last write failed for lack of space.
     is_full: bool,
@@ -153,8 +155,8 @@ impl Store {
         self.in_flight.contains_key(&token)
     }
 
-    /// Handles the result of the `quorum-state` file sync identified by `token`. After a failure, schedules a retry,
-    /// which is safe because it rewrites the whole file.
+    /// Handles the result of syncing the `quorum-state` file. `token` identifies which sync has finished. After a
+    /// failure, schedules a retry, which is safe because every attempt rewrites the whole file.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>, now: Time) {
         let Some(number) = self.in_flight.remove(&token) else { return };
         match result {

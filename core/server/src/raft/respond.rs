@@ -36,8 +36,8 @@ pub(super) struct HeldResponse {
     cause: Option<EventId>,
 }
 
-/// Returns an encoded error response to a quorum request such as Vote or Fetch, for example one that is unauthorized.
-/// `to` identifies the request's API and version. Returns `None` if it is not a quorum API.
+/// Encodes a response that rejects a quorum request, such as Vote or Fetch, with `error`. `to` identifies the request's
+/// API and version. Returns `None` if that API is not a quorum API.
 pub fn refusal(to: &Reply, error: ErrorCode) -> Option<Vec<Part>> {
     fn of<R: Request>(to: &Reply, response: &R::Response) -> Option<Vec<Part>> {
         Some(to.frame::<R>(response))

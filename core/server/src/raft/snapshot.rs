@@ -36,8 +36,8 @@ pub struct SnapshotKey {
 }
 
 impl SnapshotKey {
-    /// The key of the bootstrap checkpoint, which is written when a node's storage is formatted. It is never sent to
-    /// other replicas.
+    /// Identifies the bootstrap checkpoint, the snapshot that is written when a node's storage is formatted. That
+    /// snapshot is never sent to other replicas.
     pub const BOOTSTRAP: Self = Self { end_offset: 0, epoch: 0 };
 
     pub fn file_name(self) -> String {
@@ -157,8 +157,8 @@ impl Raft {
         }
     }
 
-    /// Finishes the snapshots whose files have become durable. One downloaded from the leader replaces the log; one
-    /// taken locally causes the log prefix that it covers to be deleted.
+    /// Completes each pending metadata snapshot whose file has become durable. A snapshot downloaded from the leader
+    /// replaces the local log. For a snapshot taken locally, the part of the log that it covers is deleted.
     pub(super) fn drive_snapshots(&mut self, ctx: &mut Ctx<'_>) {
         for (key, install) in self.log.take_written() {
             let SnapshotKey { end_offset, epoch } = key;

@@ -12,8 +12,8 @@ use lab_storage::disk::Disk;
 use super::{Raft, RaftEvent, Role};
 use crate::metadata::record::MetadataRecord;
 
-/// The approximate maximum number of bytes of committed records to emit as events in one step. The limit keeps the
-/// replay of a long log from stalling the node.
+/// The approximate maximum number of bytes of committed records that the Raft client delivers to its broker or
+/// controller at a time. The limit keeps the replay of a long log from stalling the node.
 const DELIVER_BYTES: usize = 1 << 20;
 
 /// A snapshot of one replica's Raft state, such as its role, epoch and offsets. It is used to build the
@@ -70,13 +70,15 @@ impl Raft {
         self.log.durable_end()
     }
 
-    /// The first offset not yet delivered in a [`RaftEvent::Committed`] or a snapshot.
+    /// Returns the first offset of the metadata log that this Raft client has not yet delivered to its controller or
+    /// broker. Records are delivered in a [`RaftEvent::Committed`] or in a snapshot.
     pub fn delivered_offset(&self) -> i64 {
         self.delivered
     }
 
-    /// Emits a `RaftEvent::Committed` for the next batches below the high watermark. On a new leader, also emits
-    /// `RaftEvent::BecameLeader` once all records of earlier epochs have been emitted.
+    /// Emits a `RaftEvent::Committed` for each of the next batches that are below the high watermark and have not been
+    /// emitted yet. On a new leader, also emits `RaftEvent::BecameLeader` once all records of earlier epochs have been
+    /// emitted.
     pub(super) fn deliver(&mut self, ctx: &mut Ctx<'_>) {
         self.has_more_to_deliver = false;
         if let Some(committed) = self.high_watermark

@@ -76,8 +76,8 @@ impl ReplicaManager {
         self.alter_partition.waiting.insert(key);
     }
 
-    /// Queues a proposal to the controller to remove from the ISR of partition `key` the followers that have lagged for
-    /// more than `replica.lag.time.max.ms`. Called by the periodic ISR check.
+    /// Finds the ISR members of partition `key` that have lagged for more than `replica.lag.time.max.ms`. Queues a
+    /// proposal that asks the controller to remove them from the ISR. Called by the periodic ISR check.
     pub(super) fn shrink_isr(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         let lag_max_ms = self.config.replica_lag_time_max_ms;
         let Some(partition) = self.partitions.get_mut(&key).filter(|p| p.offline.is_none()) else { return };
@@ -138,8 +138,8 @@ impl ReplicaManager {
     }
 
     /// Handles the controller's response to the AlterPartition request in flight, and applies each partition's result.
-    /// `answer` is `Err` if the request failed without a response. A proposal that got no result is retried if it is
-    /// still pending.
+    /// `answer` is `Err` if the request failed without a response. If a proposed ISR change got no result and is still
+    /// pending, it is sent again.
     pub fn handle_alter_partition_response(
         &mut self,
         ctx: &mut Ctx,

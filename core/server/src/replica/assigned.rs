@@ -20,7 +20,8 @@ use super::{
 use crate::metadata::image::MetadataImage;
 
 /// The partitions whose metadata changes this broker has yet to apply, each with the trace event that caused the
-/// change. Deleted partitions sort first, because a new replica may need the same directory name.
+/// change. Deletions sort first, so that a deleted partition frees its directory name before a new replica needs the
+/// same name.
 pub(super) type PendingChanges = BTreeMap<(ChangeKind, PartitionKey), Option<EventId>>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,10 +41,11 @@ impl ReplicaManager {
         self.told.extend(keys.into_iter().map(|key| ((fate(&key), key), ctx.out.cause())));
     }
 
-    /// Applies the next few queued partition metadata changes to this broker's replicas.
+    /// Applies the next few queued partition metadata changes to this broker's replicas. The number per call is
+    /// limited, so that thousands of changes do not delay heartbeats and responses.
     ///
-    /// The number per call is limited, so that thousands of changes do not delay heartbeats and responses. As in Kafka,
-    /// a client may therefore learn of a partition before its leader has created it.
+    /// As in Kafka, a client may therefore see a partition in the metadata before the leader broker has created its
+    /// replica.
     pub fn catch_up(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         for _ in 0..STEP {
             let Some(((_, key), cause)) = self.told.pop_first() else { break };
@@ -130,8 +132,9 @@ impl ReplicaManager {
         Ok(Partition::new(key, name.clone(), dir, log, 0, settings))
     }
 
-    /// Returns the log of partition `key` that was found on disk at startup, opening it first if that was deferred.
-    /// Returns `Ok(None)` unless a log matches both the partition's directory name and its topic id.
+    /// Returns the log that was found on disk at startup for partition `key`, opening it now if it was not opened then.
+    /// The log must match both the partition's directory name and its topic id. Returns `Ok(None)` if there is no such
+    /// log.
     fn existing_log(&mut self, ctx: &mut Ctx, key: PartitionKey, name: &TopicPartition) -> DiskResult<Option<Log>> {
         let dir = name.to_string();
         if let Some(Unclaimed { dir: found, mut log }) = self.unclaimed.remove(&key) {

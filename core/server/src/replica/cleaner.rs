@@ -76,8 +76,8 @@ impl LogCleaner {
         }
     }
 
-    /// Applies a change of `log.cleaner.backoff.ms` immediately, as Kafka does by restarting its cleaner threads
-    /// (`LogCleaner.reconfigure`).
+    /// Picks up a dynamic change of `log.cleaner.backoff.ms`, and ends the cleaner's current wait so that the new value
+    /// applies at once. Kafka gets the same effect by restarting its cleaner threads (`LogCleaner.reconfigure`).
     fn update_backoff(&mut self, image: &MetadataImage, config: &NodeConfig, now: Time) {
         if self.backoff_read_at.replace(image.offset()) == Some(image.offset()) {
             return;
@@ -131,8 +131,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns the interval between retention checks of a log. For a compacted log, the log cleaner does the checks if
-    /// it is enabled, every `log.cleaner.backoff.ms`. In all other cases, the interval is
+    /// Returns the interval between retention checks of a log. If the log is compacted and the log cleaner is enabled,
+    /// the cleaner does the checks, every `log.cleaner.backoff.ms`. Otherwise the interval is
     /// `log.retention.check.interval.ms`.
     pub fn retention_check_interval_ms(&self, is_compacted: bool) -> u64 {
         match is_compacted && self.config.log_cleaner_enable {
@@ -213,8 +213,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Handles the result of the disk sync `token` for a file written by the log cleaner. The compaction continues once
-    /// all its pending syncs have succeeded, and is aborted if one fails.
+    /// Handles the completion of a disk sync, identified by `token`, of a file that the log cleaner wrote. The
+    /// compaction continues once all its pending syncs have succeeded, and is aborted if one fails.
     pub(super) fn cleaner_synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(mut running) = self.cleaner.running.take_if(|running| running.syncs.remove(&token)) else { return };
         if let Err(error) = result {
@@ -285,9 +285,9 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), false)
     }
 
-    /// Handles the truncation of the log of partition `key` by marking the partition as changed. Truncation can lower
-    /// the offset up to which the log has been compacted. If the log has been compacted, this method therefore also
-    /// rewrites `cleaner-offset-checkpoint` (`maybeTruncateCheckpoint`).
+    /// Call this after the log of partition `key` has been truncated. It marks the partition as changed. If the log has
+    /// been compacted, it also rewrites `cleaner-offset-checkpoint`, because truncation can lower the offset up to
+    /// which the log is clean (`maybeTruncateCheckpoint`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {

@@ -115,9 +115,9 @@ impl ReplicaManager {
         Ok(leadership.low_watermark(partition.log.log_start_offset(), is_alive))
     }
 
-    /// Completes the delayed DeleteRecords requests that were waiting only for partition `key`, if its live replicas
-    /// have now advanced their log start offsets far enough. A request that also waits for other partitions records
-    /// this partition's result and keeps waiting.
+    /// Rechecks the delayed DeleteRecords requests that wait for partition `key`. A request stops waiting for the
+    /// partition once every live replica's log start offset has reached the requested offset, or on an error. The
+    /// request completes when it has no partition left to wait for.
     pub(super) fn try_complete_deletions(&mut self, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_deletions() {
             return;

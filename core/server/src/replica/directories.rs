@@ -18,10 +18,10 @@ const STRAY_SUFFIX: &str = "-stray";
 const NAME_MAX: usize = 255;
 
 /// The partition directories that were not opened at startup, because they may be copies or leftovers. Each is opened
-/// only if the controller assigns its partition to this broker.
+/// later only if the controller assigns its partition to this broker.
 ///
-/// A directory is deferred if no checkpoint file lists it, as for a replica created just before a crash. It is also
-/// deferred if another directory has the same topic id and partition.
+/// A directory is left unopened if another directory has the same topic id and partition, or if no checkpoint file
+/// lists it. For example, a replica created just before a crash is not listed yet.
 #[derive(Clone, Debug)]
 pub(super) struct Deferred {
     pub dirs: BTreeMap<String, PartitionKey>,
@@ -30,8 +30,8 @@ pub(super) struct Deferred {
 }
 
 impl Deferred {
-    /// Whether any directory is still unopened after an unclean shutdown. Its log may need recovery, so the next
-    /// shutdown must not be marked as clean.
+    /// Whether the last shutdown was unclean and some partition's log has not been opened since. That log may still
+    /// need recovery, so the next shutdown must not be marked as clean.
     pub(super) fn awaits_recovery(&self) -> bool {
         !self.clean_shutdown && !self.dirs.is_empty()
     }

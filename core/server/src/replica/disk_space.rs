@@ -26,8 +26,8 @@ const DRAIN_MAX_MS: u64 = 2000;
 #[derive(Clone, Debug)]
 pub(super) struct FullDisk {
     since: Time,
-    /// The size of the test write that must succeed before the disk no longer counts as full. It is at least that of
-    /// the largest failed write.
+    /// The size of the test write that checks whether the disk has free space again. The disk counts as full until this
+    /// write succeeds. The size is at least that of the largest write that failed.
     needed_bytes: usize,
     pub next_probe: Time,
     /// Whether this broker is ready to ask the controller to move its leaderships. It is ready once the in-sync
@@ -51,11 +51,11 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// Checks whether a full disk has space again, by periodically attempting a test write. If the write succeeds, the
-    /// disk no longer counts as full. While the disk is full, also decides when the broker is ready to hand over its
-    /// leaderships: once its in-sync followers have caught up, or the wait for them has timed out.
+    /// Does the periodic work for a full disk. It attempts a test write at intervals, and the disk stops counting as
+    /// full once one succeeds. It also marks the broker as ready to hand over its leaderships once the in-sync
+    /// followers have caught up, or the wait for them has timed out.
     ///
-    /// `metadata_is_full` reports that the metadata log has run out of space, which also marks the disk as full.
+    /// Set `metadata_is_full` if the metadata log has run out of space. That also marks the disk as full.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);
@@ -76,8 +76,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether the controller should move this broker's leaderships elsewhere because its disk is full. Becomes true
-    /// once the in-sync followers have caught up, or the wait for them has timed out.
+    /// Whether this broker wants the controller to move its partition leaderships to other brokers, because its disk is
+    /// full. The broker first waits for its in-sync followers to catch up, so this is false until they have or the wait
+    /// times out.
     pub(crate) fn wants_handover(&self) -> bool {
         self.full_disk.as_ref().is_some_and(|full| full.drained)
     }

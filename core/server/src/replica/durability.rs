@@ -13,8 +13,8 @@ use lab_storage::{
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
-/// The log flushes in progress. One flush of a partition's log consists of several disk syncs, so this also maps each
-/// pending sync's token to its partition.
+/// The log flushes in progress, by partition. One flush consists of several disk syncs, so this also maps the ID
+/// (`Token`) of each pending sync to its partition.
 #[derive(Clone, Debug, Default)]
 pub struct Flushes {
     tokens: BTreeMap<Token, PartitionKey>,
@@ -45,9 +45,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes the two checkpoint files that hold the partitions' recovery points and log start offsets. The recovery
-    /// point file is always written durably, and the log start offset file only if `durable` is set. Does nothing if no
-    /// log has changed and `durable` is not set.
+    /// Writes the checkpoint files for the partitions' recovery points and log start offsets. If `durable` is set, both
+    /// are written durably. Otherwise they are written only if a log has changed, and only the recovery point file is
+    /// written durably.
     pub(super) fn checkpoint_logs(&mut self, disk: &mut dyn Disk, durable: bool) -> DiskResult<()> {
         if !self.logs_changed && !durable {
             return Ok(());
@@ -64,9 +64,9 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` returns the offset to
-    /// write for each replica that this broker hosts. `kept` holds the offsets of logs that were found at startup but
-    /// are not assigned to this broker yet, which are written unchanged.
+    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` gives the offset for each
+    /// replica that this broker hosts. The offsets in `kept` are written unchanged: they belong to logs that were found
+    /// at startup but are not assigned to this broker yet.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
@@ -81,8 +81,8 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, path, kept.chain(live), durable)
     }
 
-    /// Starts syncing each log that has rolled a new segment since its recovery point, as Kafka does in
-    /// `UnifiedLog.roll`.
+    /// Starts an fsync of each log that has a completed segment beyond its recovery point, and so not yet known to be
+    /// on disk. Kafka does the same when it rolls a segment (`UnifiedLog.roll`).
     pub(super) fn flush_complete_segments(&mut self, ctx: &mut Ctx) {
         let due = |p: &&Partition| {
             p.offline.is_none() && p.log.segment_base_offsets().last().is_some_and(|base| base > p.log.recovery_point())
@@ -123,8 +123,9 @@ impl ReplicaManager {
         self.flushes.tokens.contains_key(&token)
     }
 
-    /// Handles the result of the disk sync `token`, which belongs to a log flush or to the log cleaner. Once all syncs
-    /// of a flush are done, advances the log's recovery point, or takes the partition offline if one failed.
+    /// Handles the completion of the disk sync identified by `token`, which was started by a log flush or by the log
+    /// cleaner. Once all syncs of a flush are done, advances the log's recovery point. If any of them failed, takes the
+    /// partition offline instead.
     pub fn synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(key) = self.flushes.tokens.remove(&token) else { return self.cleaner_synced(ctx, token, result) };
         let Some(open) = self.flushes.open.get_mut(&key) else { return };

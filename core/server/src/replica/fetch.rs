@@ -77,7 +77,8 @@ pub struct Replica {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlannedPartition {
-    /// The topic name. If fetched by id, it is resolved from the metadata and is empty until the topic is known.
+    /// The topic name. If the request identifies the topic by id, the name is looked up in the metadata, and is empty
+    /// until the topic is known.
     pub topic: Arc<str>,
     /// The topic id, or zero if the topic is fetched by name.
     pub topic_id: Uuid,
@@ -126,8 +127,9 @@ struct PartitionRead {
     /// Whether the consumer or follower has caught up on this partition, so that its fetch session can skip the
     /// partition until it changes.
     is_level: bool,
-    /// The fetch offset compared with the end of the readable log, which for a consumer is normally the high watermark.
-    /// `Less` means that records are available. Always `Equal` after an error or a diverging epoch.
+    /// Whether the fetch offset is before, at or after the end of the readable log. For a consumer, that end is
+    /// normally the high watermark. `Less` means that records are available. Always `Equal` after an error or a
+    /// diverging epoch.
     position: Ordering,
 }
 
@@ -151,9 +153,9 @@ impl ReplicaManager {
         self.apply_caught_up_times();
     }
 
-    /// Makes fetch sessions read partition `key` again, because it may have changed. This affects the sessions that
-    /// were skipping the partition because their client had caught up on it. If such a session has a delayed fetch, the
-    /// partition is also added to that fetch.
+    /// Tells the fetch sessions that partition `key` may have changed. Sessions that were skipping it, because their
+    /// client had caught up, start reading it again. If such a session has a delayed fetch waiting, the partition is
+    /// also added to that fetch.
     pub(super) fn wake(&mut self, key: PartitionKey) {
         for (session, planned) in self.sessions.wake(key) {
             self.purgatory.join(session, planned);
@@ -343,12 +345,11 @@ impl ReplicaManager {
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Whether a fetch session may skip a fully read partition until the partition changes. `replica` is the fetching
-    /// follower, or `None` for a consumer.
+    /// Whether a fetch session may stop checking this partition until it changes, once the fetcher has read all of it.
+    /// `replica` is the fetching follower, or `None` for a consumer.
     ///
     /// Always true for a consumer. For a follower, true only if it is in the ISR and at the log end offset, and no
-    /// DeleteRecords request is pending. In any other case the leader must process every fetch, to track the follower's
-    /// progress.
+    /// DeleteRecords request is pending. Otherwise the leader needs every fetch to track the follower's progress.
     fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();
@@ -370,9 +371,9 @@ impl ReplicaManager {
         }
     }
 
-    /// Returns this broker's replica of one partition in a fetch, or an error if the fetch may not read it here.
-    /// Followers must fetch from the leader. A consumer using Fetch v11 or later may read from any replica (KIP-392,
-    /// `FetchParams.fetchOnlyLeader`).
+    /// Returns this broker's replica of `planned`, one of the partitions in a Fetch request. Fails if the request may
+    /// not read from this replica. Followers and older consumers must fetch from the leader, but a consumer using Fetch
+    /// v11 or later may read from any replica (KIP-392, `FetchParams.fetchOnlyLeader`).
     fn readable(
         &self,
         image: &MetadataImage,

@@ -21,8 +21,9 @@ pub struct Follower {
     pub last_caught_up: Option<Time>,
     last_fetch: Option<Time>,
     leader_end_at_last_fetch: i64,
-    /// Whether the high watermark should ignore this follower until its next fetch. Set when it leaves the ISR although
-    /// its broker is active, for example because its disk is full.
+    /// Whether the leader must stop waiting for this follower before advancing the high watermark, even if the follower
+    /// is nearly caught up. Set when the follower leaves the ISR while its broker is still active, for example because
+    /// of a full disk. Cleared by the follower's next fetch.
     withdrawn: bool,
 }
 
@@ -33,9 +34,9 @@ impl Follower {
         self.log_end_offset == Some(leader_end) || self.last_caught_up.is_some_and(|at| now.ms_since(at) <= lag_max_ms)
     }
 
-    /// Whether this follower is caught up, so that the high watermark should wait for it even though it may not be in
-    /// the ISR yet. Always false for a follower that was removed from the ISR while its broker was active, until that
-    /// follower fetches again.
+    /// Whether this follower is caught up. If so, the high watermark should wait for it even if it is not in the ISR
+    /// yet. A follower that was removed from the ISR while its broker was active does not count as caught up until it
+    /// fetches again.
     pub(super) fn is_close(&self, leader_end: i64, now: Time, lag_max_ms: u64) -> bool {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
@@ -75,8 +76,8 @@ pub enum IsrChange {
 /// controller, and each follower's progress.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leadership {
-    /// The log end offset at the start of this epoch. A follower below it may be missing records of an earlier epoch,
-    /// so it cannot join the ISR.
+    /// The leader's log end offset at the start of this leader epoch. A follower whose log ends below this offset may
+    /// be missing records of an earlier epoch, so it cannot join the ISR.
     pub epoch_start_offset: i64,
     /// The ISR as confirmed by the controller.
     pub isr: Vec<NodeId>,
@@ -89,9 +90,9 @@ pub struct Leadership {
 pub type ActiveEpoch<'a> = &'a dyn Fn(NodeId) -> Option<i64>;
 
 impl Leadership {
-    /// Creates the leader's state for a new leader epoch on the broker `local`, whose log ends at `leader_end`
-    /// (`Replica.resetReplicaState`). If this broker also led the previous epoch, the followers' offsets carry over
-    /// from `before`.
+    /// Creates the leader's state for a new leader epoch (`Replica.resetReplicaState`). `local` is this broker, and
+    /// `leader_end` is its log end offset. If this broker also led the previous epoch, `before` is its state from that
+    /// epoch, and the followers' offsets carry over.
     pub fn begin(
         before: Option<Self>,
         local: NodeId,
@@ -140,9 +141,9 @@ impl Leadership {
         }
     }
 
-    /// Makes the high watermark ignore a follower that was just removed from the ISR, until its next fetch. Otherwise
-    /// the follower would look about to rejoin, and could hold back the high watermark for up to
-    /// `replica.lag.time.max.ms`.
+    /// Makes the high watermark ignore follower `id`, which was just removed from the ISR, until that follower fetches
+    /// again. The high watermark normally waits for any caught-up follower, even one outside the ISR. Without this
+    /// call, the removed follower could hold it back for up to `replica.lag.time.max.ms`.
     pub(super) fn withdraw(&mut self, id: NodeId) {
         if let Some(follower) = self.followers.get_mut(&id) {
             follower.withdrawn = true;
@@ -197,9 +198,9 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether follower `id` is in the ISR and has fetched up to `leader_end`, the leader's log end offset.
-    /// `broker_epoch` is the epoch in the follower's current request. Unless it is -1, it must equal the broker epoch
-    /// that the leader has recorded for the follower.
+    /// Whether follower `id` is in the ISR and has fetched up to `leader_end`, the leader's log end offset. Returns
+    /// false if `broker_epoch`, which comes from the follower's current request, differs from the broker epoch that the
+    /// leader has recorded for that follower. A `broker_epoch` of -1 skips this comparison.
     pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -220,8 +221,9 @@ impl Leadership {
     /// Returns the offset to which the high watermark may advance, or `None` while the ISR is smaller than `min_isr`
     /// (`Partition.maybeIncrementLeaderHW`, KIP-966).
     ///
-    /// This is the lowest log end offset of the leader (`leader_end`), the ISR members and the followers about to join.
-    /// A follower is about to join if it was caught up within `lag_max_ms` and `active` reports its broker as eligible.
+    /// This is the lowest log end offset among the leader (`leader_end`), the ISR members and the followers about to
+    /// join the ISR. A follower is about to join if it was caught up within `lag_max_ms` and is eligible for the ISR
+    /// according to `active`.
     pub fn replicated_to(
         &self,
         leader_end: i64,

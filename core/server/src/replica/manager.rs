@@ -56,7 +56,8 @@ pub struct ReplicaManager {
     pub(super) told: PendingChanges,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
-    /// The partition of each log in `unclaimed` (found at startup but not yet assigned), keyed by directory name.
+    /// Maps a log's directory name to its partition, for each log in `unclaimed`. Those are the logs found at startup
+    /// that the metadata has not yet assigned to this broker.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
     /// Partition directories that were not opened at startup, because they may be copies or leftovers rather than this
     /// broker's replicas. Each is opened only if the controller assigns its partition to this broker.
@@ -78,8 +79,9 @@ pub struct ReplicaManager {
     /// This broker's epoch, sent in Fetch and AlterPartition requests.
     pub broker_epoch: i64,
 
-    /// The partitions that changed while handling the current input, each with the trace event that caused the change.
-    /// Their delayed requests are checked once, at the end of the input.
+    /// The partitions that changed while the broker was handling its current input, such as a request. Each maps to the
+    /// trace event that caused the change. The delayed requests on these partitions are checked once, after the input
+    /// has been handled.
     dirty: BTreeMap<PartitionKey, Option<EventId>>,
     pub(super) answers: Vec<CompletedResponse>,
 
@@ -287,8 +289,8 @@ impl ReplicaManager {
         self.touch(ctx, key);
     }
 
-    /// Handles a failed write. A transient error such as a full disk leaves the log intact: it stays readable and
-    /// accepts records again once the error clears. Any other error takes the partition offline.
+    /// Handles a failed write to partition `key`. After a transient error, such as a full disk, the log stays readable
+    /// and accepts records again once the error clears. Any other error takes the partition offline.
     pub(super) fn handle_disk_error(&mut self, ctx: &mut Ctx, key: PartitionKey, error: &DiskError) {
         if !error.is_transient() {
             self.take_offline(ctx, key, error);
@@ -314,7 +316,8 @@ impl ReplicaManager {
     }
 
     /// Marks partition `key` as changed, so that the next `complete_delayed_requests` checks the requests that wait on
-    /// it. The trace attributes any resulting response to the current event.
+    /// this partition. If that leads to a response, the trace names the event being handled now as the response's
+    /// cause.
     pub(super) fn touch(&mut self, ctx: &Ctx, key: PartitionKey) {
         self.dirty.insert(key, ctx.out.cause());
         self.changed(key);
@@ -483,8 +486,9 @@ impl Checkpoints {
         self.high_watermark.contains_key(name) || self.recovery_point.contains_key(name)
     }
 
-    /// Removes all checkpointed offsets of the partition `name`, and returns its high watermark if there was one.
-    /// Called when the partition becomes a live replica, which tracks these offsets itself.
+    /// Removes all checkpointed offsets of the partition `name`, and returns the checkpointed high watermark, if any.
+    /// Called when the broker starts hosting a replica of the partition, because the replica then tracks these offsets
+    /// itself.
     pub(super) fn take(&mut self, name: &TopicPartition) -> Option<i64> {
         self.recovery_point.remove(name);
         self.log_start.remove(name);

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::metadata::registration::PartitionRegistration;
 
-/// To display a compacted log's last records, the whole log is read if it is at most this many bytes. For a larger log,
+/// The largest compacted log, in bytes, that is read in full to find its last records for display. For a larger log,
 /// only the end is read.
 const TAIL_BYTES: u64 = 64 << 10;
 

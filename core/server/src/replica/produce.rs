@@ -60,15 +60,17 @@ pub struct PlannedAppend {
     pub index: i32,
     pub key: Option<PartitionKey>,
     pub batch: Result<PlannedBatch, Rejection>,
-    /// An error to report for this partition in place of the append's result. It is set when a request lists a
-    /// partition twice and one entry fails the initial checks. A valid `batch` from the other entry is still appended.
+    /// An error to report for this partition instead of the result of the append. It is set when a Produce request
+    /// lists the partition twice and one of the two entries fails the initial checks. If the other entry's batch is
+    /// valid, it is still appended.
     pub answer_instead: Option<Rejection>,
 }
 
 #[derive(Clone, Debug)]
 pub struct PlannedBatch {
     pub bytes: Bytes,
-    /// The result of validation by a background job. `None` if the batch is cheap enough to validate during the append.
+    /// The result of validating this batch in a background job. `None` if no job was used, because the batch is cheap
+    /// enough to validate during the append.
     pub checked: Option<Result<ValidBatch, Rejection>>,
     /// The verification guard: a token that lets a transactional batch be appended once the coordinator has confirmed
     /// that the partition is in the transaction. `None` if no verification was started (`Log::verify_transaction`).
@@ -84,8 +86,8 @@ impl PlannedBatch {
     }
 }
 
-/// The outcome of appending a Produce request's batches, which determines when its response is sent. `Answered` holds a
-/// response that can be sent immediately.
+/// What happened when the broker appended a Produce request's batches. This determines whether the response is sent
+/// immediately (`Answered`), later or never.
 #[derive(Clone, Debug)]
 pub enum ProduceOutcome {
     Answered(Reply, ProduceResponse),
@@ -257,9 +259,9 @@ impl ReplicaManager {
         partition.is_some_and(|partition| partition.log.is_stale_producer_epoch(producer_id, producer_epoch))
     }
 
-    /// Prepares partition `key` for verifying with the transaction coordinator that the partition is in the producer's
-    /// transaction. The caller sends the verification request. `epoch_bump` is true for transaction version 2, which
-    /// bumps the producer epoch for each transaction.
+    /// Starts verifying that partition `key` is part of the producer's transaction. The caller must then send the
+    /// verification request to the transaction coordinator. `epoch_bump` is true for transaction version 2, which bumps
+    /// the producer epoch for each transaction.
     ///
     /// Returns the verification guard (a token that permits the later append) and the partition's name. Returns `None`
     /// if the transaction is already ongoing in this partition, or if this broker is not the leader.
@@ -390,8 +392,9 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
 }
 
 /// Checks that a transactional `batch` may be appended, and returns it unchanged if so (KIP-890,
-/// `UnifiedLog.batchMissingRequiredVerification`). Its transaction must already be ongoing in this partition, or
-/// `guard` must be a valid token from transaction verification.
+/// `UnifiedLog.batchMissingRequiredVerification`). Either its transaction is already ongoing in this partition, or the
+/// coordinator must have confirmed that the partition is in the transaction. A valid `guard` is the proof of that
+/// confirmation.
 ///
 /// A batch with a stale producer epoch is rejected. Control batches and non-transactional batches always pass.
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Rejection> {

@@ -25,7 +25,7 @@ pub struct ParkedProduce {
     pub reply: Reply,
     pub deadline: Time,
     pub version: i16,
-    /// The response, complete except for the partitions in `waiting`.
+    /// The Produce response to send, already filled in except for the partitions in `waiting`.
     pub response: ProduceResponse,
     pub waiting: Vec<WaitingPartition>,
 }
@@ -55,7 +55,7 @@ pub struct ParkedFetch {
 pub struct ParkedDeletion {
     pub reply: Reply,
     pub deadline: Time,
-    /// The response, complete except for the partitions in `waiting`.
+    /// The response being built. The results of the partitions in `waiting` are not final yet.
     pub response: DeleteRecordsResponse,
     pub waiting: Vec<WaitingDeletion>,
 }
@@ -95,8 +95,8 @@ pub struct Purgatory {
     /// An index that finds the delayed fetches to check when a partition changes. It maps (partition, request id) to
     /// that partition's position in the fetch's partition list.
     until_data: BTreeMap<(PartitionKey, u64), usize>,
-    /// The request id of the delayed fetch of each incremental fetch session, by session id. It is used to add a
-    /// partition to that fetch when a partition that the session was skipping changes.
+    /// Maps the id of an incremental fetch session to the request id of its delayed fetch. A session skips idle
+    /// partitions; when one of them changes, this map finds the delayed fetch to add it to.
     by_session: BTreeMap<i32, u64>,
 }
 
@@ -142,8 +142,9 @@ impl Purgatory {
         self.last_id
     }
 
-    /// Returns the ids of the delayed Produce requests whose records in partition `key` are committed at
-    /// `high_watermark`. The ids are not returned again for this partition, so the caller must call `decide` for each.
+    /// Returns the ids of the delayed Produce requests whose records in partition `key` are committed, given that the
+    /// partition's high watermark is now `high_watermark`. Each id is returned only once for this partition, so the
+    /// caller must pass every one to `decide`, which ends the request's wait for the partition.
     pub fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
         let mut reached = Vec::new();
         while let Some(&(k, required, id)) = self.until_high_watermark.range((key, i64::MIN, 0)..).next() {
@@ -161,9 +162,9 @@ impl Purgatory {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
-    /// Ends the wait of the delayed Produce request `id` for partition `key`, provided that the request's required
-    /// offset in that partition is at most `up_to`. The callback `decide` must then write the partition's result. It
-    /// receives the waiting partition, the request's API version and the response.
+    /// Stops the delayed Produce request `id` from waiting on partition `key`, provided that the offset it waits for
+    /// there is at most `up_to`. In that case, calls `decide` to write the partition's result. The callback receives
+    /// the waiting partition, the request's API version and the response.
     ///
     /// If the request now waits for no partition, removes and returns it. Otherwise returns `None`.
     pub fn decide(
@@ -189,10 +190,10 @@ impl Purgatory {
         !self.deletions.is_empty()
     }
 
-    /// Removes and returns the delayed DeleteRecords requests that are complete.
+    /// Removes and returns the delayed DeleteRecords requests that no longer wait for any partition.
     ///
-    /// The callback `decide` is called for each partition that a request waits for. If the wait is over, the callback
-    /// must write the result into the response and return true.
+    /// `decide` is called for each partition that a request is still waiting for. If that partition's wait is over,
+    /// `decide` must write its result into the response and return true.
     pub fn decide_deletions(
         &mut self,
         mut decide: impl FnMut(&WaitingDeletion, &mut DeleteRecordsResponse) -> bool,

@@ -62,9 +62,9 @@ pub const APIS: [ApiKey; 9] = [
     ApiKey::DescribeDelegationToken,
 ];
 
-/// Decodes `body` as an ACL, SASL or delegation token request, and returns the encoded response, which rejects it
-/// because security is disabled. Returns `None` if the request is malformed, is invalid in a way that makes Kafka close
-/// the connection, or belongs to another API.
+/// Handles an ACL, SASL or delegation token request (`body`) by rejecting it, because security is disabled. Returns the
+/// encoded error response. Returns `None` if the request is malformed or belongs to another API, or if Kafka would
+/// close the connection instead of responding.
 pub fn respond(asked: SecurityContext<'_>, body: &Bytes) -> Option<Vec<Part>> {
     match asked.reply.api_key {
         ApiKey::SaslHandshake => decode_and_respond::<SaslHandshakeRequest>(asked, body, sasl::handshake),

@@ -67,11 +67,11 @@ impl Shard {
     }
 
     /// Starts aborting the open transaction of the transactional ID `id`, and fences its producer by bumping the
-    /// producer epoch (`prepareFenceProducerEpoch`).
+    /// producer epoch (`prepareFenceProducerEpoch`). If the epoch has reached its limit, a new producer ID is taken
+    /// from the `ids` callback. Fails if a new ID is needed and none is available.
     ///
-    /// The requester `asker` gets a response once the `PrepareAbort` record is replicated. If `refusal` holds an error,
-    /// the response carries that error even though the write succeeded. The `ids` callback allocates a new producer ID
-    /// if the epoch has reached its limit. The call fails if a new ID is needed and none is available.
+    /// `asker`, the originator of the abort, gets a response once the `PrepareAbort` record is replicated. If `refusal`
+    /// holds an error, the response carries that error even though the write succeeded.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,
@@ -119,8 +119,9 @@ fn check_producer(current: &Transaction, producer: Producer) -> Result<(), Error
     }
 }
 
-/// Checks the producer ID and epoch of an EndTxn request under transaction version 2. Returns `Ok(true)` if the request
-/// is a retry, which carries the previous epoch because every EndTxn bumps it, and `Ok(false)` if it is new.
+/// Checks the producer ID and epoch of an EndTxn request under transaction version 2. Returns `Ok(true)` for a retry
+/// and `Ok(false)` for a new request. Every EndTxn bumps the epoch, so a retry is recognized by carrying the previous
+/// epoch.
 fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorCode> {
     let Producer { id, epoch } = current.producer;
     let before_bump = epoch.checked_sub(1) == Some(producer.epoch);
@@ -139,8 +140,8 @@ fn check_epoch(current: &Transaction, producer: Producer) -> Result<bool, ErrorC
     if is_valid { Ok(before_bump || before_rotation) } else { Err(ErrorCode::ProducerFenced) }
 }
 
-/// Decides whether an EndTxn request under transaction version 2 ends the transaction, repeats an earlier response or
-/// fails. `comes_again` is set if the request is a retry. Follows the state table at
+/// Decides how to handle an EndTxn request under transaction version 2: end the transaction, repeat an earlier
+/// response, or fail. `comes_again` says whether the request is a retry. Follows the state table at
 /// `TransactionCoordinator.endTransaction`.
 fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};

@@ -61,11 +61,12 @@ impl Shard {
     }
 }
 
-/// Whether the producer ID in `expected`, which an InitProducerId request sent, belongs to the transactional ID whose
-/// metadata is `current` (`isValidProducerId`).
+/// Whether an InitProducerId request may use the producer ID that it sent in `expected` (`isValidProducerId`).
+/// `current` is the metadata of the request's transactional ID.
 ///
-/// The current producer ID is valid. The previous producer ID is valid if the request's epoch is at its limit, because
-/// the ID was then just replaced. Any producer ID is valid if the transactional ID has never been initialized.
+/// The transactional ID's current producer ID is valid. Its previous one is valid if the request's epoch is exhausted,
+/// because that is when a producer ID gets replaced. Any producer ID is valid if the transactional ID has never been
+/// initialized.
 fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
     current.producer.epoch == -1
         || expected.id == current.producer.id

@@ -60,13 +60,15 @@ impl Producer {
 #[derive(Clone, Debug)]
 pub enum Requester {
     Client(Reply),
-    /// An AddPartitionsToTxn request, whose response collects the results of one or more transactions. `gather` is the
-    /// id of the pending response, and `transaction` is this transaction's index in the request.
+    /// The requester is an AddPartitionsToTxn request, which can cover several transactions and gets one response for
+    /// all of them. `gather` is the id of that pending response, and `transaction` is this transaction's index in the
+    /// request.
     Gathered {
         gather: u64,
         transaction: usize,
     },
-    /// No recipient: the coordinator started the operation itself, as after a transaction timeout.
+    /// Nobody is waiting for a response, because the coordinator started the operation itself, for example after a
+    /// transaction timeout.
     Nobody,
 }
 

@@ -25,7 +25,8 @@ pub struct Shard {
 #[derive(Clone, Debug)]
 pub struct Entry {
     pub(super) transaction: Transaction,
-    /// The target state of the transition in progress, which blocks any other transition.
+    /// The state that this transactional ID is moving to, or `None` if no transition is in progress. While it is set,
+    /// no other transition may start.
     pub(super) pending: Option<TransactionState>,
     /// Whether the coordinator bumped the producer epoch to fence the producer, but failed to write the bump to
     /// `__transaction_state`. The next attempt to fence reuses the bumped epoch, which no producer has received.
@@ -193,8 +194,8 @@ impl CoordinatorShard for Shard {
         };
     }
 
-    /// Does nothing when a record is appended, because a transaction's state changes only once its record is
-    /// replicated.
+    /// Called when a record has been appended. Does nothing, because a transaction's state changes only once the record
+    /// is replicated.
     fn written(&mut self, _env: &mut Env, _offset: i64, _record: TransactionRecord) {}
 
     /// Resumes unfinished commits and aborts once this `__transaction_state` partition has been loaded. Sends the

@@ -61,8 +61,8 @@ pub struct Transaction {
     /// The producer ID that replaces the current one when this transaction completes, or -1 to keep the current one.
     /// Set when the producer epoch has reached its limit.
     pub next_producer_id: i64,
-    /// The producer epoch before the last bump, or -1. It identifies an InitProducerId retry from a producer that
-    /// missed the response with its new epoch. Not stored in the log.
+    /// The producer epoch before the last bump, or -1. A producer that missed the InitProducerId response retries with
+    /// this old epoch, which lets the coordinator recognize the retry. Not stored in the log.
     pub last_epoch: i16,
     pub timeout_ms: i32,
     pub state: TransactionState,

@@ -46,8 +46,9 @@ impl Expr {
         self.value(&Scope { budget: Budget::default(), ..scope.clone() })
     }
 
-    /// Evaluates this expression as part of a larger expression, and returns its value. The cost counts towards the
-    /// work limit that `scope` tracks for the larger expression. In contrast, `eval` starts a new count.
+    /// Evaluates this expression as part of a larger expression, and returns its value. Evaluation has a limit on the
+    /// work it may do, and this call counts towards the larger expression's limit, which `scope` tracks. In contrast,
+    /// `eval` starts a new count.
     pub(super) fn value(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
         eval_object(self, scope).map(Object::plain)
     }
@@ -165,8 +166,8 @@ fn binary(at: usize, op: Op, a: &Expr, b: &Expr, scope: &Scope<'_>) -> Result<Va
     }
 }
 
-/// Returns the result of `left op right`, or `None` if `op` is not a comparison or `in`. An ordering comparison with
-/// the goal language's `none` value is false.
+/// Evaluates `left op right`, where `op` is a comparison operator or `in`. Returns `None` for any other operator. An
+/// ordering comparison, such as `<`, is false if an operand is `none`, the goal language's null value.
 fn compare(op: Op, left: &Value, right: &Value) -> Option<bool> {
     let order = left.order(right);
     Some(match op {

@@ -10,12 +10,12 @@ use lab_runtime::{seam::Time, trace::Event, view::ClusterView};
 
 use super::{Expr, Fact, Scope, Value, expr::Node, facts};
 
-/// The learner's progress outside the cluster: the events stepped through and the questions answered. Lesson goals can
-/// test both.
+/// What the learner has done that the cluster's state does not show: stepping the simulation forward event by event,
+/// and answering questions. A lesson's goals can depend on both.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Learner {
-    /// The number of times that the learner has stepped the simulation forward by one event. A lesson goal can test
-    /// this count.
+    /// The number of times that the learner has stepped the simulation to the next or previous event. A lesson goal can
+    /// test this count.
     pub stepped: i64,
     /// Maps each lesson question that the learner has answered to (the learner's answer, whether the answer was
     /// correct).
@@ -55,8 +55,8 @@ impl Evidence {
         self.marks.contains_key(name)
     }
 
-    /// Starts tracking the condition of each `held(condition, duration)` call in `goal`, so that evaluation can tell
-    /// how long it has been true.
+    /// Finds each `held(condition, duration)` call in the lesson goal `goal`, and starts tracking when its condition is
+    /// true. Evaluating the goal can then tell how long the condition has been true.
     pub fn watch(&mut self, goal: &Expr) {
         goal.visit(&mut |expr| {
             if let Node::Call { on: None, name, args } = &expr.node

@@ -14,7 +14,8 @@ use super::{Value, evidence::Evidence, groups::member_name, pipelines::number_or
 /// derived from a trace event.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Fact {
-    /// The sequence number of the trace event from which this was derived, counted from the start of the cluster's run.
+    /// The sequence number of the trace event that this `Fact` was derived from, counted from the start of the
+    /// cluster's run.
     pub event: u64,
     pub at: Time,
     pub name: &'static str,
@@ -40,8 +41,8 @@ pub(super) struct FactType {
     /// The names of the fields that goals can read on this event. The time fields `at_ms` and `at_us` are not listed,
     /// because every event has them. A topic is a string; a partition, node or offset is a number.
     pub fields: &'static [&'static str],
-    /// The function that derives this type's goal events from one trace event. It returns the fields of each derived
-    /// event, and there may be none. The `Evidence` argument is the cluster's history before the trace event.
+    /// Translates one trace event into zero or more events of this type, which lesson goals can match. Returns the
+    /// fields of each such event. The `Evidence` argument is the cluster's history before the trace event.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
@@ -54,8 +55,8 @@ macro_rules! events {
             $($field:ident: $value:expr),* $(,)?
         }
     )*) => {
-        /// All events that goal expressions can match. If one trace event yields several of them, they are recorded in
-        /// this order.
+        /// All event types that the expressions in lesson goals can match. One of the cluster's trace events may
+        /// translate into several of these types. They are then recorded in the order of this list.
         #[allow(unused_variables)]
         pub(super) const EVENTS: &[FactType] = &[$(FactType {
             name: $name,
@@ -375,15 +376,16 @@ fn names(partitions: &[TopicPartition]) -> Vec<String> {
     partitions.iter().map(ToString::to_string).collect()
 }
 
-/// The limit on the number of `Delivered` events, one per record, that are derived from a single read by a consumer.
+/// The maximum number of `Delivered` events that are generated for a single read by a consumer. Up to this limit, each
+/// record read produces one event.
 const MAX_FACTS_PER_READ: i64 = 1000;
 
 fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
     from..=to.min(from.saturating_add(MAX_FACTS_PER_READ))
 }
 
-/// Whether `event` happened on a broker or controller rather than on a client. The node's kind is looked up in the
-/// latest cluster state of the observed history `known`.
+/// Whether `event` happened on a broker or controller rather than on a client. `known` is what has been observed of the
+/// cluster so far, and supplies the kind of the event's node.
 fn is_server(event: &Event, known: &Evidence) -> bool {
     known.view.kind(event.node).is_some_and(NodeKind::is_server)
 }
@@ -396,7 +398,7 @@ fn is_fetch(frame: &FrameFacts, known: &Evidence) -> bool {
 }
 
 /// Returns the display name of the client on which `event` happened, such as `P1` for a producer. The name is looked up
-/// in the latest cluster state of the observed history `known`.
+/// in `known.view`, the most recently observed state of the cluster.
 fn client(event: &Event, known: &Evidence) -> String {
     known.view.known(event.node).map_or_else(|| known.view.name(event.node), |(_, name)| name.into())
 }

@@ -34,11 +34,11 @@ pub(super) struct Function {
 pub(super) enum ReturnKind {
     Value,
     Cluster,
-    /// The goal function returns the same type as its first argument. An example is `now(condition)`, which returns its
-    /// argument unchanged.
+    /// The function, as called in a lesson's goal expression, returns the same type as its first argument. An example
+    /// is `now(condition)`, which returns its argument unchanged.
     Same,
-    /// The result depends on the argument: an event pattern yields a recorded event, and a list yields a plain value.
-    /// Used by `first` and `last`.
+    /// The goal function returns a recorded event if its argument is an event pattern, and a plain value if its
+    /// argument is a list. The functions `first` and `last` work this way.
     EventOrValue,
 }
 
@@ -189,8 +189,9 @@ impl<'a> Call<'_, 'a> {
         self.scope.budget.spend(work)
     }
 
-    /// Charges one scan of all recorded events against this evaluation's work limit, and fails if the limit is
-    /// exceeded. A scan costs only one unit per 64 events, so that goals still work late in a long run.
+    /// Counts a scan of all recorded events towards the limit on work for evaluating one goal expression. Fails if the
+    /// limit is exceeded. The scan counts as only one unit per 64 events, so that goals can still be evaluated late in
+    /// a long run.
     fn spend_on_facts(&self) -> Result<(), GoalError> {
         self.spend(self.evidence().facts.len() / 64)
     }
@@ -207,8 +208,9 @@ impl<'a> Call<'_, 'a> {
         self.expr(i).items(self.scope)
     }
 
-    /// Returns the values that the goal function `min` or `max` compares. A single argument must be a list, and its
-    /// items are returned. With several arguments, their values are returned. Values that are `none` are omitted.
+    /// Returns the values that a call to `min` or `max` in a goal expression compares, leaving out any that are `none`.
+    /// With several arguments, these are the arguments' values. A single argument must be a list, and its items are
+    /// used.
     fn present(&self) -> Result<Vec<Value>, GoalError> {
         let mut all = if self.args.len() == 1 { self.list(0)? } else { self.scope.values(self.args)? };
         all.retain(|value| *value != Value::None);
@@ -229,9 +231,9 @@ impl<'a> Call<'_, 'a> {
         Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &wanted)).collect())
     }
 
-    /// Returns one matching event or one list item, for the goal functions `first` and `last`. The `wanted` callback
-    /// receives the number of candidates and returns the index to pick. Returns `Value::None` if there are no
-    /// candidates.
+    /// Implements `first` and `last`, two functions of the expression language for lesson goals. Returns one of the
+    /// events or list items that the first argument yields, or `Value::None` if there are none. `wanted` receives their
+    /// count and returns the index to pick.
     fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.matching_facts(0)?;

@@ -54,7 +54,8 @@ impl Budget {
     }
 }
 
-/// Returns the cost of building, copying or comparing `value`, in the units of an evaluation's work limit.
+/// Returns the cost of building, copying or comparing `value`. The cost counts towards `MAX_WORK`, the limit on the
+/// work of evaluating one expression.
 pub(super) fn weight(value: &Value) -> usize {
     match value {
         Value::Text(text) => 1 + text.len() / 16,

@@ -46,8 +46,8 @@ pub(super) struct PropertyArgs<'a> {
 }
 
 impl PropertyArgs<'_> {
-    /// Returns the property call's first argument as text, such as `orders` in `t("orders")`. Returns an empty string
-    /// if there is no argument.
+    /// Returns the first argument passed to a property in a goal expression, as text. For example, returns `orders` for
+    /// `t("orders")`. Returns an empty string if there is no argument.
     pub fn text(&self) -> String {
         self.args.first().map(ToString::to_string).unwrap_or_default()
     }
@@ -60,8 +60,8 @@ impl PropertyArgs<'_> {
         self.int(i)?.try_into().ok().map(NodeId)
     }
 
-    /// Reads the property call's first two arguments as a topic name and a partition index, as in `owner("orders", 0)`.
-    /// Returns `None` if the second is missing or is not an `i32`.
+    /// Returns the partition named by the first two arguments of a call in a goal expression, such as `owner("orders",
+    /// 0)`. They are a topic name and a partition index. Returns `None` if the index is missing or is not an `i32`.
     pub fn partition(&self) -> Option<TopicPartition> {
         Some(TopicPartition::new(self.text(), self.int(1)?.try_into().ok()?))
     }
@@ -118,9 +118,9 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Returns this object's property called `name`, or `Plain(Value::None)` if it has no such property. If the
-    /// property takes arguments, they are passed in `asked`, and its name must end in an opening parenthesis, as in
-    /// `owner(`.
+    /// Returns this object's property called `name`, or `Plain(Value::None)` if it has no such property. For a property
+    /// that takes arguments, `name` must end in an opening parenthesis, as in `owner(`, and `asked` holds the
+    /// arguments.
     pub fn property(self, name: &str, asked: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));
@@ -128,8 +128,8 @@ impl<'a> Object<'a> {
         property(self.kind(), name).map_or(Self::Plain(Value::None), |property| (property.get)(self, asked))
     }
 
-    /// Evaluates `self[index]`: the broker with that id if this is `brokers`, or the item at that position if it is a
-    /// list. Yields the goal language's `none` if there is no such element.
+    /// Evaluates `self[index]` in a lesson's goal expression. On `brokers`, it yields the broker with that id; on a
+    /// list, the item at that position. Yields the value `none` if there is no such element.
     pub fn at(self, index: &Value) -> Self {
         let found = match self {
             Self::Brokers(view) => {

@@ -13,8 +13,8 @@ use super::{
 /// The static type of a goal expression, which determines the properties that can be accessed on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// A value without properties, such as a number, string or list. Also used when the type is not known until
-    /// evaluation, as for a variable.
+    /// The type of a value that has no properties, such as a number, string or list. Also used when the type is not
+    /// known until evaluation, as for a variable.
     Value,
     Cluster,
     Brokers,

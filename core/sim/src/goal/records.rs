@@ -19,8 +19,8 @@ pub struct ProcessingAnomaly {
 }
 
 impl Evidence {
-    /// Returns the records that a consumer group processed more than once, or committed without processing, since
-    /// observation began. Covers every group.
+    /// Returns the records that any consumer group has processed more than once, or has skipped by committing past them
+    /// without processing them. Only events since the lesson began are considered.
     pub fn processing_anomalies(&self) -> Vec<ProcessingAnomaly> {
         let mut mishaps = Vec::new();
         for group in self.view.groups() {

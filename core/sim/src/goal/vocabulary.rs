@@ -6,8 +6,8 @@ use super::{
     properties::{Kind, property_signatures},
 };
 
-/// One section of the goal language's reference documentation: a heading and the property, function or event names
-/// listed under it.
+/// One section of the reference for the expression language in which lesson goals are written. It has a heading and the
+/// names of the properties, functions or events listed under that heading.
 pub struct Words {
     /// The heading of this section of the goal language's reference, such as `the cluster`, `functions` or `events`.
     pub of: &'static str,

@@ -33,8 +33,9 @@ pub struct Header {
 }
 
 impl Header {
-    /// Creates the header for a recording of `program`, which is about to start. `out` is the program's output queue.
-    /// Its counters are saved so that a replay allocates the same event ids, connection ids and tokens.
+    /// Creates the header for a recording of `program`, which is about to start. The header saves the ID counters of
+    /// `out`, the program's output queue. A replay can then assign the same IDs to events, connections and asynchronous
+    /// operations.
     pub fn new(program: Program, out: &Outbox) -> Self {
         Self { made_by: VERSION.into(), program, numbering: out.numbering() }
     }
@@ -44,18 +45,20 @@ impl Header {
 /// is read, and a reference to an input when a recording is written.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Entry<I> {
-    /// A file that was on the process's disk when it started. These entries precede all others in the recording.
+    /// A file that was on the disk when the recorded process started. These entries precede all others in the
+    /// recording.
     File { path: String, content: Bytes },
     /// An input to the recorded state machine, and the time at which the input arrived. The entry is written before the
     /// state machine handles the input. If `input` is `None`, the entry marks the start of the process.
     Told { now: Now, input: Option<I> },
-    /// The outcome of handling the preceding input. `errors` lists the failed disk calls as (index among this input's
-    /// disk calls, error). `hash` covers all of the program's outputs and disk changes so far.
+    /// The outcome of handling the input in the preceding entry. `errors` lists the disk calls that failed, each with
+    /// its index among the disk calls made for that input. `hash` is a hash of all the program's outputs and disk
+    /// changes so far.
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
     /// The process exited cleanly.
     End,
-    /// The file modification times that the state machine read while handling one input, in order. Precedes that
-    /// input's `Did` entry.
+    /// The file modification times that the state machine read while handling one input, in order. In a recording, this
+    /// entry comes before the `Did` entry that holds the outcome of the same input.
     FileTimes(Vec<Option<i64>>),
 }
 

@@ -37,8 +37,8 @@ enum OldInput {
     JobDone { token: Token },
 }
 
-/// The layout of `DiskError` in older recordings. Variants are encoded by position, and adding `TooManyOpenFiles`
-/// changed the position of `Broken`.
+/// The `DiskError` enum as it was defined when older recordings were written. It is needed to decode them, because a
+/// variant is encoded as its index, and adding `TooManyOpenFiles` changed the index of `Broken`.
 #[derive(Deserialize)]
 enum OldDiskError {
     NotFound(String),
@@ -56,8 +56,9 @@ impl From<OldDiskError> for DiskError {
     }
 }
 
-/// Decodes a recording entry that an earlier release wrote. Only the entries whose encoding has since changed are
-/// handled: job results, disk sync results and `Entry::Did`. Returns `None` for any other entry.
+/// Decodes a recording entry that an earlier release wrote. Handles only the entries whose encoding has since changed:
+/// job results, disk sync results and the outcome of handling an input (`Entry::Did`). Returns `None` for any other
+/// entry.
 pub(super) fn decode(payload: &[u8]) -> Option<Entry<Input>> {
     match postcard::take_from_bytes(payload).ok()? {
         (OldEntry::Told { now, input: Some(OldInput::JobDone { token }) }, _result) => {

@@ -122,18 +122,18 @@ struct Replay<'a> {
     out: Outbox,
     watch: Watch,
     process: Option<Process>,
-    /// The unfinished background jobs, by token, kept so that a job can be run again if its recorded result cannot be
-    /// decoded. Empty unless another version of Kafka Lab made the recording.
+    /// The unfinished background jobs, keyed by operation ID. A job is run again if its recorded result cannot be
+    /// decoded. Jobs are kept only if a different version of Kafka Lab made the recording; otherwise this is empty.
     jobs: BTreeMap<Token, Job>,
     done: Replayed,
 }
 
 impl Replay<'_> {
-    /// Replays one `input`, or the process start if `input` is `None`. The argument `did` holds the recorded outcome as
-    /// (disk errors, hash of effects). Fails if the replayed outcome differs.
+    /// Replays one `input`, or the process start if `input` is `None`. Fails if the outcome differs from `did`, the
+    /// recorded outcome, which is (disk errors, hash of the outputs and disk changes).
     ///
-    /// If the recorded process died on this input, `did` is `None`. The input then runs only to reproduce the crash,
-    /// and is not compared or counted.
+    /// `did` is `None` if the recorded process died on this input. The input then runs only to reproduce the crash, and
+    /// is not compared or counted.
     fn step(
         &mut self,
         now: Now,

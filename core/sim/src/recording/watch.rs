@@ -11,17 +11,18 @@ use lab_common::hash::Fold;
 use lab_runtime::seam::{Output, Part};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
-/// Tracks a state machine's effects: a running hash of its outputs and disk changes, and the current input's disk
-/// errors. Recording and replay share this type, so that they compute the same hash.
+/// Observes a state machine while its run is recorded or replayed. Keeps a running hash of the machine's outputs and
+/// disk changes, and the disk errors that occurred while it handled the current input. Recording and replay both use
+/// this type, so that they compute the same hash.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watch {
     fold: Fold,
-    /// Maps each open file to a number assigned in order of opening. The hash uses these numbers, because file ids
-    /// differ between disk implementations.
+    /// Maps each open file to a number assigned in order of opening. A replay is checked against its recording with a
+    /// hash of the disk changes. That hash uses these numbers, because file ids differ between disk implementations.
     files: BTreeMap<FileId, u64>,
     opened: u64,
-    /// The number of fallible disk calls made so far for the current input. It serves as the index of the next call,
-    /// which is how a recording identifies a call that failed.
+    /// The number of fallible disk calls made so far while handling the state machine's current input. A recording
+    /// identifies a failed call by the value that this counter had when the call was made.
     calls: Cell<u32>,
     errors: RefCell<Vec<(u32, DiskError)>>,
     /// The recorded disk errors that the replay must inject for the current input, as (index of the disk call, error).
@@ -40,8 +41,8 @@ impl Watch {
         self.planned = RefCell::new(errors.into());
     }
 
-    /// Sets the recorded file modification times that the state machine reads, in place of the disk's own, while the
-    /// next input is replayed.
+    /// Supplies the recorded file modification times for the next input to be replayed. When the state machine asks for
+    /// a modification time, it gets the next of these values instead of the disk's own.
     pub(super) fn plan_times(&mut self, times: Vec<Option<i64>>) {
         self.times.take();
         self.planned_times = RefCell::new(times.into());
@@ -53,8 +54,9 @@ impl Watch {
         self.times.take()
     }
 
-    /// Finishes tracking one input by adding its `outputs` to the hash. Returns the disk errors that occurred, as
-    /// (index of the disk call, error), and the hash of all effects so far.
+    /// Finishes recording one input of the state machine, by adding the resulting `outputs` to the running hash of all
+    /// outputs and disk changes. Returns two values: the disk errors caused by this input, each as (index of the disk
+    /// call, error), and the hash so far.
     pub(super) fn end_step(&mut self, disk: &mut dyn Disk, outputs: &[Output]) -> (Vec<(u32, DiskError)>, u64) {
         for output in outputs {
             self.fold_output(disk, output);
@@ -128,8 +130,8 @@ impl Watch {
     }
 }
 
-/// A disk wrapper for recording and replay. It forwards each call to `disk`, while `watch` hashes the changes and
-/// records or injects errors.
+/// A disk wrapper for recording a run and replaying it. It forwards each call to `disk`, and `watch` hashes the
+/// changes. During recording, `watch` also saves disk errors; during replay, it injects the saved errors.
 pub(super) struct WatchedDisk<'a> {
     pub(super) disk: &'a mut dyn Disk,
     pub(super) watch: &'a mut Watch,
@@ -137,7 +139,7 @@ pub(super) struct WatchedDisk<'a> {
 
 impl WatchedDisk<'_> {
     /// Runs the disk call `run`, which modifies files, and returns its result. On success, adds the operation code
-    /// `kind` and the paths in `names` to the hash of the program's effects.
+    /// `kind` and the paths in `names` to the running hash that is used to check that a replay matches its recording.
     fn change<T>(
         &mut self,
         kind: u64,

@@ -15,8 +15,8 @@ use super::{Outcome, timeline::Timeline};
 /// The maximum number of events that a comparison lists for each of its two timeline branches. Further events are only
 /// counted.
 const MOST_EVENTS: usize = 40;
-/// The largest time difference at which equal events in two timeline branches count as the same event. A tolerance is
-/// needed because any change shifts later events slightly.
+/// When two branches of a simulation are compared, otherwise identical events count as the same event if they are at
+/// most this many milliseconds apart. The tolerance is needed because any change shifts later events slightly.
 const SAME_MS: u64 = 100;
 
 /// The differences between two branches (alternative histories) of a simulation at the same simulated time, as returned
@@ -34,16 +34,18 @@ pub struct Comparison {
     pub right: Side,
 }
 
-/// One half of a comparison of two timeline branches: the events that occurred only in this branch since they diverged.
+/// The events that occurred in only one of two compared timeline branches, since the branches diverged. A comparison
+/// has one `Side` for each branch.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Side {
-    /// The simulated milliseconds for which this branch was run forward to reach the same time as the other. Zero for
-    /// the longer branch.
+    /// How many simulated milliseconds this timeline branch had to be run forward to catch up with the branch that it
+    /// is compared with. Zero for the longer of the two.
     pub played_on_ms: u64,
     /// The significant events, such as faults, elections and ISR changes, that occurred only in this timeline branch,
     /// oldest first. Producers' batch retries are left out.
     pub events: Vec<Event>,
-    /// The display text of each event in `events`, in the same order, written with this branch's node names.
+    /// The display text of each event in `events`, in the same order. Nodes are named as in the timeline branch where
+    /// the events occurred.
     pub words: Vec<String>,
     /// The number of notable events that were left out of `events` because the list was full.
     pub more: usize,
@@ -55,7 +57,7 @@ pub struct Side {
 pub struct Difference {
     /// The name of the partition, node or client that differs between the branches, such as "orders-0" for a partition.
     pub subject: String,
-    /// The property that differs, such as "leader".
+    /// The name of the property that differs between the two compared runs, such as "leader".
     pub what: &'static str,
     pub left: String,
     pub right: String,
@@ -96,8 +98,8 @@ pub fn compare(timeline: &Timeline, left: usize, right: usize) -> Result<Compari
     })
 }
 
-/// Returns the `events` that have no counterpart in `others`, meaning an equal event on the same node within
-/// [`SAME_MS`] milliseconds.
+/// Returns the `events` that have no counterpart in `others`. A counterpart is an equal event that happened on the same
+/// node, at most [`SAME_MS`] milliseconds earlier or later.
 fn only_here(events: &[Event], others: &[Event]) -> Vec<Event> {
     let mut met = vec![false; others.len()];
     let mut first = 0;

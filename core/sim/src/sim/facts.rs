@@ -32,8 +32,10 @@ pub struct ConnFacts {
     /// as background traffic.
     idle: bool,
     /// The fetch progress of each (topic id, partition) on this connection: the last high watermark sent, and the end
-    /// offset of the last records that were shown to the user. A Fetch response that only advances the high watermark
-    /// is shown if the advance commits such records. Otherwise it counts as background traffic.
+    /// offset of the last records shown to the user.
+    ///
+    /// Used to classify a Fetch response that only advances the high watermark. It is shown if it commits records that
+    /// the user has seen, and otherwise counts as background traffic.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 
@@ -73,9 +75,9 @@ pub struct Sent {
     pub arrives_at: Time,
 }
 
-/// Tracks a request or response `frame` on its connection, and returns its summary for display. If `watched` is false,
-/// skips building the summary and returns `None`. Fails on an unsolicited or out-of-order response, which is an
-/// invariant violation.
+/// Records that `frame`, a request or response, was sent on the connection `conn`, and returns the frame's summary for
+/// display. If `watched` is false, no summary is built and the result is `None`. Fails if a response matches no request
+/// or is out of order, which is an invariant violation.
 pub fn describe(
     conn: &mut ConnFacts,
     names: &mut TopicNames,
@@ -200,8 +202,8 @@ fn count(records: &Records) -> Counted {
     counted
 }
 
-/// Counts the metadata log records in a Fetch response, and adds the topics that they create to `names`. The result's
-/// `worth_showing` is false if all of them are `NoOp` records, which an idle quorum writes (KIP-835).
+/// Counts the metadata log records in a Fetch response, and adds any topics that those records create to `names`. The
+/// result's `worth_showing` is false if every record is a `NoOp`, which an idle quorum writes (KIP-835).
 fn count_metadata(names: &mut TopicNames, records: &Records) -> Counted {
     let mut counted = Counted { worth_showing: false, ..count(records) };
     for batch in batches(records) {

@@ -28,9 +28,9 @@ use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 /// The time at which fault injection starts, once the cluster is up. Injection ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
 const FAULTS_TO: Time = Time::from_ms(90_000);
-/// The simulated time for which one problem, such as a leaderless partition, may persist after all faults are undone
-/// before the run fails. It must allow producers to expire records for deleted partitions (`delivery.timeout.ms`),
-/// which is the slowest step of recovery.
+/// The simulated time that the cluster gets to resolve any one problem, such as a leaderless partition, after the
+/// fuzzer has undone all faults. The run fails if a problem lasts longer. The value must cover the slowest step of
+/// recovery: producers waiting `delivery.timeout.ms` to expire records for deleted partitions.
 const CONVERGENCE_MS: u64 = 130_000;
 /// The longest simulated time that the fuzzer waits for the cluster to recover after undoing its faults, even if the
 /// cluster is still making progress.
@@ -48,8 +48,8 @@ const OPERATOR_MS: u64 = 60_000;
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub seed: u64,
-    /// The text of the scenario that ran. It starts with a built-in scenario's name, and lists every setting of a
-    /// randomly generated scenario.
+    /// The text of the scenario that ran. It always starts with the name of a built-in scenario. If the scenario was
+    /// randomly generated, all of its settings follow that name.
     pub scenario: String,
     /// The faults and other actions applied during the fault injection phase, each with its simulated time.
     pub actions: Vec<(Time, Action)>,
@@ -75,16 +75,17 @@ pub struct Outcome {
 /// The scenario name that makes the fuzzer generate a random cluster and workload for each seed.
 pub const ANY: &str = "any";
 
-/// The scenario name that makes the fuzzer test the web page's cluster builder with random form inputs. A cluster that
-/// the builder rejects is reported as a run with one fault and no simulated time.
+/// The scenario name that makes the fuzzer test the web page's cluster builder with random form inputs. If the builder
+/// rejects the inputs, nothing is simulated, and the run's statistics count the rejection as one fault.
 pub const BUILT: &str = "built";
 
 /// The scenario name that makes the fuzzer choose by seed between a randomly generated scenario, the `sandbox` scenario
 /// and one of the consumer group scenarios in [`GROUPS`].
 pub const ALL: &str = "all";
 
-/// The scenario text for fuzzing applications that use retry topics, a database and state stores. It makes the
-/// application instance `T3` abort some of its transactions, because injected faults alone rarely cause aborts.
+/// The scenario with which the fuzzer tests applications that use retry topics, a database and state stores. The
+/// scenario makes the application instance `T3` abort some of its transactions, because injected faults alone rarely
+/// cause aborts.
 pub const PIPELINES: &str = "pipelines,T3.aborts=25";
 
 /// The scenario texts with which the fuzzer tests consumer groups. They vary the assignor, the way of committing
@@ -97,8 +98,8 @@ pub const GROUPS: [&str; 5] = [
     "exactly-once",
 ];
 
-/// Returns the name of the scenario to fuzz. If `name` is [`ALL`], the seed selects `any`, `sandbox` or a consumer
-/// group scenario; other names are returned unchanged.
+/// Returns the name of the scenario to fuzz, which is `name` itself unless that is [`ALL`]. In that case the seed
+/// selects a randomly generated scenario (`any`), the `sandbox` scenario, or one of the consumer group scenarios.
 fn resolve_name(seed: u64, name: &str) -> &str {
     match seed % 3 {
         _ if name != ALL => name,
@@ -184,8 +185,8 @@ struct Fuzz {
     rng: fastrand::Rng,
     world: World,
     faults: usize,
-    /// The nodes whose disk a fault has filled. The fuzzer restarts them when it undoes the faults, because their
-    /// failed partitions stay offline until then.
+    /// The nodes whose disk was filled by an injected fault. The fuzzer restarts these nodes when it undoes the faults,
+    /// because partitions that failed on a full disk stay offline until a restart.
     filled: Vec<NodeId>,
     /// Whether the scenario was randomly generated (scenario name `any`). If so, the fuzzer may also inject slow disks,
     /// late metadata, duplicate requests, admin operations and producer faults.

@@ -17,8 +17,8 @@ pub(super) type ConnKey = u64;
 
 /// The time for which a simulated TCP sender waits for an acknowledgement before it aborts the connection.
 pub(super) const TCP_TIMEOUT_MS: u64 = 60_000;
-/// The retransmission delays for a lost SYN. The connection attempt fails after the last one; they add up to Kafka's
-/// connection setup timeout of 10 s.
+/// The delays, in milliseconds, between attempts to open a TCP connection while its SYN packets are being lost.
+/// Connecting fails after the last delay. The delays add up to Kafka's connection setup timeout of 10 s.
 pub(super) const SYN_RETRY_MS: [u64; 4] = [1000, 2000, 4000, 3000];
 
 #[derive(Clone, Debug)]

@@ -33,7 +33,8 @@ pub(super) const REPEATED: [ApiKey; 13] = [
     ApiKey::TxnOffsetCommit,
     ApiKey::WriteTxnMarkers,
 ];
-/// The number of recent requests that a node keeps per API, so that a fault can deliver one of them again.
+/// The number of recently received requests that a simulated node keeps per API. The simulator can inject a fault that
+/// delivers one of them a second time.
 const KEPT_REQUESTS: usize = 16;
 
 #[derive(Clone)]
@@ -56,8 +57,8 @@ pub(super) struct Node {
     pub(super) incarnation: u32,
     /// The time of the earliest timer that the simulator has scheduled for this node, or `None` if there is none.
     pub(super) wake_at: Option<Time>,
-    /// The number of inputs in a row after which the node's next timer was due immediately. A high count means that the
-    /// process is in a busy loop, and the simulation halts.
+    /// Counts how many times in a row the node's next timer was already due when the node finished handling an input. A
+    /// high count means that the process is in a busy loop, and the simulation halts.
     pub(super) idle_wakes: u32,
     /// The extra latency in microseconds that a slow-disk fault adds to each disk sync.
     pub(super) sync_extra_us: u64,
@@ -115,9 +116,9 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Stores the received request `frame`, so that a fault can later deliver a duplicate of it. Only requests of the
-    /// APIs in `REPEATED` are stored. For other APIs, the server might respond only to the duplicate and leave the real
-    /// client waiting forever.
+    /// Stores the received request `frame`, so that an injected fault can later deliver a duplicate of it. Only
+    /// requests of the APIs in `REPEATED` are stored. Duplicating other requests is unsafe: the server might respond
+    /// only to the duplicate, and leave the real client waiting forever.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

@@ -40,10 +40,11 @@ type PendingRequest = (i32, ApiKey, i16);
 pub struct Row {
     pub name: String,
     pub times: u64,
-    /// The reason why no fuzzer run is expected to reach this situation, or `None` if runs should reach it.
+    /// The reason why no fuzzer run is expected to produce this row's situation, such as an event kind or an API error
+    /// code. `None` if runs should produce it.
     pub reason: Option<&'static str>,
-    /// Whether this row's situation, such as an event kind or an API error code, is listed in `expected.txt`. That file
-    /// lists the coverage expected of the fuzzer.
+    /// Whether `expected.txt` lists the situation that this row of the coverage report counts, such as an event kind or
+    /// an API error code. That file lists the situations that the fuzzer is expected to reach.
     pub known: bool,
 }
 

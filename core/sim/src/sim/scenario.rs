@@ -78,8 +78,8 @@ pub struct Traffic {
     /// The values of the generated records, used in rotation. If this list is empty, each record gets a numbered value
     /// instead.
     pub values: Vec<String>,
-    /// Records to send once and in order, each written `KEY=VALUE` or `VALUE`. If there are any, `keys` and `values` are
-    /// not used.
+    /// A fixed list of records to send, once each and in order. Each is written `KEY=VALUE` or `VALUE`. If the list is
+    /// not empty, the fields `keys` and `values` are ignored.
     pub records: Vec<String>,
 }
 
@@ -108,7 +108,7 @@ pub struct Load {
 #[derive(Clone, Debug, PartialEq)]
 pub struct ScheduledFault {
     pub at: Time,
-    /// Alternative sequences of actions that make up the fault. The simulation's seed selects one sequence, whose
+    /// The possible forms of the fault, each a sequence of actions. The simulation's seed selects one sequence, and its
     /// actions run in order.
     pub one_of: Vec<Vec<Action>>,
 }
@@ -146,7 +146,8 @@ pub struct Scenario {
     pub latency_us: u64,
     /// The maximum random latency added to each request or response, in microseconds.
     pub jitter_us: u64,
-    /// The simulated duration of a disk sync in microseconds, from a node's `Sync` request to the `Synced` input.
+    /// The time that a simulated disk takes for one fsync, in microseconds. It runs from a node's `Sync` request until
+    /// the node receives `Synced`.
     pub fsync_us: u64,
     /// The simulated duration of a background job in microseconds, from a node's `Job` request to the `JobDone` input.
     pub job_us: u64,
@@ -169,7 +170,7 @@ impl Scenario {
         scenario.topology_error(text).map_or(Ok(scenario), Err)
     }
 
-    /// Applies the statements of `text`, without checking the applications' topologies.
+    /// Builds a scenario from the statements in `text`, without checking the applications' topologies.
     fn read_statements(text: &str) -> Result<Self, ScenarioError> {
         if text.len() > MAX_SCENARIO_BYTES {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
@@ -310,8 +311,8 @@ impl Scenario {
         FIELDS.iter().filter_map(preset).collect()
     }
 
-    /// Returns a node's rack: `broker.rack` for a broker. Controllers have no such setting and are spread round-robin
-    /// over the brokers' racks, starting with the first broker's.
+    /// Returns a node's rack, or `None` if it has none. A broker's rack is its `broker.rack` setting. Controllers have
+    /// no such setting, so they are spread round-robin over the brokers' racks, starting with the first broker's rack.
     pub fn rack(&self, node: NodeId) -> Option<String> {
         if let Some(at) = self.controllers.iter().position(|id| *id == node) {
             let mut racks: Vec<String> = Vec::new();
@@ -339,9 +340,9 @@ pub fn controller_endpoint(id: NodeId) -> Endpoint {
     Endpoint { host: format!("controller-{id}"), port: 9093 }
 }
 
-/// Whether `first`, the first statement of a scenario's text, looks like the name of a built-in scenario to extend,
-/// such as `sandbox`. An option such as `brokers=5` or `quiet` does not. The function does not check that a scenario
-/// with this name exists.
+/// Whether the first statement of a scenario's text, `first`, has the form of a scenario name, such as `sandbox`,
+/// rather than of an option, such as `brokers=5` or `quiet`. A name there selects the built-in scenario to extend. This
+/// does not check that such a scenario exists.
 fn is_name(first: &str) -> bool {
     !first.contains(|c: char| c == '=' || c.is_whitespace()) && !["quiet", "static"].contains(&first)
 }

@@ -194,8 +194,9 @@ fn check(world: &mut World, out: &mut String) {
     }
 }
 
-/// Runs the script command in `line`, after updating the cluster history `evidence` from `world`. `mark NAME` saves the
-/// current cluster state under that name. `goal EXPRESSION` prints the expression's value to `out`.
+/// Runs one of two script commands: `mark NAME` saves the current cluster state under that name, and `goal EXPRESSION`
+/// prints the expression's value to `out`. Both use `evidence`, the cluster's history, which is first updated from
+/// `world`.
 fn mark_or_evaluate(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {

@@ -17,14 +17,15 @@ use super::{
     world::RetainedHistory,
 };
 
-/// The simulated time between keyframes. A keyframe is a snapshot of the simulation, from which a rewind replays.
-/// Keyframes can end up further apart, because some are dropped once a branch has too many.
+/// The simulated time between keyframes, the snapshots of the simulation from which a rewind replays. Keyframes can end
+/// up further apart, because the timeline drops some once it holds too many.
 const KEYFRAME_MS: u64 = 5000;
 /// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Beyond it, snapshots far from the
 /// playback position are dropped first, which makes seeking there slower.
 const MAX_KEYFRAMES: usize = 24;
-/// The minimum simulated time that a rewind replays if the events just before its target time have been evicted from
-/// memory. Replaying that period records the events again, so that they can be displayed.
+/// How far before its target time a rewind starts replaying, at least, in simulated milliseconds. This applies only if
+/// the events just before the target have been evicted from memory. The replay records those events again, so that they
+/// can be displayed.
 const REPLAY_MS: u64 = 30_000;
 
 /// One alternative history of a simulation run. Branch 0 is the original; another is created when the user rewinds and
@@ -38,9 +39,9 @@ pub struct Branch {
     pub actions: Vec<(Time, Action)>,
     /// The furthest simulated time that this branch of history has reached.
     pub head: Time,
-    /// A description of what changed, if this branch reruns its parent from the start with a different configuration.
-    /// It is either one setting, such as `P1.acks=0`, or the summary from [`Scenario::unlike`]. `None` for other
-    /// branches.
+    /// The configuration change, if this branch reruns its parent branch from the start with a different configuration;
+    /// otherwise `None`. The text is either one setting, such as `P1.acks=0`, or the summary of differences from
+    /// [`Scenario::unlike`].
     pub setting: Option<String>,
 }
 
@@ -50,27 +51,29 @@ pub struct Branch {
 pub struct Timeline {
     world: World,
     branches: Vec<Branch>,
-    /// For each branch, snapshots of the simulation in time order, from which a rewind replays. The first is the
-    /// initial state. To save memory, later snapshots omit the event history, which `memories` holds once per branch.
+    /// For each branch of the timeline, snapshots of the simulation in time order. A rewind restores a snapshot and
+    /// replays from there. The first snapshot is the initial state; later ones omit the event history, which is stored
+    /// only once per branch, in `memories`.
     keyframes: Vec<Vec<Rc<World>>>,
-    /// The saved events and network frames of each branch, by branch index. A rewind copies them into the restored
-    /// snapshot, which has no history of its own.
+    /// The past events and network frames of each timeline branch, by branch index. Snapshots of the simulation do not
+    /// include these, so a rewind copies them from here into the snapshot that it restores.
     memories: Vec<RetainedHistory>,
     current: usize,
 }
 
 impl Timeline {
-    /// Creates a timeline from `session`, and runs it to the session's playback position. If that is zero, runs it to
-    /// the scenario's opening time instead. Fails if the scenario does not parse.
+    /// Creates a timeline from `session`, and runs the simulation up to the session's playback position. If that
+    /// position is zero, runs up to the scenario's `opens_at` time instead, by which the cluster has started. Fails if
+    /// the scenario does not parse.
     pub fn new(session: &Session) -> Result<Self, String> {
         let (mut timeline, cursor) = Self::at_start(session)?;
         timeline.seek(cursor);
         Ok(timeline)
     }
 
-    /// Creates a timeline from `session`, but does not run the simulation. Also returns the playback position to which
-    /// the caller should run it: the session's own, or the scenario's opening time if that is zero. Fails if the
-    /// scenario does not parse.
+    /// Creates a timeline from `session` without running the simulation. Also returns the time to which the caller
+    /// should run it: the session's saved playback position, or the scenario's `opens_at` time if that position is
+    /// zero. Fails if the scenario does not parse.
     pub fn at_start(session: &Session) -> Result<(Self, Time), String> {
         let scenario = Scenario::parse(&session.scenario)?;
         let cursor = if session.cursor == Time::ZERO { scenario.opens_at } else { session.cursor };
@@ -117,8 +120,9 @@ impl Timeline {
         self.run(to, &mut usize::MAX.clone(), None);
     }
 
-    /// Saves the simulation's retained events and frames for the current branch, unless the saved copy is at least as
-    /// recent. Call it before a rewind or a change of branch, because both replace the simulation's state.
+    /// Saves the events and network frames that the simulation currently holds, as the history of the current branch.
+    /// Does nothing if the saved history is already at least as recent. Call it before rewinding or switching branches,
+    /// because both replace the simulation's state.
     fn save_history(&mut self) {
         let known = &mut self.memories[self.current];
         if known.events.len() < self.world.events.len() {
@@ -127,8 +131,10 @@ impl Timeline {
     }
 
     /// Restores the current branch's latest snapshot at or before time `at`. The caller must then run the simulation
-    /// forward to `at`. If the events before that snapshot were evicted, uses an earlier snapshot, so that running
-    /// forward records them again.
+    /// forward to `at`.
+    ///
+    /// The events leading up to that snapshot may have been evicted from the history to save memory. In that case an
+    /// earlier snapshot is used, so that running forward records the recent events again.
     fn restore(&mut self, at: Time) {
         let (frames, memory) = (&self.keyframes[self.current], &self.memories[self.current]);
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
@@ -170,8 +176,9 @@ impl Timeline {
         self.branch_off(self.world.actions().len(), self.world.events.len() as u64);
     }
 
-    /// Reruns the same seed with a changed setting, in scenario syntax (`min.insync.replicas=1`, `P1.acks=0`). The new
-    /// current branch repeats the same actions at the same times, where they still apply.
+    /// Reruns the simulation with the same seed and one changed `setting`, such as `min.insync.replicas=1` or
+    /// `P1.acks=0`. The rerun is a new branch of the timeline, and becomes the current one. It repeats the user's
+    /// actions at the same times, where they still apply.
     ///
     /// # Errors
     /// Fails if the setting is unknown or changes nothing.
@@ -192,11 +199,11 @@ impl Timeline {
         Ok(self.rerun(scenario, actions, setting.trim().into()))
     }
 
-    /// Starts a new branch that reruns the same seed and actions in the scenario given by `text`, but does not run it.
-    /// Returns the previous playback position, for the caller to replay up to.
+    /// Creates a timeline branch that keeps the current seed and actions, but uses the scenario in `text`. The branch
+    /// is not run yet: the caller should play it up to the returned time, which is the previous playback position.
     ///
     /// # Errors
-    /// Fails if the text does not parse or describes the same cluster.
+    /// Fails if the text does not parse, or describes the same cluster as the current scenario.
     pub fn rebuild_from_start(&mut self, text: &str) -> Result<Time, String> {
         let scenario = Scenario::parse(text)?;
         let other = scenario.unlike(self.world.scenario());
@@ -219,9 +226,9 @@ impl Timeline {
         now
     }
 
-    /// Returns the index of the branch with which to compare the current branch, if the current branch is a rerun with
-    /// changed settings or a fork of such a rerun. The result is the branch from which the rerun was started. Returns
-    /// `None` for any other branch.
+    /// If the current branch is a rerun with changed settings, returns the index of the branch from which the rerun was
+    /// started, so that the two can be compared. A fork of a rerun counts as that rerun. Returns `None` for any other
+    /// branch.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -278,9 +285,9 @@ impl Timeline {
             .or_else(|| self.replay_intervals(self.head()).find_map(|world| world.frame(event)))
     }
 
-    /// Replays the current branch up to time `to` in pieces, in order to recover evicted events. Each piece runs from
-    /// one snapshot to the next, and the newest piece comes first. The iterator is lazy, and yields the simulation at
-    /// the end of each piece, which holds that piece's events.
+    /// Recovers events that were evicted from the history, by replaying the current branch up to time `to`. The replay
+    /// is split into intervals between consecutive snapshots, and the newest interval comes first. For each interval,
+    /// the lazy iterator yields the simulation at the interval's end, with that interval's events.
     fn replay_intervals(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {
@@ -346,11 +353,12 @@ impl Timeline {
         Session { scenario: self.world.scenario().name.clone(), seed: self.world.seed(), actions, cursor: self.now() }
     }
 
-    /// Runs the simulation forward to time `to`, applying the branch's recorded actions and saving snapshots. Each step
-    /// is deducted from `budget`, and the run stops early when that reaches zero.
+    /// Runs the simulation forward to time `to`, replaying the actions recorded on the timeline's current branch and
+    /// saving snapshots for rewinding. The cost of each simulator step is deducted from `budget`, and the run stops
+    /// early when the budget is used up.
     ///
-    /// If an event satisfies `wanted`, finishes everything else due at the same simulated time and returns that event.
-    /// Otherwise returns `None`.
+    /// The run also stops at the first event that satisfies `wanted`, once everything else due at that simulated time
+    /// has finished. Returns that event, or `None` if there was none.
     fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
         while self.world.halted().is_none() {
             self.keep_keyframe();

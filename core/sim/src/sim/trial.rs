@@ -14,18 +14,21 @@ use lab_runtime::{
 
 use super::{Draft, ExternalResponse, Line, Scenario, Session, World, scenario::TopicSpec, write};
 
-/// The simulated time by which a scenario's trial run must have a working cluster that serves every client.
+/// The deadline, in simulated time, for the trial run that verifies a scenario before the user sees it. By then the
+/// cluster must be working and serving every client.
 const DEADLINE: Time = Time::from_ms(40_000);
 /// The simulated time between checks of whether the cluster in a trial run serves every client yet.
 const CHECK_INTERVAL_MS: u64 = 500;
-/// The simulated time that a trial run waits for the CreateTopics response that explains why a topic is missing.
+/// How long a scenario's trial run waits for a CreateTopics response, in simulated milliseconds. If one of the
+/// scenario's topics is missing, the trial run sends that request to learn why the topic cannot be created.
 const RESPONSE_TIMEOUT_MS: u64 = 5000;
 /// The maximum number of simulator steps that a trial run may take to show that a scenario's cluster works. This many
 /// steps take a few seconds in a browser.
 const MOST_STEPS: usize = 400_000;
 
-/// The hint shown when a scenario from the cluster builder does not give a working cluster, and no single setting is
-/// found to be the cause. The fuzzer treats this hint as a failure of the builder, and has never triggered it.
+/// The hint shown when a scenario that the user built does not give a working cluster, and no single setting is found
+/// to be the cause. The fuzzer reports a failure if it ever sees this hint, because an error should say what to change.
+/// That has not happened so far.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
 /// Checks that the scenario in `text` gives a working cluster, by running it once without its scheduled faults. Returns
@@ -170,8 +173,8 @@ fn unread(view: &ClusterView, scenario: &Scenario) -> Option<String> {
 }
 
 /// Finds the setting that keeps the scenario's cluster from working, and returns a hint such as "Change rf=3 of topic
-/// orders". It bisects by rerunning the scenario with more or fewer of its explicit settings removed. Returns `None` if
-/// removing them does not help.
+/// orders". The search is a bisection that reruns the scenario with some of its explicit settings removed. Returns
+/// `None` if removing them does not help.
 fn blamed(scenario: &Scenario, seed: u64) -> Option<String> {
     let lines = scenario.lines();
     let choices = lines.iter().enumerate().flat_map(|(i, line)| (0..line.choices.len()).map(move |j| (i, j)));

@@ -14,9 +14,9 @@ pub use self::mem::MemDisk;
 /// The file that a sync request (`Output::Sync`) makes durable, identified by open handle or by path.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SyncTarget {
-    /// An open file. Its contents are synced, but its directory entry is not.
+    /// Syncs the contents of an open file, but not its directory entry.
     File(FileId),
-    /// The file at this path, such as one written by [`Disk::replace`]. Its contents are synced first, then its
+    /// Syncs the file at this path, such as one written by [`Disk::replace`]. Its contents are synced first, then its
     /// directory entry.
     Path(String),
 }
@@ -36,7 +36,7 @@ pub enum DiskError {
 }
 
 impl DiskError {
-    /// Whether the error is transient, so that a retry may succeed.
+    /// Whether retrying the operation later may succeed. This is true for a full disk and for too many open files.
     pub fn is_transient(&self) -> bool {
         matches!(self, Self::Full | Self::TooManyOpenFiles)
     }
@@ -86,7 +86,8 @@ pub trait Disk {
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()>;
     /// Removes a file, or a directory recursively. A missing path is not an error.
     fn remove(&mut self, path: &str) -> DiskResult<()>;
-    /// Returns the sorted names (not paths) directly in `dir`, or none if it does not exist. A directory exists only
-    /// while it contains a file at some depth, so no implementation lists an empty one.
+    /// Returns the sorted names (not paths) of the entries directly in `dir`, or an empty list if `dir` does not exist.
+    /// A directory counts as existing only while it contains a file at some depth, so the result never includes an
+    /// empty subdirectory.
     fn list(&self, dir: &str) -> DiskResult<Vec<String>>;
 }

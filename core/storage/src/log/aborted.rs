@@ -14,9 +14,9 @@ pub struct AbortedTxn {
     pub first_offset: i64,
     /// The offset of the transaction's abort marker in this partition.
     pub last_offset: i64,
-    /// The partition's last stable offset just after this transaction's abort marker was appended. No transaction that
-    /// is aborted later starts below this offset. A search for aborted transactions in a range that ends at or below it
-    /// can therefore stop at this entry.
+    /// The partition's last stable offset just after this transaction's abort marker was appended. Every transaction
+    /// that aborts later starts at or after this offset. So a search for aborted transactions below this offset need
+    /// not read later index entries.
     pub last_stable_offset: i64,
 }
 
@@ -41,7 +41,7 @@ impl AbortedTxn {
     }
 }
 
-/// The aborted transactions of one segment, ordered by marker offset.
+/// The transactions whose abort marker is in one log segment, ordered by the offset of that marker.
 #[derive(Clone, Debug, Default)]
 pub(super) struct AbortedTxns {
     path: String,
@@ -80,7 +80,8 @@ impl AbortedTxns {
     }
 
     /// Adds an aborted transaction to the segment's index, and writes it to the `.txnindex` file. If the write fails,
-    /// such as on a full disk, the entry stays in memory and is written with the next one or rebuilt from the segment.
+    /// such as on a full disk, the entry stays in memory. It is then written together with the next entry, or recovered
+    /// when the index is rebuilt from the segment.
     pub(super) fn push(&mut self, disk: &mut dyn Disk, aborted: AbortedTxn) {
         self.entries.push(aborted);
         let _ = self.write(disk);

@@ -17,8 +17,8 @@ impl Log {
     }
 
     /// Returns the base offset of the first segment whose transaction index must be rebuilt, or `None` if there is
-    /// none. Such an index lacks an abort marker listed in the `aborted-checkpoint` file. A marker removed by
-    /// compaction may cause one unnecessary rebuild.
+    /// none. An index must be rebuilt if it lacks an abort marker that the `aborted-checkpoint` file lists. That file
+    /// may still list a marker that compaction has removed, which causes one unnecessary rebuild.
     pub(super) fn first_incomplete_txn_index(&self, disk: &dyn Disk) -> Option<i64> {
         let bytes = disk.read(&self.aborted_checkpoint()).ok()?;
         let markers = std::str::from_utf8(&bytes).ok()?.lines().filter_map(|line| line.parse().ok());

@@ -62,8 +62,8 @@ fn parse_offsets(bytes: &[u8]) -> Option<BTreeMap<TopicPartition, i64>> {
     (offsets.len() == count).then_some(offsets)
 }
 
-/// Returns the path of `partition.metadata`, which records the directory's topic id. Unlike a topic name, the id is
-/// never reused.
+/// Returns the path of the `partition.metadata` file in the partition directory `dir`. The file records the id of the
+/// partition's topic, because a topic id, unlike a topic name, is never reused.
 pub fn partition_metadata(dir: &str) -> String {
     format!("{dir}/partition.metadata")
 }

@@ -37,8 +37,8 @@ impl EpochCache {
         Self { in_memory: true, ..self }
     }
 
-    /// Writes the cached epochs, if any, to `leader-epoch-checkpoint`, and leaves in-memory mode so that later changes
-    /// are written too. Called when the log's files are first created.
+    /// Writes the cached epochs, if any, to `leader-epoch-checkpoint`. From now on, changes are written to that file
+    /// too, instead of being kept only in memory. Called when the log's files are first created.
     pub(super) fn write(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if !self.entries.is_empty() {
             disk.replace(&self.path, format(&self.entries).as_bytes(), false)?;
@@ -109,12 +109,11 @@ impl EpochCache {
         if self.deferred { self.store(disk, self.entries.clone()) } else { Ok(()) }
     }
 
-    /// Runs `change`, an update of the epoch cache, and tolerates a transient disk error such as a full disk. After
-    /// such an error, the update is repeated in memory only. The checkpoint file is then written before the next
-    /// append.
+    /// Runs `change`, an update of the epoch cache. If a transient disk error such as a full disk occurs, applies the
+    /// update in memory only, and postpones writing the checkpoint file until just before the next append.
     ///
-    /// `change` must affect only epochs at the log end. Recovery drops epochs that start at or after the log end
-    /// offset, so the outdated file is harmless after a crash.
+    /// `change` must affect only epochs at the log end. That makes an outdated file harmless after a crash, because
+    /// recovery drops epochs that start at or after the log end offset.
     fn change_or_defer(&mut self, mut change: impl FnMut(&mut Self) -> DiskResult<()>) -> DiskResult<()> {
         match change(self) {
             Err(error) if error.is_transient() => {
@@ -171,7 +170,7 @@ impl EpochCache {
     }
 
     /// Updates the cache after the log start offset has advanced to `start`. Removes the epochs that end at or before
-    /// it, and makes the epoch that contains it begin at `start`.
+    /// `start`, and makes the epoch that contains `start` begin there.
     pub(super) fn truncate_from_start(&mut self, disk: &mut dyn Disk, start: i64) -> DiskResult<()> {
         let at = self.entries.partition_point(|&(_, from)| from <= start);
         if at == 0 || (at == 1 && self.entries[0].1 == start) {

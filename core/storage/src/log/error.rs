@@ -45,8 +45,8 @@ pub enum AppendError {
     Invalid(BatchError),
     #[error("expected one record batch, found {0}")]
     NotOneBatch(usize),
-    /// A follower fetched a batch whose offsets do not fit after the end of its log. The batch either overlaps existing
-    /// records or lies too far beyond them.
+    /// A follower fetched a batch whose offsets cannot follow the end of its log. Either the batch overlaps existing
+    /// records, or it ends more than `i32::MAX` offsets beyond the log end offset.
     #[error("batch at offset {found} does not follow the log end {log_end_offset}")]
     OffsetsOutOfOrder { log_end_offset: i64, found: i64 },
     #[error(transparent)]
@@ -125,8 +125,8 @@ impl ReadError {
 /// The reason why a search for an offset by timestamp in a partition log failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LookupError {
-    /// A batch in the log cannot be decoded. This is possible because validation on append skips parts of compressed
-    /// records, as in Kafka, whereas a lookup by timestamp reads those parts.
+    /// A batch in the log cannot be decoded. Such a batch can get into the log because, as in Kafka, an append does not
+    /// validate every part of a compressed record. A lookup by timestamp does read the unvalidated parts.
     #[error("unreadable batch: {0}")]
     Unreadable(#[from] BatchError),
     #[error(transparent)]

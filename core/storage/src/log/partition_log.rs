@@ -71,7 +71,8 @@ impl Log {
         }
     }
 
-    /// Creates the log's files before the first write. On failure, the next write retries.
+    /// Creates the log's files if they do not exist yet, which is deferred until the first write. If creating them
+    /// fails, the next write tries again.
     pub(super) fn make_files(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.has_files {
             return self.epochs.write_deferred(disk);

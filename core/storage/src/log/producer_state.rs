@@ -77,8 +77,9 @@ impl ProducerEntry {
     /// Checks that a transaction marker may be appended for this producer (`ProducerAppendInfo.appendEndTxnMarker`).
     /// Fails if the marker's producer epoch or coordinator epoch is stale.
     ///
-    /// From transaction version 2, which `origin` specifies, the marker must also bump the producer epoch. There are
-    /// two exceptions: no transaction is open (as with a retried marker), or the epoch is already `i16::MAX`.
+    /// If `origin` gives transaction version 2 or later, the marker must also have a higher producer epoch than the
+    /// current one. An equal epoch is accepted only if no transaction is open (as with a retried marker), or if the
+    /// epoch is already `i16::MAX`.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
@@ -184,15 +185,15 @@ impl ProducerStates {
         }
     }
 
-    /// Applies the extra sequence number checks for a client batch whose producer has a pending transaction
-    /// verification (`ProducerAppendInfo.checkSequence`). A verification asks the coordinator whether this partition is
-    /// in the producer's transaction. Without one, any batch passes.
+    /// Applies extra sequence number checks to a client batch while the coordinator is being asked whether this
+    /// partition is in the producer's transaction (`ProducerAppendInfo.checkSequence`). If no such verification is
+    /// pending, any batch passes.
     ///
-    /// The batch fails as out of order in two cases. First, a batch with a lower sequence number arrived during the
-    /// verification. Second, the producer bumps its epoch per transaction, has no previous sequence number here, and
-    /// does not start at 0.
+    /// The batch is out of order if one with a lower sequence number arrived during the verification. Also, a producer
+    /// that bumps its epoch for each transaction must start at 0 if it has no earlier sequence number in this
+    /// partition.
     ///
-    /// `last` is the producer's last sequence number in this partition, or `NO_SEQUENCE` if there is none.
+    /// `last` is that earlier sequence number, or `NO_SEQUENCE` if there is none.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {

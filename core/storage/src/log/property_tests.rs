@@ -119,7 +119,8 @@ impl Run {
         found.into_iter().map(|batch| batch.bytes).collect()
     }
 
-    /// Checks that fetches of any size, and lookups by offset, match the model.
+    /// Checks that fetches of any size, and lookups by offset, return the batches in `model`, the test's own record of
+    /// what the log should hold.
     fn check_reads(&mut self) {
         let end = self.log.log_end_offset();
         let (max, mut offset, mut at) = (self.rng.usize(1..1000), 0, 0);

@@ -37,18 +37,18 @@ pub struct TimestampOffset {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Backlog {
     Bytes(u64),
-    /// The readable data continues in a later segment. A read never crosses segments, so waiting cannot make the
-    /// response larger.
+    /// The log has more readable data in a later segment. Delaying the fetch cannot make its response larger, because a
+    /// read never crosses a segment boundary.
     SpansSegments,
 }
 
 impl Log {
-    /// Returns how many bytes a delayed fetch could read in the offset range `offset..end`, without reading any records
-    /// (`DelayedFetch.tryComplete`). Returns `SpansSegments` instead if `end` lies in a later segment than the fetch's
-    /// position.
+    /// Counts the bytes available to a delayed fetch in the offset range `offset..end`, without reading any records
+    /// (`DelayedFetch.tryComplete`). Returns `SpansSegments` instead if `end` lies in a later segment than the one in
+    /// which the fetch waits.
     ///
-    /// `was_at_end` is true if `offset` was the log end offset when the fetch began to wait. If a new segment has since
-    /// started at `offset`, the fetch's position then counts as the end of the previous segment.
+    /// Set `was_at_end` if `offset` was the log end offset when the fetch began to wait. Such a fetch still counts as
+    /// waiting in the previous segment if a new segment has since started at `offset`.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));

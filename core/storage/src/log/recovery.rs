@@ -16,7 +16,7 @@ use crate::disk::{Disk, DiskResult};
 /// The checkpointed state of a log, read from the data directory before the log is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OpenFrom {
-    /// Whether the clean shutdown marker was present.
+    /// Whether the broker last shut down cleanly, as shown by the clean shutdown marker file in its data directory.
     pub clean_shutdown: bool,
     /// The checkpointed recovery point (`recovery-point-offset-checkpoint`). With 0, the whole log is recovered.
     pub recovery_point: i64,

@@ -20,8 +20,9 @@ pub struct Rejection {
     pub message: String,
     /// The index in the batch and the error message of each invalid record.
     pub records: Vec<(i32, String)>,
-    /// Whether the Produce response includes the log start offset with this error. Kafka includes it for most errors
-    /// that the log append raises, but not for a corrupt or oversized batch (`ReplicaManager.appendRecordsToLeader`).
+    /// Whether the Produce response reports the partition's log start offset together with this error. Kafka does so
+    /// for most errors that occur while appending to the log, but not for a corrupt or oversized batch
+    /// (`ReplicaManager.appendRecordsToLeader`).
     #[serde(default)]
     pub by_log: bool,
     /// Whether this error fails the whole Produce request rather than just one partition. The response to such a
@@ -42,8 +43,8 @@ impl Rejection {
     }
 
     /// Marks this rejection as an error from the log append, so that the Produce response includes the log start
-    /// offset. Errors that Kafka returns without that offset, such as `CORRUPT_MESSAGE` and `MESSAGE_TOO_LARGE`, stay
-    /// unmarked.
+    /// offset. Leaves it unmarked if Kafka returns this error without the log start offset, as for `CORRUPT_MESSAGE`
+    /// and `MESSAGE_TOO_LARGE`.
     #[must_use]
     pub fn by_log(self) -> Self {
         let without = [

@@ -72,7 +72,7 @@ impl Log {
         Ok(true)
     }
 
-    /// Removes the files of deleted segments whose delay has elapsed.
+    /// Removes the files of each segment that was deleted from the log at least `file.delete.delay.ms` ago.
     pub fn remove_deleted(&mut self, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         while let Some(at) = self.doomed.iter().position(|doomed| doomed.due_ms <= now_ms) {
             let doomed = self.doomed.swap_remove(at);

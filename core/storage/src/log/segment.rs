@@ -28,14 +28,14 @@ pub(super) struct Segment {
     pub(super) times: TimeIndex,
     pub(super) aborted: AbortedTxns,
     pub(super) tail: Tail,
-    /// The largest timestamp in the segment, or -1 if no record has one. `offset_of_max_timestamp` is the last offset
-    /// of the first batch with that timestamp.
+    /// The largest timestamp in the segment, or -1 if no record has one. The field `offset_of_max_timestamp` locates
+    /// it, by giving the last offset of the first batch that has this timestamp.
     pub(super) max_timestamp: i64,
     pub(super) offset_of_max_timestamp: i64,
     /// The first batch's timestamp, from which the segment's age is measured.
     pub(super) first_timestamp: Option<i64>,
-    /// The file's modification time (Unix milliseconds) when the segment was opened or emptied. `segment.ms` is
-    /// measured from it if the first batch has no timestamp.
+    /// The modification time that the segment file had when it was opened or emptied, in Unix milliseconds. If the
+    /// first batch has no timestamp, the segment's age for `segment.ms` is measured from this time.
     created_ms: Option<i64>,
     bytes_since_index: u64,
     /// Whether the file was preallocated, and so may extend past the last batch.
@@ -130,8 +130,8 @@ impl Segment {
     /// Returns the segment's age in milliseconds, for comparison with `segment.ms` (`LogSegment.timeWaitedForRoll`).
     /// Returns `None` if the segment is empty or a needed time is unknown.
     ///
-    /// The age is the time from the segment's first batch to `batch`, by their timestamps. If the first batch has no
-    /// timestamp, it is the time from the segment's creation to `now_ms`.
+    /// The age is the maximum timestamp of `batch` minus the timestamp of the segment's first batch. If the first batch
+    /// has no timestamp, the age is the time from the segment's creation to `now_ms`.
     fn time_waited_for_roll(&self, batch: &BatchHeader, now_ms: Option<i64>) -> Option<i64> {
         match self.first_timestamp? {
             first @ 0.. => Some(batch.max_timestamp.saturating_sub(first)),

@@ -5,8 +5,8 @@ use std::{collections::VecDeque, sync::Arc};
 
 use super::offset_index::OffsetEntry;
 
-/// The number of recent batches of a segment whose file positions are cached. This takes 8 KiB of memory, and covers at
-/// least the last 100 KiB of a log even if its batches are tiny.
+/// The number of a segment's most recent batches whose file positions are cached. The cache takes 8 KiB of memory, and
+/// covers at least the last 100 KiB of a log even if its batches are tiny.
 const CAPACITY: usize = 1024;
 /// The number of cached batch positions per chunk. Clones of the cache share full chunks, which keeps the simulator's
 /// frequent snapshots cheap.
@@ -36,8 +36,8 @@ impl Tail {
         *self = Self::default();
     }
 
-    /// Returns the byte position of the batch that contains `offset`, which is relative to the segment's base offset.
-    /// Returns `None` if that batch is not cached.
+    /// Returns the byte position of the batch that contains `offset`, or `None` if that batch is not cached. `offset`
+    /// is relative to the segment's base offset.
     pub(super) fn position_of(&self, offset: u32) -> Option<u64> {
         let at = self.count(|entry| entry.last_offset < offset);
         let position = self.get(at)?.position;

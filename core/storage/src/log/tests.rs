@@ -38,7 +38,7 @@ struct World {
 }
 
 impl World {
-    /// Returns the log that script commands currently apply to, and the test's disk.
+    /// Returns the log that the test script is currently operating on, and the test's disk.
     fn parts(&mut self) -> (&mut Log, &mut MemDisk) {
         (self.logs.get_mut(&self.name).expect("open a log first"), &mut self.disk)
     }

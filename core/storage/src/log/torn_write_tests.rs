@@ -104,8 +104,8 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
     );
 }
 
-/// Tests that opening a log rebuilds deleted indexes, producer snapshots and checkpoints of aborted transactions, in
-/// combination.
+/// Tests that opening a log rebuilds its indexes, producer snapshots and checkpoints of aborted transactions after
+/// combinations of these files have been deleted.
 ///
 /// Operators often try `rm *index` as a repair, after which Kafka 4.3.1 rebuilds all three indexes. Kafka does not
 /// detect the loss of `.txnindex` alone.

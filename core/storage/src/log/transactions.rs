@@ -15,20 +15,20 @@ pub(super) struct CompletedTxn {
     pub is_aborted: bool,
 }
 
-/// A pending check with the coordinator that this partition is in the producer's transaction. It lasts until the
-/// producer's next append (KIP-890).
+/// The state of a transaction verification, in which the broker asks the transaction coordinator whether this partition
+/// belongs to the producer's transaction (KIP-890). This state is kept until the producer's next append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Verification {
     pub guard: u64,
     pub producer_epoch: i16,
-    /// The lowest first sequence number among the producer's batches that arrived while the transaction verification
-    /// was pending. A batch with a higher sequence number is rejected as out of order.
+    /// The lowest base sequence among the batches that the producer sent while its transaction was being verified. A
+    /// batch with a higher base sequence is rejected as out of order.
     pub lowest_sequence: i32,
     /// Whether the producer bumps its epoch for each transaction (transaction version 2). If so, each of its
     /// transactions starts at sequence number 0.
     pub epoch_bump: bool,
-    /// Whether the next periodic expiry check will remove this transaction verification. Each check sets the flag, and
-    /// each new request from the producer clears it.
+    /// Whether the next periodic expiry check will remove this transaction verification as abandoned. A check sets the
+    /// flag on each verification that it keeps, and a new request from the producer clears the flag.
     is_old: bool,
 }
 
@@ -74,8 +74,9 @@ impl Transactions {
         }
     }
 
-    /// Starts or updates the producer's verification: a pending check with the coordinator that this partition is in
-    /// its transaction. Returns a token that the caller must present when it appends the batch.
+    /// Notes that the broker is asking the transaction coordinator whether this partition is part of the producer's
+    /// transaction. Updates that verification if one is already pending. Returns a number that identifies the
+    /// verification, which the caller must pass when it appends the batch.
     ///
     /// `sequence` is the batch's first sequence number. `epoch_bump` says whether the producer bumps its epoch for each
     /// transaction.
@@ -108,8 +109,8 @@ impl Transactions {
     /// (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch if the batch is a transaction
     /// marker, and `None` otherwise.
     ///
-    /// There is one exception, for a producer that bumps its epoch per transaction. A verification whose epoch equals
-    /// `marker_epoch` belongs to the next transaction, so it is kept.
+    /// The verification is kept if the producer bumps its epoch for each transaction and the verification's epoch
+    /// equals `marker_epoch`. Such a verification belongs to the next transaction, not to the one that the marker ends.
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {

@@ -82,12 +82,11 @@ impl Log {
         Ok(())
     }
 
-    /// Rebuilds the producer state by loading a snapshot and replaying the batches after it. The parameter `trusted` is
-    /// the highest offset at which a snapshot may be used. Without a usable snapshot, the replay begins at the log
-    /// start offset.
+    /// Rebuilds the producer state by loading the newest usable snapshot at or before the offset `trusted`, and
+    /// replaying the batches after it. Without such a snapshot, the replay begins at the log start offset.
     ///
-    /// Also deletes the snapshots after that offset, and rebuilds the indexes of aborted transactions for the replayed
-    /// range.
+    /// Also deletes all snapshots newer than the one loaded, and rebuilds the indexes of aborted transactions for the
+    /// replayed range.
     pub(super) fn rebuild_producers(&mut self, disk: &mut dyn Disk, trusted: i64) -> DiskResult<()> {
         self.producers.clear();
         let mut from = self.log_start_offset;

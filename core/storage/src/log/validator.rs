@@ -204,8 +204,9 @@ impl Unchecked<'_> {
         self.finish_in_place(seen)
     }
 
-    /// Validates the records of a compressed batch that keeps its codec. They are decompressed for checking, but stored
-    /// as they arrived (`validateMessagesAndAssignOffsetsCompressed`).
+    /// Validates the records of a compressed batch that does not need to be recompressed with another codec. The
+    /// records are decompressed for checking, but stored as they arrived
+    /// (`validateMessagesAndAssignOffsetsCompressed`).
     fn validate_compressed(self) -> Result<ValidBatch, AppendError> {
         let mut seen = RecordValidator::new(&self);
         let mut dense = true;

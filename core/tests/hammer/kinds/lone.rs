@@ -15,7 +15,7 @@ pub struct IsolatedMachine {
     disk: MemDisk,
     out: Outbox,
     now: Now,
-    /// The requests that the machine has sent and that await a response.
+    /// The requests that the state machine under test has sent and that await a response, each with its connection.
     pub asked: Vec<(ConnId, Bytes)>,
 }
 

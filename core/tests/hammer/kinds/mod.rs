@@ -15,8 +15,8 @@ mod requests;
 mod responses;
 mod snapshots;
 
-/// The number of fuzzed inputs that are generated from one seed, which is called a block. The inputs of a block go to
-/// the same cluster or state machine, which is recreated for the next block.
+/// The number of fuzzed inputs in a block. All inputs of a block are generated from one seed and go to the same cluster
+/// or state machine. Each block gets a new one.
 pub const BLOCK: u64 = 64;
 
 pub const NAMES: [&str; 5] = ["requests", "responses", "batches", "snapshots", "files"];

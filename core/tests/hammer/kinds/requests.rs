@@ -17,8 +17,8 @@ use super::{BLOCK, assert_memory_bounded, mutate::mutate, random};
 /// The bytes of memory that handling one fuzzed request may allocate, in addition to an allowance per request byte. It
 /// leaves room for the largest response, which lists all configuration settings.
 const BASE: usize = 4 << 20;
-/// The fixed memory allowance in bytes for a fuzzed CreateTopics or CreatePartitions request. It replaces `BASE`,
-/// because a few bytes can request 10,000 partitions.
+/// The bytes of memory that a fuzzed CreateTopics or CreatePartitions request may allocate, regardless of its size.
+/// These requests need more than the usual allowance, `BASE`, because a few bytes can ask for 10,000 partitions.
 const CREATING: usize = 24 << 20;
 const PER_BYTE: usize = 256;
 

@@ -22,8 +22,9 @@ use super::{
 
 type Decode = fn(i16, &Bytes);
 
-/// The bytes of memory that handling one fuzzed response may allocate, in addition to an allowance per response byte.
-/// It is generous because state machines retain data from responses.
+/// The fixed part of the limit on the memory that handling one fuzzed response may allocate, in bytes. The rest of the
+/// limit grows with the response's size. The fixed part is generous because the receiving node or client keeps data
+/// from responses.
 const BASE: usize = 8 << 20;
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {

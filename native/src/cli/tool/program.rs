@@ -36,7 +36,8 @@ use crate::{
 const READ_BYTES: usize = 64 << 10;
 /// The delay before retrying a read or write on a standard stream that was interrupted or would have blocked.
 const RETRY_AFTER: Duration = Duration::from_millis(1);
-/// The interval at which a running Kafka tool is checked against its shutdown deadlines and for long-lasting retries.
+/// The interval between periodic checks of a running Kafka tool. Each check looks at whether a shutdown deadline has
+/// passed, and whether the tool has been retrying for a long time.
 const TICK: Duration = Duration::from_millis(100);
 /// The time limit for a write to standard output or error after a termination signal. If a write blocks for longer, all
 /// further output to that stream is discarded.

@@ -127,8 +127,8 @@ fn format(config: &Path, cluster_id: &str, ignore_formatted: bool, standalone: b
     Ok(())
 }
 
-/// Validates a `--feature NAME=LEVEL` argument. Feature levels are fixed, so only the level that formatting would set
-/// anyway is accepted.
+/// Validates one `--feature NAME=LEVEL` argument of `kafka-storage`. Kafka Lab always formats a data directory with the
+/// same level for each feature, so any other level is rejected.
 fn check_feature(text: &str) -> Outcome {
     let parsed = text.split_once('=').and_then(|(name, level)| Some((name.trim(), level.trim().parse::<i16>().ok()?)));
     let (name, level) = parsed.ok_or_else(|| Failure::new(format!("--feature {text}: expected NAME=LEVEL")))?;

@@ -20,8 +20,8 @@ pub struct Half {
     pub facts: FrameFacts,
 }
 
-/// A request (`question`) and its response (`answer`). Either is `None` if it has not been sent yet, or if the page
-/// hides it as routine traffic, such as a heartbeat.
+/// A request (`question`) and its response (`answer`). Each field is `None` if its message has not been sent yet, or if
+/// the page hides that message as routine traffic, such as a heartbeat.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pair {
     pub question: Option<Half>,
@@ -29,8 +29,8 @@ pub struct Pair {
 }
 
 /// Returns the request-response pair that a message belongs to. `chosen` is the ID of the message's `Sent` event, and
-/// `facts` describes the message. The other half is the newest message in the opposite direction with the same API key
-/// and correlation id.
+/// `facts` describes the message. It is paired with the newest message in the opposite direction that has the same API
+/// key and correlation id.
 pub fn of(lab: &Lab, snapshot: &Snapshot, chosen: EventId, facts: &FrameFacts) -> Pair {
     let fits = |other: &FrameFacts| {
         // A message of a system outside Kafka has no correlation id.

@@ -8,8 +8,8 @@ use yew::prelude::*;
 
 use crate::lesson::filled;
 
-/// The wall-clock time for which the design is simulated in one go. The simulation then yields, so that the browser can
-/// handle input and redraw.
+/// The wall-clock time, in milliseconds, for which the page simulates the learner's system design without a break. The
+/// simulation then yields, so that the browser can handle input and redraw.
 const BUDGET_MS: f64 = 25.0;
 
 #[derive(Properties, PartialEq)]
@@ -52,8 +52,8 @@ pub(super) fn Run(RunProps { exercise, design, on_end }: &RunProps) -> Html {
     }
 }
 
-/// Continues `trial`, the simulation of a design, for about `BUDGET_MS` of wall-clock time at most. Returns the report
-/// if the simulation has finished, and `None` if it needs more time.
+/// Continues `trial`, which simulates the learner's cluster design, until it finishes or `BUDGET_MS` of wall-clock time
+/// has passed. Returns the report if the simulation has finished, and `None` if it needs more time.
 fn advance(trial: &mut Trial) -> Result<Option<Report>, String> {
     let deadline = js_sys::Date::now() + BUDGET_MS;
     loop {

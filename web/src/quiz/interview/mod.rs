@@ -64,8 +64,8 @@ pub(crate) fn InterviewPage(InterviewPageProps { snapshot, ui }: &InterviewPageP
     page(body, has_scene)
 }
 
-/// Renders the interview page with `body` as its main content. `has_scene` is whether `body` includes a cluster
-/// diagram. If it does not, the "Skip to the cluster" link targets the main content instead.
+/// Renders the interview practice page with `body` as its main content. `has_scene` says whether `body` includes a
+/// cluster diagram. Without a diagram, the accessibility link "Skip to the cluster" leads to the main content instead.
 fn page(body: Html, has_scene: bool) -> Html {
     html! {
         <div class="ui-site iv-site">

@@ -115,9 +115,8 @@ fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
     }
 }
 
-/// Renders the "Review next" list: links to at most `limit` lessons in which the learner most recently missed points.
-/// `is_kept` is whether this interview is stored; if so, and if browser storage works, a note says that the results are
-/// saved.
+/// Renders the "Review next" list of a practice interview: links to at most `limit` lessons that cover the learner's
+/// most recently missed points. Adds a note that the results are saved if `is_kept` is true and browser storage works.
 fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
     let mut rows: Vec<(&Outcome, &Entry)> = Vec::new();
     for outcome in outcomes.iter().filter(|outcome| !outcome.is_complete()) {

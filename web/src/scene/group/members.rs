@@ -22,12 +22,12 @@ use crate::{
     },
 };
 
-/// A consumer that is drawn inside its group's box. It is either running, or down or paused but still a member
-/// according to the coordinator.
+/// A consumer that is drawn inside its group's box. Kafka Lab's own consumers are drawn whenever they are running. A
+/// consumer that is down, paused or an external client is drawn only while the coordinator counts it as a member.
 pub(super) struct Member<'a> {
     pub consumer: &'a ConsumerView,
-    /// The partitions that the consumer reads. If it is down, paused or an external client, these are the partitions
-    /// that the coordinator has assigned to it.
+    /// The partitions that the consumer reads. For a consumer that is down, paused or external to Kafka Lab, this holds
+    /// the partitions that the coordinator has assigned to it instead.
     pub partitions: Vec<&'a TopicPartition>,
     pub card: Rect,
 }

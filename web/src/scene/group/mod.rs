@@ -40,8 +40,8 @@ struct Progress<'a> {
     /// The next offset that the partition's assigned consumer will read, or -1 if that consumer has no position yet.
     /// `None` if no running consumer owns the partition.
     position: Option<i64>,
-    /// How long no running consumer has been reading the partition, in milliseconds. `None` if one is reading it, or if
-    /// the duration is unknown.
+    /// The time, in milliseconds, for which the partition has had no running consumer. `None` if a consumer is reading
+    /// it, or if the time is unknown.
     paused_ms: Option<u64>,
 }
 
@@ -231,8 +231,8 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
 /// Draws the line from partition `name` to the member of `group` that owns it, and animates fetched records along the
 /// line. `card` is the partition's box.
 ///
-/// Set `is_focus` if the diagram shows this group's offsets. When the partition has no running owner, such a group gets
-/// a broken line, and other groups get no line.
+/// `is_focus` is true if the diagram shows this group's offsets. If the partition has no running owner, a broken line
+/// is drawn when `is_focus` is true, and no line otherwise.
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);

@@ -61,9 +61,9 @@ fn layout(cx: &Cx<'_>) -> Layout {
     }
 }
 
-/// Returns the name of the topic that `application` reads, or `None` if none is found. An application that has just
-/// started has no partitions yet. The topic is then taken from its group's committed offsets, or else is the first
-/// non-internal topic other than its output topic.
+/// Returns the name of the topic that `application` reads, or `None` if none is found. The topic comes from the
+/// application's assigned partitions or, if it has none yet, from its group's committed offsets. The last resort is the
+/// first topic that is neither internal nor the application's output.
 fn input(cx: &Cx<'_>, application: &ApplicationView) -> Option<String> {
     let committed = || {
         let group =
@@ -215,9 +215,9 @@ fn application(cx: &Cx<'_>, canvas: &mut Canvas, view: &ApplicationView, card: R
     canvas.card(cx, card.named(name, state).of_node(consumer.id), content);
 }
 
-/// Draws a payment gateway in the box `card`, as an example of a side effect outside Kafka. It lists one charge for
-/// each record that the `applications` processed, even in an aborted transaction. The line to the gateway starts at the
-/// y coordinate `from_y`.
+/// Draws a payment gateway in the box `card`, as an example of a side effect outside Kafka. The gateway lists one
+/// charge for each record that the `applications` processed, even if the transaction was aborted. `from_y` is the y
+/// coordinate at which the line leading to the gateway starts.
 fn external(cx: &Cx<'_>, canvas: &mut Canvas, applications: &[&ApplicationView], card: Rect, from_y: f64) {
     let own = cx.events.iter().filter(|event| applications.iter().any(|it| it.consumer.id == event.node));
     let charges: Vec<(&TopicPartition, i64)> = own

@@ -57,10 +57,12 @@ fn server_default(key: &ConfigKey) -> &'static str {
     }
 }
 
-/// Adds a definition of the config setting `name` to that setting's entry in `articles`, creating the entry if
-/// necessary. The definition consists of the `default` value, the description `text`, and the scope `label`, such as
-/// `Topic`. If the entry already has a definition with the same default and description, the scope is added to that
-/// definition instead.
+/// Adds a definition of the config setting `name` to the reference page's `articles`, creating the setting's article if
+/// necessary. `default` is the default value, `text` the description, and `label` the level at which the setting
+/// applies, such as `Topic`.
+///
+/// If the article already has a definition with the same default and description, only `label` is added to that
+/// definition.
 fn add(articles: &mut Vec<Article>, name: &'static str, label: &str, default: &str, text: String) {
     let default = readable(name, default).map_or_else(|| default.into(), |short| format!("{default} ({short})"));
     let new = Definition { label: label.into(), default: Some(default), text };

@@ -61,12 +61,12 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     Title = 100,
-    /// The text is another name for the searchable item, such as a key term that a lesson teaches, or an alias of a
-    /// glossary term, setting or error.
+    /// The text is an alternative name under which the item can be found. For a lesson, this is a key term that it
+    /// teaches. For a glossary term, setting or error, it is an alias.
     Term = 85,
     Keyword = 50,
-    /// The text only describes the searchable item, like a setting's description or the name of the course module that
-    /// contains a lesson.
+    /// The text describes the searchable item but does not name it, so a match has the lowest weight. Examples are a
+    /// setting's description, and the name of the course module that contains a lesson.
     Context = 25,
 }
 

@@ -112,8 +112,8 @@ impl Chromium {
             .block_on(self.client.issue_cmd(DevToolsCommand(json!({ "cmd": command, "params": params }))))?)
     }
 
-    /// Waits until the browser's processes use almost no CPU, for at most ten seconds. The browser keeps working on its
-    /// start-up after it first responds.
+    /// Waits until the browser's processes use almost no CPU, for at most ten seconds. This is needed because the
+    /// browser responds to commands before it has finished starting up.
     fn settle(&self) {
         let busy = || usage::cpu_seconds(&self.processes(""));
         for _ in 0..20 {

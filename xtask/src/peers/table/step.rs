@@ -45,7 +45,8 @@ pub enum Records {
     Headers,
     /// Test records that include a tombstone: a record with a key and a null value.
     Tombstone,
-    /// A record with an empty key and value, a header with an empty value, and a header with an empty name.
+    /// One test record in which the key and the value are empty. It has two headers: one with an empty value, and one
+    /// with an empty name.
     Empty,
     Text,
     Packed,

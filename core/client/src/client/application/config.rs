@@ -79,14 +79,16 @@ impl ApplicationConfig {
         Topology::new(self)
     }
 
-    /// Whether the application uses transactions. They need committed offsets, so other sources and a replay have none.
+    /// Whether the application uses transactions, which is so if it is configured for exactly-once and commits consumer
+    /// offsets. It commits none if its source is not a topic, or if it rereads its input from the beginning at every
+    /// start.
     pub fn uses_transactions(&self) -> bool {
         self.exactly_once && self.topology.source == Source::Topics && !self.topology.replays
     }
 
-    /// Returns the effective config of the consumer that reads the application's input. The subscription includes the
-    /// retry topics and the topic of a `join` processor. The group ID is removed if the application reads no topic, or
-    /// rereads its input from the beginning at every start.
+    /// Returns the effective config of the consumer that reads the application's input. The consumer also subscribes to
+    /// the application's retry topics, and to any topic that the input is joined with. The config has no group ID if
+    /// the application reads no topic, or if it rereads its input from the beginning at every start.
     pub fn main_consumer(&self) -> ConsumerConfig {
         if self.topology.is_default() {
             return self.consumer.clone();
@@ -97,7 +99,8 @@ impl ApplicationConfig {
         ConsumerConfig { topics, group_id, ..self.consumer.clone() }
     }
 
-    /// Returns one of [`APPLICATION_SETTINGS`] in the format that [`Self::set`] accepts.
+    /// Returns the value of the setting `name`, in the format that [`Self::set`] accepts. `name` is one of
+    /// [`APPLICATION_SETTINGS`].
     pub fn get(&self, name: &str) -> String {
         match name {
             "exactly-once" => if self.exactly_once { "on" } else { "off" }.into(),
@@ -109,8 +112,8 @@ impl ApplicationConfig {
         }
     }
 
-    /// Changes a setting. A setting that the consumer and the producer share is applied to both. The error lists the
-    /// valid values.
+    /// Changes the application's setting `name` to `value`. A setting that the consumer and the producer share is
+    /// applied to both. If the value is invalid, returns a message that says which values are valid.
     pub fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         match name {
             "exactly-once" => {

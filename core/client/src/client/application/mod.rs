@@ -60,17 +60,17 @@ pub struct Application {
     doing: State,
     /// Records that were polled but not yet processed.
     given: VecDeque<FetchedRecord>,
-    /// The offset of the first record that the last poll returned for each partition. The consumer seeks back to it if
-    /// processing has to be repeated.
+    /// For each partition, the offset of the first record in the last poll's result. If those records have to be
+    /// processed again, the consumer seeks back to this offset.
     given_from: BTreeMap<TopicPartition, i64>,
     /// The consumer offsets that were added to the current transaction. They become the group's committed offsets if it
     /// commits.
     read_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
-    /// The producer's count of failed records at the time of the last poll. A higher count after a flush means that
-    /// some output of that poll was not delivered.
+    /// The number of records that the producer had failed to deliver as of the last poll. If that count is higher after
+    /// a flush, some output from processing the polled records was not delivered.
     failed_before: u64,
-    /// The number of simulated side effects outside Kafka, such as charging a payment. Processing a record causes one,
-    /// and so does reprocessing it.
+    /// The number of simulated side effects outside Kafka, such as charging a payment. It increases each time a record
+    /// is processed, including when the same record is processed again.
     effects: u64,
     /// The number of times that a record was processed again, which repeats its side effect outside Kafka.
     effects_again: u64,
@@ -87,53 +87,59 @@ pub struct Application {
 
     /// The current attempt to process a record, or else the last one.
     run: Option<Run>,
-    /// Whether the current `wait` processor has already paused the attempt. If so, the record passes that processor
-    /// when the attempt resumes.
+    /// Whether the current record has already been delayed by the `wait` processor that it has reached. If so, the
+    /// record moves on to the next processor when processing resumes.
     has_waited: bool,
-    /// The response from the database, queue broker or schema registry that the current processor was waiting for. The
-    /// processor takes the response when the attempt resumes.
+    /// The response for which the current processor was waiting, from the database, queue broker or schema registry.
+    /// The processor takes it when processing of the current record resumes.
     reply: Option<Response>,
     /// The connections to the systems outside Kafka, in the order of `ExternalKind::ALL`.
     links: [Link; 3],
     /// The schema id that the registry returned for each `encode` processor, by the processor's index.
     registered: BTreeMap<usize, u32>,
-    /// The writers' schemas that have been fetched from the registry, by id.
+    /// The schemas with which input records were written, by schema id. Holds those fetched from the schema registry so
+    /// far.
     schemas: BTreeMap<u32, Schema>,
 
     /// The numbers of (successful, failed) attempts to process a record, by the topic that the record was read from.
     counts: BTreeMap<String, (u64, u64)>,
-    /// The failed attempts of each input record that may be processed again, by (partition, offset). They decide
-    /// whether the record's next failure leads to another retry.
+    /// The failed attempts so far for each input record that may be processed again, by (partition, offset). Used to
+    /// decide whether to retry the record when it next fails.
     failures: BTreeMap<(TopicPartition, i64), recovery::Failures>,
     /// The time at which the back-off after a failed attempt ends.
     poll_at_ms: u64,
-    /// The paused partitions of retry topics, with the time at which each is resumed.
+    /// The retry-topic partitions that are paused, each with the time at which the application will resume consuming
+    /// it.
     paused_until: BTreeMap<TopicPartition, u64>,
 
     /// The topics whose partitions have a state store.
     stateful_topics: Vec<String>,
-    /// The state store of each task, by the number of its partition.
+    /// The application's state stores, keyed by input partition number. As in Kafka Streams, each such number is one
+    /// task with its own store.
     stores: BTreeMap<i32, Store>,
     restore_config: Arc<ConsumerConfig>,
     /// The consumer that reads changelogs. It starts with the first restoration.
     restore_consumer: Option<Consumer>,
     restoration: Option<Restoration>,
 
-    /// The offset of the last record read from the application's source. For a table source, this is the change number.
-    /// For a queue source, it is the message number.
+    /// The offset of the last record read from the application's source, or -1 if none has been read. If the source is
+    /// a database table, the offset is the sequence number of a change. If it is a message queue, the offset is the
+    /// sequence number of a message.
     given_to: i64,
     /// The earliest time for the next read of the source table, or the next subscription to the source queue.
     read_at_ms: u64,
     /// The time at which an application that reads a database table next writes its read position to the changelog
     /// topic.
     flush_at_ms: u64,
-    /// Whether the read position in the source table has advanced since it was last written to the changelog topic.
+    /// For an application that reads from a database table: whether its read position has advanced since it last saved
+    /// that position to its changelog topic.
     has_moved: bool,
     /// Whether the message being processed must be returned to the source queue instead of being acknowledged.
     requeues: bool,
     /// The unprocessed requests that a user or a scenario sent directly to the application, each converted to a record.
     requests: VecDeque<FetchedRecord>,
-    /// The number of requests accepted so far from a user or a scenario. It becomes the offset of the next request's
+    /// The number of application-level requests (not Kafka requests) that a user or scenario has submitted and this
+    /// application has accepted. Each one becomes an input record, and this count is the offset of the next such
     /// record.
     received: i64,
 }
@@ -203,8 +209,8 @@ impl Application {
         &mut self.links[kind as usize]
     }
 
-    /// Returns the time of the application's next timer, if any. The timer ends a record's processing time or a
-    /// back-off, or schedules the next read of the source.
+    /// Returns the time at which the application must next wake up, if any. That is when it finishes processing the
+    /// current record, when a back-off ends, or when it next reads its source.
     fn timer_ms(&self) -> Option<u64> {
         match (self.doing, &self.topology.config.source) {
             (State::Working { done_ms }, _) => Some(done_ms),

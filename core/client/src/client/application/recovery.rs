@@ -30,9 +30,9 @@ const RETRY_AT: &str = "retry-at";
 #[derive(Clone, Debug, Default)]
 pub(super) struct Failures {
     count: u32,
-    /// The exception of the record's final attempt, if that attempt had written output and so forced a transaction
-    /// abort. The next transaction forwards or skips the record without running the processors again
-    /// (`DefaultAfterRollbackProcessor`).
+    /// The exception from a record's last allowed attempt, kept across the transaction abort that this failure caused.
+    /// The abort is needed only if the attempt had already written output. The next transaction then forwards or skips
+    /// the record without running the processors again (`DefaultAfterRollbackProcessor`).
     rolled_back: Option<String>,
 }
 
@@ -41,8 +41,8 @@ impl Application {
         self.failures.get(&(record.partition.clone(), record.offset)).map_or(0, |failures| failures.count)
     }
 
-    /// Returns the exception of the final attempt to process `record`, if that failure forced a transaction abort.
-    /// Otherwise returns `None`.
+    /// Returns the exception from the final attempt to process `record`, if that failure made the application abort its
+    /// transaction. Otherwise returns `None`.
     pub(super) fn rolled_back_failure(&self, record: &FetchedRecord) -> Option<String> {
         self.failures.get(&(record.partition.clone(), record.offset))?.rolled_back.clone()
     }
@@ -58,7 +58,8 @@ impl Application {
     }
 
     /// Handles a failure to process the current input record. `run` is the failed attempt. Depending on the settings,
-    /// this retries, forwards, requeues or skips the record, or stops the application.
+    /// the record is retried, sent to a retry or dead-letter topic, returned to its queue or skipped, or else the
+    /// application stops.
     pub(super) fn recover(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let FetchedRecord { partition, offset, key, .. } = run.input.clone();
         let failures = self.failures_in_place(&run.input).saturating_add(1);
@@ -133,8 +134,8 @@ impl Application {
     /// Schedules another attempt, after the back-off, to process the record that failed in `run`.
     ///
     /// If the application reads topics, its consumer seeks back to the failed record (`SeekUtils.seekOrRecover`), and
-    /// the application commits the offsets of the earlier records. An application that uses transactions aborts instead
-    /// if the failed attempt has already written output.
+    /// the offsets of the earlier records are committed. But if the failed attempt has already written output in a
+    /// transaction, the transaction is aborted and nothing is committed.
     fn retry(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let retry_at = ctx.ms() + self.topology.config.backoff_ms;
         if self.topology.config.source != Source::Topics && self.closing {

@@ -40,7 +40,7 @@ pub(super) struct Run {
     pub(super) attempt: u32,
     /// The records that are still passing through the processors. There are several only after a `split`.
     pub(super) items: VecDeque<Item>,
-    /// Whether the attempt has sent a record or changed the state store.
+    /// Whether this attempt to process the input record has sent an output record or changed the state store.
     pub(super) has_written: bool,
     pub(super) exception: Option<String>,
 }
@@ -71,7 +71,7 @@ pub(super) enum Interruption {
 /// The fate of a record after one processor has run: it goes to the next processor, is finished, or is dropped.
 enum Flow {
     Next,
-    /// The record has been processed successfully, and skips any remaining processors.
+    /// Processing of the record has finished successfully. Any remaining processors are skipped.
     End,
     Drop(DropReason),
 }
@@ -156,8 +156,9 @@ impl Run {
 }
 
 impl Application {
-    /// Passes the records in `run.items` through their remaining processors. Returns an `Interruption` if a processor
-    /// has to wait or fails. Unless the interruption is an exception, call this function again to resume.
+    /// Runs the application's processors on one input record, continuing from where `run` left off. Returns an
+    /// `Interruption` if a processor has to wait or fails. Call this function again to resume after any interruption
+    /// except an exception.
     pub(super) fn run_processors(&mut self, ctx: &mut Ctx<'_>, run: &mut Run) -> Result<(), Interruption> {
         let topology = self.topology.clone();
         while let Some(item) = run.items.front() {
@@ -244,10 +245,9 @@ impl Application {
         Ok(())
     }
 
-    /// Sends `request` to the external system of the given `kind`, and must be called twice for each request. The first
-    /// call sends the request and returns `Interruption::Call`, which suspends the record's processing. The second
-    /// call, after the response has arrived, returns that response. An error response is returned as
-    /// `Interruption::Exception`.
+    /// Makes a request to an external system, such as the database, in two calls. The first call sends `request` and
+    /// returns `Interruption::Call`, which suspends the record's processing. The second call, made after the response
+    /// has arrived, returns the response, or `Interruption::Exception` if the response is an error.
     fn call(&mut self, ctx: &mut Ctx<'_>, kind: ExternalKind, request: Request) -> Result<Response, Interruption> {
         match self.reply.take() {
             Some(Response::Error(error)) => Err(exception(error)),

@@ -18,8 +18,8 @@ use crate::{
 
 /// The time between reads of a table that has no new changes, and between attempts to subscribe to a queue.
 const POLL_INTERVAL_MS: u64 = 250;
-/// The maximum number of direct requests from a user or a scenario that may wait for processing. The application drops
-/// further requests.
+/// The maximum number of requests that can wait in an application's input queue. These requests come directly from a
+/// user or a scenario, not from a topic. When the queue is full, new ones are dropped.
 const MAX_REQUESTS: usize = 1000;
 
 /// Converts a table row, queue message or direct request to a consumer record, so that the processors can handle it.
@@ -49,7 +49,8 @@ impl Application {
         Some(entries.get(table).and_then(|position| position.parse().ok()).unwrap_or(0))
     }
 
-    /// Queues a request that a user or a scenario has sent to the application.
+    /// Queues a key and value that a user or a scenario has sent directly to the application, to be processed like an
+    /// input record. Ignores them unless the application's source is `Requests`, or if the queue is full.
     pub(super) fn accept_request(&mut self, ctx: &Ctx<'_>, key: Option<String>, value: String) {
         if self.topology.config.source == Source::Requests && self.requests.len() < MAX_REQUESTS {
             // The time keeps ids distinct across restarts.
@@ -64,7 +65,7 @@ impl Application {
         }
     }
 
-    /// Returns the next message that the queue broker has delivered from `queue`, converted to a consumer record, or
+    /// Returns the next message from `queue`, a message queue outside Kafka, converted to a consumer record. Returns
     /// `None` if no message is waiting. First subscribes to the queue if the application is not subscribed yet.
     pub(super) fn poll_queue(&mut self, ctx: &mut Ctx<'_>, queue: &str) -> Option<FetchedRecord> {
         if !self.link(ExternalKind::QueueBroker).is_subscribed && ctx.ms() >= self.read_at_ms {
@@ -80,8 +81,9 @@ impl Application {
         Some(record)
     }
 
-    /// Requests the next changes of the source `table` from the database, and returns whether the request was sent.
-    /// First writes the read position to the changelog topic, if the flush interval has elapsed.
+    /// Asks the database for the next changes to `table`, the application's source, and returns whether the request was
+    /// sent. Before that, if the flush interval has elapsed, saves the application's position in the table's changes to
+    /// the changelog topic.
     pub(super) fn poll_table(&mut self, ctx: &mut Ctx<'_>, table: &str) -> bool {
         if ctx.ms() < self.read_at_ms {
             return false;
@@ -96,8 +98,8 @@ impl Application {
         true
     }
 
-    /// Starts processing the source table's changes, if the database has responded to `poll_table`. Returns whether a
-    /// response had arrived.
+    /// For an application whose input is a database table, starts processing the changed rows that `poll_table`
+    /// requested. Returns `false`, and does nothing, if the database has not responded yet.
     pub(super) fn take_changes(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let Some(response) = self.link(ExternalKind::Database).response.take() else { return false };
         self.doing = State::Polling;
@@ -111,8 +113,8 @@ impl Application {
         true
     }
 
-    /// Sends the read position in the source table to the changelog topic, unless the position is unchanged. Also
-    /// schedules the next flush.
+    /// Saves how far the application has read its source database table, by sending that position to the changelog
+    /// topic. Sends nothing if the position is unchanged. Also schedules the next flush.
     pub(super) fn flush_position(&mut self, ctx: &mut Ctx<'_>) {
         let config = &self.topology.config;
         self.flush_at_ms = ctx.ms() + config.offset_flush_interval_ms;
@@ -126,11 +128,11 @@ impl Application {
         }
     }
 
-    /// Completes the polled records of an application that reads a table or a queue. `is_done` means that the records
-    /// were processed and their output was acknowledged.
+    /// Finishes with the last polled records of an application that reads a database table or a message queue.
+    /// `is_done` says whether the records were processed and their output was acknowledged.
     ///
-    /// For a table, the read position advances if `is_done` is set. For a queue, the message is acknowledged, unless
-    /// `is_done` is false or the error handler chose to requeue the message.
+    /// For a table, the read position advances if `is_done` is true. For a queue, the message is returned to the queue
+    /// if `is_done` is false or the error handler chose to requeue it, and is acknowledged otherwise.
     pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>, is_done: bool) {
         self.failures.clear();
         let requeue = std::mem::take(&mut self.requeues) || !is_done;

@@ -50,7 +50,7 @@ pub(super) enum Processor {
     Replace(String, String),
     /// Turns each word of the value into a record (`KStream.flatMapValues`).
     Split,
-    /// Fails unless the value is a decimal number.
+    /// Checks that the record's value is a decimal number. If it is not, the attempt to process the record fails.
     Parse,
     /// Fails the attempt to process the record, with an exception of this name.
     Fail(String),
@@ -64,7 +64,7 @@ pub(super) enum Processor {
     Join(String),
     Encode(Schema),
     Decode(Schema),
-    /// Writes the record to this topic, and passes it on.
+    /// Writes the record to this topic, and then passes the record to the next processor.
     To(String),
     /// Writes the record to this topic, and skips the remaining processors (`BranchedKStream`).
     Route(String),
@@ -85,7 +85,8 @@ pub(super) enum Fold {
     Latest,
 }
 
-/// A tumbling window (`TimeWindows.ofSizeAndGrace`).
+/// The size and grace period of the fixed, non-overlapping (tumbling) time windows into which an application groups
+/// records (`TimeWindows.ofSizeAndGrace`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Window {
     pub(super) size_ms: i64,

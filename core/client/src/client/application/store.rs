@@ -22,8 +22,9 @@ pub(super) struct Store {
     pub(super) entries: BTreeMap<String, String>,
     /// The largest record timestamp that a windowed aggregation has seen.
     pub(super) stream_time: Option<i64>,
-    /// The latest consumer group generation in which this application instance was assigned the store's partition. If a
-    /// generation was missed, another instance may have changed the state, so this store is discarded.
+    /// The latest consumer group generation in which this application instance was assigned the store's partition. If
+    /// there has since been a generation in which it was not, another instance may have changed the state, so this
+    /// store is discarded.
     generation: i32,
 }
 
@@ -36,8 +37,8 @@ impl Store {
         };
     }
 
-    /// Returns the record that backs up a write of `key` to this store. The record is addressed to partition `task` of
-    /// the `changelog` topic, and is a tombstone if `value` is `None`.
+    /// Returns the changelog record for a write of `key` to this state store, or a tombstone if `value` is `None`.
+    /// `changelog` is the record's topic, and `task` is its partition number.
     pub(super) fn change(&self, changelog: &str, task: i32, key: &str, value: Option<&str>) -> Record {
         let bytes = |text: &str| Bytes::copy_from_slice(text.as_bytes());
         Record {
@@ -62,8 +63,8 @@ pub(super) struct Restoration {
     /// For each changelog partition that is being restored: (the end offset to read up to, the number of records read
     /// so far).
     partitions: BTreeMap<TopicPartition, (i64, u64)>,
-    /// Whether the changelog's end offsets have been looked up, and the restore consumer has begun to read the
-    /// changelog's records.
+    /// Whether restoration of the state store has reached its reading phase. That phase begins once the end offsets of
+    /// the changelog topic have been looked up.
     is_reading: bool,
 }
 
@@ -75,8 +76,9 @@ impl Application {
         assigned.map(|name| name.partition).filter(|task| *task == 0 || self.source_table().is_none()).collect()
     }
 
-    /// Creates a store for each newly assigned task, and drops the stores that may be outdated. Returns `true` if a
-    /// restoration has started, which must finish before any record is processed.
+    /// Creates a state store for each newly assigned task (an input partition number, as in Kafka Streams), and drops
+    /// the stores that may be outdated. Returns `true` if it started restoring the new stores from the changelog topic.
+    /// That must finish before any record is processed.
     pub(super) fn update_tasks(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let tasks = self.tasks();
         let Some((_, generation, ..)) = self.consumer.ownership().filter(|_| !tasks.is_empty()) else { return false };

@@ -18,13 +18,13 @@ pub struct Topology {
     /// The application's input topics, including the topic of a `join` processor. Empty if the application reads a
     /// table, a queue or direct requests.
     inputs: Vec<String>,
-    /// Whether the application has no topology settings, and so runs the default processors. These prefix each value
-    /// with `paid` and write the record to the `into` topic.
+    /// Whether the application has no topology settings, and so runs the default processors. The default processors
+    /// prefix each record's value with the text `paid`, and write the record to the topic named by the `into` setting.
     pub(super) is_copier: bool,
 }
 
-/// A route that records take through one application, from an input to an output. `from` names a topic, table or queue,
-/// or the application itself for direct requests. `to` names a topic, table or queue.
+/// A route that records take through one application, from an input to an output. `from` and `to` each name a topic,
+/// table or queue. For requests that users send directly to the application, `from` is the application's own name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Edge {
     pub from: String,
@@ -59,8 +59,9 @@ impl Topology {
 
     /// Returns the topics to which the application's consumer subscribes.
     ///
-    /// An application that reads a database table subscribes to its changelog topic, in order to choose one instance as
-    /// the reader. The instance that is assigned partition 0 of that topic reads the table.
+    /// If the application's input is a database table, only one of its instances should read that table. To choose one,
+    /// all instances subscribe to the application's changelog topic, and the one that is assigned partition 0 is the
+    /// reader.
     pub(super) fn subscription(&self) -> Vec<String> {
         match self.config.source {
             Source::Topics => distinct(self.inputs.iter().chain(&self.config.retry_topics).cloned()),
@@ -90,9 +91,9 @@ impl Topology {
         })
     }
 
-    /// Returns the subscribed topics whose records read or update a state store. Partition N of each of these topics is
-    /// processed by task N, which has its own store. For an application that reads a database table, returns the
-    /// changelog topic.
+    /// Returns the subscribed topics whose records are used to read or update a state store. Each partition number has
+    /// its own store, which these topics share. If the application reads a database table instead of topics, returns
+    /// its changelog topic.
     pub fn stateful_topics(&self) -> Vec<String> {
         let is_stateful = |topic: &String| {
             matches!(self.config.source, Source::Table(_))
@@ -168,9 +169,9 @@ impl Topology {
         })
     }
 
-    /// Returns the application's output topics and tables, including the dead-letter topic. Every input record must
-    /// reach at least one of them. Returns `None` if that is not guaranteed, for example because the application
-    /// filters records, and for the default topology.
+    /// Returns the application's output topics and tables, including the dead-letter topic, if every input record is
+    /// guaranteed to reach at least one of them. Returns `None` if there is no such guarantee, for example because the
+    /// application filters records. Also returns `None` if the application runs the default processors.
     pub fn destinations(&self) -> Option<Vec<String>> {
         let is_write =
             |step: &Step| matches!(step.processor, Processor::Write { upsert: false, .. }) || step.output().is_some();
@@ -188,7 +189,8 @@ impl Topology {
             .then(|| view.outputs.into_iter().chain(view.tables).chain(view.dead_letter).collect())
     }
 
-    /// Whether the first processor counts the records of each key, without a window or a condition.
+    /// Whether the application's first processing step counts all records per key, with no time window and no `if`
+    /// condition.
     pub fn counts_all_records(&self) -> bool {
         let first = &self.steps[0];
         first.processor == Processor::Aggregate(Fold::Count, None) && first.condition == Default::default()

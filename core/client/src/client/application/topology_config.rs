@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::step::{duration, parse_steps};
 
-/// The names of the settings that define a [`TopologyConfig`].
+/// The names of the settings that configure an application's input, processors and error handling. Their values form a
+/// [`TopologyConfig`].
 pub const TOPOLOGY_SETTINGS: [&str; 12] = [
     "offset.flush.interval.ms",
     "prefetch",
@@ -23,8 +24,8 @@ pub const TOPOLOGY_SETTINGS: [&str; 12] = [
 const MAX_RETRY_TOPICS: usize = 5;
 const MAX_COUNT: u32 = 1000;
 
-/// The settings that define an application's source, processors and error handling. With the defaults, the application
-/// prefixes each input value with `paid`, and writes the record to the topic `ApplicationConfig::into`.
+/// The settings that define an application's source, processors and error handling. By default, the application adds
+/// the word `paid` before each input value, and writes the record to the topic named in `ApplicationConfig::into`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TopologyConfig {

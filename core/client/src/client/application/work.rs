@@ -33,7 +33,8 @@ pub(super) enum State {
     /// A processor has sent a request to this external system, such as the database, and the application is waiting for
     /// the response.
     Calling(ExternalKind),
-    /// Processing the polled records one at a time. The current record finishes at `done_ms`.
+    /// The application is processing the polled records one at a time. It finishes the current record at the time
+    /// `done_ms`.
     Working { done_ms: u64 },
     /// The transaction is being committed or aborted.
     Ending,
@@ -176,8 +177,9 @@ impl Application {
         true
     }
 
-    /// Runs the processors on the next polled record, whose processing time ended at `done_ms`. If no record is left,
-    /// starts the commit instead. Returns `false` if a send failed or the producer's buffer is full.
+    /// Runs the application's processors on the next polled record, or starts the commit if no record is left.
+    /// `done_ms` is the time at which the record's simulated processing delay ended. Returns `false` if a send failed
+    /// or the producer's buffer is full.
     fn work(&mut self, ctx: &mut Ctx<'_>, done_ms: u64) -> bool {
         let Some(record) = self.given.front() else {
             self.finish(ctx, true);
@@ -264,8 +266,9 @@ impl Application {
         true
     }
 
-    /// Seeks back to the first records of the last poll, so that they are processed again. Uses locally stored offsets,
-    /// because a former group coordinator could return stale committed offsets.
+    /// Seeks each partition back to the first record that the last poll returned for it, so that those records are
+    /// processed again. It uses offsets that it remembered locally instead of fetching the committed ones, because a
+    /// former group coordinator could return stale values.
     fn rewind(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
             // The seek fails for a revoked partition, which another member will process.
@@ -291,7 +294,8 @@ impl Application {
         true
     }
 
-    /// Records a fatal error, leaves the group and stops. The application can then be restarted.
+    /// Stops the application because of the fatal error `why`. It stores the error and leaves its consumer group. The
+    /// application can be restarted afterwards.
     pub(super) fn fail(&mut self, ctx: &mut Ctx<'_>, why: String) {
         self.failed = Some(why);
         self.leave(ctx);

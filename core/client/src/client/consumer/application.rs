@@ -96,7 +96,7 @@ enum State {
     Polling,
     /// Waiting for `commitSync` to complete.
     Committing,
-    /// Processing records. The next one finishes at `done_ms`.
+    /// The application is processing polled records, and will finish the next one at time `done_ms`.
     Working { done_ms: u64 },
 }
 

@@ -12,9 +12,10 @@ use crate::client::{
 };
 
 impl Consumer {
-    /// Replaces the assignment of a consumer that has no group with `partitions` (`KafkaConsumer.assign`). Each
-    /// partition is positioned at `start`, and `read_committed` sets the isolation level. If `start` is `Latest`, the
-    /// partitions are also paused, so that the caller can read their end offsets as positions.
+    /// Manually assigns `partitions` to a consumer that has no group, replacing its earlier assignment
+    /// (`KafkaConsumer.assign`). Reading begins at `start`, and `read_committed` sets the isolation level. If `start`
+    /// is `Latest`, the partitions are also paused, so that each position stays at the end offset for the caller to
+    /// read.
     pub(in crate::client) fn reassign(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -50,8 +51,9 @@ impl Consumer {
         self.positions.get(partition)?.position()
     }
 
-    /// Returns whether the application is inside `poll()` and, if not, when it last polled. Without the built-in poll
-    /// loop, a closing consumer counts as inside, because its caller has finished processing.
+    /// Returns whether the application is inside `poll()` and, if not, when it last polled. If the application calls
+    /// `poll()` itself instead of using the built-in loop, a closing consumer counts as inside `poll()`, because the
+    /// application has finished processing.
     pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),

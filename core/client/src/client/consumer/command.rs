@@ -24,10 +24,11 @@ impl Consumer {
         Ok(())
     }
 
-    /// Pauses or resumes a partition, which stays assigned (`pause`, `resume`).
+    /// Pauses fetching from a partition if `paused` is true, and otherwise resumes it (Java: `pause`, `resume`). The
+    /// partition stays assigned.
     ///
     /// # Errors
-    /// The partition is not assigned to this consumer.
+    /// Fails if the partition is not assigned to this consumer.
     pub fn pause(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, paused: bool) -> Result<(), String> {
         let position = self.positions.get_mut(partition).ok_or_else(|| format!("{partition} is not assigned"))?;
         position.paused = paused;

@@ -186,9 +186,9 @@ impl Consumer {
         }
     }
 
-    /// Returns an error message for the first partition whose next record is corrupt. The error is reported only after
-    /// all earlier records were returned. In Java, every `poll()` then throws until the application seeks past the
-    /// record.
+    /// Returns an error message if the next record to consume from some partition is corrupt, and otherwise `None`. The
+    /// error appears only once the application has received all earlier records of that partition. Java's consumer then
+    /// throws on every `poll()` until the application seeks past the record.
     pub fn unreadable(&self) -> Option<String> {
         self.positions.iter().find_map(|(partition, position)| {
             let why = position.unreadable.as_ref().filter(|_| position.records.is_empty())?;

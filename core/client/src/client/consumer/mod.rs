@@ -69,8 +69,8 @@ pub struct Consumer {
     /// Partitions with buffered records, in order of arrival.
     ready: VecDeque<TopicPartition>,
     application: Option<Application>,
-    /// Whether a call to `Consumer::poll` is in progress. Ignored if the consumer runs its built-in, simulated `poll()`
-    /// loop.
+    /// Whether a call to `Consumer::poll` is in progress. Ignored if the consumer simulates an application's `poll()`
+    /// loop itself, instead of being polled by a caller.
     polling: bool,
     polled_ms: u64,
     /// The records that the built-in, simulated `poll()` loop has consumed since the last call to `take_records`.

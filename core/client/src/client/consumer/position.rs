@@ -30,7 +30,8 @@ pub(super) struct Position {
     pub(super) paused: bool,
     /// The leader epoch of the last fetched batch.
     pub(super) last_epoch: i32,
-    /// The leader epoch of the last record returned to the application, or of the committed offset. -1 if unknown.
+    /// The leader epoch of the last record returned to the application. If the consumer has just resumed from a
+    /// committed offset, it is the epoch committed with that offset. -1 if unknown.
     pub(super) given_epoch: i32,
     /// The high watermark from the last fetch response, or -1 before the first.
     pub(super) high_watermark: i64,

@@ -41,7 +41,7 @@ impl Membership {
         self.commit_deadline_ms().is_some()
     }
 
-    /// The time at which the pending `commitSync` times out.
+    /// Returns the time at which the pending `commitSync` times out, or `None` if no such commit is pending.
     pub(super) fn commit_deadline_ms(&self) -> Option<u64> {
         self.by_hand.as_ref()?.sync_until_ms
     }

@@ -34,7 +34,8 @@ use super::{
     metadata::Metadata,
 };
 
-/// A change to the consumer's assignment.
+/// A change to the set of partitions that the consumer must read, caused by its group: a partition was assigned, or
+/// partitions were revoked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Change {
     /// The consumer must start reading this partition. The second field is its committed offset; if that is `None`,
@@ -49,7 +50,7 @@ pub(super) enum Change {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Poll {
     Inside,
-    /// The application is processing records. It last polled at `since_ms`.
+    /// The application is outside `poll()`, processing records. It last polled at `since_ms`.
     Outside {
         since_ms: u64,
     },
@@ -60,8 +61,8 @@ pub(super) enum Poll {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The value of `sent` for the last OffsetCommit request that the coordinator accepted, or 0 if it has accepted
-    /// none. If this equals `sent`, the latest commit succeeded.
+    /// The number of the last OffsetCommit request that the coordinator accepted, counting requests from 1, or 0 if it
+    /// has accepted none. If this equals `sent`, the number of requests sent, then the latest commit succeeded.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
@@ -233,7 +234,8 @@ impl Membership {
         self.fatal || self.leaving == Leaving::Done
     }
 
-    /// The fatal group error, which `poll()` throws in Java.
+    /// Returns the message of the group error from which this consumer cannot recover, or `None` if there is none.
+    /// Java's consumer would throw this error from `poll()`.
     pub(super) fn fatal_error(&self) -> Option<&str> {
         self.last_error.as_deref().filter(|_| self.fatal)
     }

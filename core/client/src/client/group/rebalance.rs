@@ -139,9 +139,10 @@ impl Membership {
         self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
-    /// Computes the group's assignment as group leader, and returns each member's part for the SyncGroup request
-    /// (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if the coordinator says to skip the assignment
-    /// because a static leader rejoined (KIP-814). Also stores the partition counts, to detect later changes.
+    /// Computes the group's assignment as group leader, and returns each member's share for the SyncGroup request
+    /// (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if the coordinator says to skip the assignment,
+    /// which it does when the leader is a static member that has rejoined (KIP-814). Also stores each subscribed
+    /// topic's partition count, to detect later changes.
     fn perform_assignment(
         &mut self,
         assignor: Assignor,
@@ -204,9 +205,10 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// Applies the pending assignment from SyncGroup, and revokes the owned partitions that are not in that assignment
-    /// (`ConsumerCoordinator.onJoinComplete`). Call this only inside `poll()`. If the application commits offsets on
-    /// revocation, the first call commits `positions`, and a later call applies the assignment.
+    /// Applies the assignment received from SyncGroup, and revokes the partitions that this member no longer owns
+    /// (`ConsumerCoordinator.onJoinComplete`). Call this only inside `poll()`. If the application commits offsets
+    /// before giving up partitions, this call only starts the commit of `positions`, and a call after that commit
+    /// applies the assignment.
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();

@@ -16,8 +16,8 @@ pub(super) struct Generator {
 }
 
 impl Producer {
-    /// Sends the records that are due from each load generator, according to its configured rate. Records that do not
-    /// fit in the producer's buffer are skipped.
+    /// Generates and sends the records that each load generator needs to keep up with its configured rate. Records that
+    /// do not fit in the producer's buffer are skipped.
     pub(super) fn generate(&mut self, ctx: &mut Ctx<'_>) {
         for i in 0..self.generators.len() {
             let g = &self.generators[i];

@@ -54,10 +54,12 @@ enum Tag {
     FindCoordinator(CoordinatorType),
     TxnOffsetCommit,
     EndTxn,
-    /// A Produce request, with the topic, partition and `Batch::serial` of each of its batches.
+    /// A Produce request. Holds the topic, partition and producer-internal ID (`Batch::serial`) of each batch in the
+    /// request.
     Produce(Vec<(String, i32, u64)>),
-    /// An ApiVersions request that confirms the preceding `acks=0` Produce request, since a broker handles a
-    /// connection's requests in order. Holds the topic, partition and `Batch::serial` of each batch to confirm.
+    /// An ApiVersions request sent after an `acks=0` Produce request, which gets no response of its own. A broker
+    /// handles a connection's requests in order, so the ApiVersions response shows that it has handled the Produce
+    /// request. Holds the topic, partition and `Batch::serial` of each batch to confirm.
     Confirmation(Vec<(String, i32, u64)>),
 }
 
@@ -105,7 +107,8 @@ pub struct Producer {
     retries: u64,
     failed: u64,
     last_error: Option<String>,
-    /// The most recent retriable error since the buffer was last empty.
+    /// The last retriable error that the producer noted, kept to explain a record that later times out. It is cleared
+    /// when no records remain buffered.
     retried_error: Option<ErrorCode>,
     confirms_writes: bool,
 }
@@ -154,9 +157,11 @@ impl Producer {
         producer
     }
 
-    /// Buffers `record` and returns a handle that identifies it in its delivery report. Handles count up from 0. The
-    /// record goes out on a later input or timer, so the caller must read [`Machine::deadline`] again after this call.
+    /// Buffers `record`, and returns a number (counting up from 0) that identifies the record in its delivery report.
     /// Fails if the producer is fenced, the record is too large or the buffer is full.
+    ///
+    /// The record is not sent until the producer next handles an input or a timer. This call may change the next timer,
+    /// so the caller must read [`Machine::deadline`] again.
     pub fn send(&mut self, ctx: &mut Ctx<'_>, record: Record) -> Result<u64, SendError> {
         if self.is_fenced() {
             return Err(SendError::Fenced);
@@ -245,8 +250,8 @@ impl Producer {
         (!causes.is_empty()).then(|| causes.join("; "))
     }
 
-    /// Whether idempotence is in effect. It requires `acks=all` and is silently disabled otherwise, as in Kafka when
-    /// `enable.idempotence` is not set explicitly.
+    /// Whether idempotence is in effect, which requires both `enable.idempotence` and `acks=all`. With any other
+    /// `acks`, idempotence is silently disabled. Kafka does the same when `enable.idempotence` is not set explicitly.
     fn idempotent(&self) -> bool {
         self.config.enable_idempotence && self.config.acks == Acks::All
     }

@@ -31,7 +31,8 @@ pub enum SendError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Delivery {
     pub partition: TopicPartition,
-    /// The handle that [`Producer::send`](super::Producer::send) returned for each record, in order.
+    /// Identifies the records in this delivery report, in order. Each entry is the handle that
+    /// [`Producer::send`](super::Producer::send) returned for that record.
     pub handles: Vec<u64>,
     /// The offset of the batch's first record if it was delivered, or Kafka's error code if it failed. The offset is -1
     /// if unknown, as with `acks=0`.

@@ -15,11 +15,12 @@ pub(super) struct Transactions {
     phase: Phase,
     /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
-    /// The application's last explicit call to `begin` or `end` for this transaction. `None` if the application made no
-    /// such call, in which case the transaction ends after `ProducerConfig::transaction_ms`.
+    /// Whether the application last asked to begin this transaction or to end it, by calling `begin` or `end`. `None`
+    /// if it called neither, in which case the transaction ends automatically after `ProducerConfig::transaction_ms`.
     by_hand: Option<ManualTransaction>,
     ended: u64,
-    /// Whether the last transaction committed. Cleared when the application takes the result.
+    /// The result of the last transaction: `Some(true)` if it committed, and `Some(false)` if not. `None` if there is
+    /// no result yet or the application has already taken it.
     outcome: Option<bool>,
 }
 
@@ -31,7 +32,8 @@ enum ManualTransaction {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
-    /// No transaction is open. The next one opens when a batch is sent or the application calls `begin`.
+    /// No transaction is open, despite the variant's name. The next one opens when a batch is sent or the application
+    /// calls `begin`.
     #[default]
     Begun,
     Open {
@@ -101,8 +103,8 @@ impl Producer {
         Some((self.config.transactional_id.as_deref()?, self.identity?.0))
     }
 
-    /// Whether the transaction is aborting, or has aborted and the application has not taken that outcome yet. In this
-    /// state, Java's producer throws on the next call.
+    /// Whether the transaction is aborting, or has aborted and the application has not yet collected that result. In
+    /// this state, Java's producer would throw an exception on the next call.
     pub(in crate::client) fn is_aborting(&self) -> bool {
         self.transactions.phase == Phase::Ending { committed: false } || self.transactions.outcome == Some(false)
     }
@@ -124,8 +126,9 @@ impl Producer {
         }
     }
 
-    /// Returns the time at which the producer must wake up to advance its transaction, if any. This is either when the
-    /// transaction's commit timer expires, or when a coordinator request may be retried.
+    /// Returns the next time at which the producer has work to do on its transaction, if any. This is when the
+    /// transaction has been open for `transaction_ms` and is due to end, or when a request to a coordinator may be
+    /// retried.
     pub(super) fn transaction_deadline_ms(&self) -> Option<u64> {
         match self.transactions.phase {
             Phase::Open { since_ms } if self.transactions.by_hand.is_none() => {
@@ -276,9 +279,11 @@ impl Producer {
         self.find_coordinator(ctx, CoordinatorType::Transaction, &transactional_id)
     }
 
-    /// Aborts the transaction if a partition has a sequence number gap, because only ending a transaction bumps the
-    /// producer epoch. Also restarts idle partitions at sequence 0 if they do not yet use `identity`, the current
-    /// (producer ID, epoch).
+    /// Aborts the transaction if a partition's sequence numbers have a gap. Recovering from a gap needs a new producer
+    /// epoch, and a transactional producer gets one only by ending its transaction.
+    ///
+    /// Also switches idle partitions to `identity`, the current (producer ID, epoch), if they do not use it yet. Their
+    /// sequence numbers restart at 0.
     pub(super) fn resolve_in_transaction(&mut self, identity: (i64, i16)) {
         let mut has_gap = false;
         for queue in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {

@@ -76,7 +76,8 @@ impl Producer {
         placed.chain(unplaced).take(PendingBatch::LISTED).collect()
     }
 
-    /// Whether the group coordinator has yet to accept the offsets of the open transaction.
+    /// Whether the producer is still adding consumer offsets to its open transaction, that is, the group coordinator
+    /// has not accepted them yet.
     pub(in crate::client) fn is_sending_offsets(&self) -> bool {
         self.offsets.is_some()
     }

@@ -23,8 +23,8 @@ use super::{AdminResult, Destination, OFFSETS_BY_NAME, Transport, check, first, 
 /// A classic group, as its coordinator describes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupDescription {
-    /// The group state, such as `Stable`. Before version 6 of DescribeGroups, a missing group is `Dead` rather than an
-    /// error (KIP-1043).
+    /// The group state, such as `Stable`. Before version 6, DescribeGroups reports a group that does not exist as
+    /// `Dead`, instead of returning an error (KIP-1043).
     pub state: String,
     /// The name of the group's assignor, or empty if it has none.
     pub assignor: String,

@@ -56,7 +56,8 @@ pub trait Transport {
     /// addresses. `call` names the calling operation in error messages, such as `listTopics`.
     fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Self::Error>;
 
-    /// Registers the address of a broker that the last metadata may not have listed.
+    /// Makes the address of broker `id` known to this transport, because the latest metadata may not have listed that
+    /// broker.
     fn add_broker(&mut self, id: i32, host: &str, port: i32);
 
     /// Called when a response has no entry for the requested resource. Return an error to fail the admin operation, or
@@ -69,8 +70,8 @@ pub trait Transport {
 pub enum Destination {
     /// Any broker, which handles the request or forwards it to the controller.
     Any,
-    /// The cluster's controller. In a KRaft cluster any broker will do, because it forwards the request. In a ZooKeeper
-    /// cluster the request must go to the broker that is the controller.
+    /// Send the request to the cluster's controller. In a KRaft cluster, it can go to any broker, which forwards it. In
+    /// a ZooKeeper cluster, it must go to the broker that is the controller.
     Controller,
     Broker(i32),
 }
@@ -105,9 +106,9 @@ fn check<E>(code: i16, message: Option<String>, context: impl FnOnce() -> String
     if code == 0 { Ok(()) } else { Err(AdminError::Rejected { context: context(), code, message }) }
 }
 
-/// Returns the result of a request about one resource: the first entry of `results`. If there is none,
-/// `Transport::missing_result` decides between an error and a default value. `subject` is the kind of resource, such as
-/// `topic`.
+/// Returns the first entry of `results`, for a request that asked about only one resource. If `results` is empty,
+/// returns the error from `Transport::missing_result`, or a default value if that gives no error. `subject` is the kind
+/// of resource, such as `topic`, for the error message.
 fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> Result<T, C::Error> {
     match results.into_iter().next() {
         Some(result) => Ok(result),

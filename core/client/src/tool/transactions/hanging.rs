@@ -100,9 +100,8 @@ fn partitions_to_search(
     Ok(all)
 }
 
-/// Returns, by producer ID, the partitions to which the transaction coordinators will still write a commit or abort
-/// marker. Covers the producers in `open`. If a producer has an open transaction in a partition that is not returned,
-/// that transaction is hanging.
+/// Asks the transaction coordinators where they will still write a commit or abort marker for the producers in `open`.
+/// Returns those partitions for each producer ID. An open transaction in any other partition is hanging.
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,

@@ -121,8 +121,8 @@ impl<'a> BorrowedRecord<'a> {
         Self::parse_body(body, len)
     }
 
-    /// Parses a record from `body`, which must be exactly the bytes after the record's length prefix. The argument
-    /// `len` is only copied into the `len` field of the result.
+    /// Parses a record from `body`, which must be exactly the bytes after the record's length prefix. `len` is the
+    /// record's size including that prefix. It is stored in the result but not used for parsing.
     pub(super) fn parse_body(body: &'a [u8], len: usize) -> Result<Self, BatchError> {
         const CUT: BatchError = BatchError::Record("cut short");
         let mut body = body.get(1..).ok_or(CUT)?; // Attributes: none are defined.

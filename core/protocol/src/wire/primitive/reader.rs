@@ -4,7 +4,8 @@ use bytes::Bytes;
 
 use super::{DecodeError, Format};
 
-/// Reads a frame from front to back. Bytes and records are slices of the frame, never copies.
+/// A cursor for decoding a request or response frame sequentially. The byte strings and record batches that it returns
+/// share the frame's memory instead of being copied.
 #[derive(Clone, Debug)]
 pub struct Reader<'a> {
     frame: &'a Bytes,

@@ -6,12 +6,13 @@ use lab_common::part::Part;
 use super::{EncodeError, Format};
 use crate::wire::records::Records;
 
-/// Writes a frame into one buffer. Record data is kept in separate parts, so that it is not copied.
+/// Encodes a protocol message. Everything except record data is written into one buffer. Record data is held by
+/// reference alongside that buffer, to avoid copying it.
 #[derive(Clone, Debug, Default)]
 pub struct Writer {
     pub(super) buffer: Vec<u8>,
-    /// The pieces of record data, each with the position in `buffer` at which it belongs. They are kept separate to
-    /// avoid copying them.
+    /// The pieces of record data, each with the position in `buffer` at which it belongs. They are kept outside
+    /// `buffer` to avoid copying them.
     parts: Vec<(usize, Part)>,
     pub(super) lenient: bool,
 }
@@ -64,7 +65,8 @@ impl Writer {
         if self.parts.is_empty() { self.buffer.into() } else { Records::Parts(self.into_parts()).bytes() }
     }
 
-    /// Returns the number of bytes written so far, including the record data that is kept outside the buffer.
+    /// Returns the number of bytes written so far. This includes record data, which the writer keeps outside its buffer
+    /// to avoid copying it.
     pub fn len(&self) -> usize {
         self.buffer.len() + self.parts.iter().map(|(_, part)| part.len()).sum::<usize>()
     }

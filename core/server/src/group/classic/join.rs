@@ -241,8 +241,9 @@ impl ClassicGroup {
         rejoin
     }
 
-    /// Responds to a rejoining static member once the write of its new member id has finished. If the write failed,
-    /// restores the old id and settings from `rejoin`, and responds with the error.
+    /// Responds to a static member's JoinGroup once the coordinator has finished writing the member's new id to
+    /// `__consumer_offsets`. If the write failed, restores the member's old id and settings, which `rejoin` holds, and
+    /// responds with the error.
     pub(in crate::group) fn static_rejoined(
         &mut self,
         env: &mut Env,

@@ -20,14 +20,15 @@ pub struct Member {
     pub assignment: Bytes,
     /// The member's JoinGroup request, held until the join phase ends.
     pub awaiting_join: Option<Reply>,
-    /// Whether the member's JoinGroup failed because a malformed subscription kept the next generation from starting.
-    /// The member still counts as having joined the rebalance.
+    /// Whether the member has joined the rebalance, but its JoinGroup request was answered with an error. This happens
+    /// when a malformed subscription prevents the group's next generation from starting. The member still counts as
+    /// joined.
     pub joined_in_vain: bool,
     /// The response handle of the member's SyncGroup request, held until the leader's assignment has been written to
     /// `__consumer_offsets`. `None` if no SyncGroup is waiting.
     pub awaiting_sync: Option<Reply>,
-    /// Whether the member is still waiting for its first join phase to complete. Unlike an established member, a new
-    /// one is not kept alive by its pending JoinGroup, and is removed if that request times out.
+    /// Whether the member is new, meaning that it is still waiting for its first JoinGroup to complete. A pending
+    /// JoinGroup keeps an established member alive, but a new member is removed if the request times out.
     pub is_new: bool,
 }
 

@@ -240,9 +240,9 @@ impl ClassicGroup {
 
     /// Returns the protocols (assignors) that every member supports.
     ///
-    /// Kafka counts how often each protocol is listed, and requires the count to equal the number of members. A
-    /// protocol that one member lists twice is therefore left out, here as well. If that leaves no protocol, Kafka
-    /// never responds to the members. This method then ignores the duplicate listings instead.
+    /// As in Kafka, a protocol qualifies if it is listed exactly as many times as there are members. A protocol that
+    /// one member lists twice is therefore left out. If no protocol qualifies, Kafka never responds to the members,
+    /// whereas this method tries again with duplicate listings ignored.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
@@ -311,7 +311,8 @@ impl ClassicGroup {
         Ok(Some(topics))
     }
 
-    /// Returns the member list for the leader's JoinGroup response, from which it computes the assignment.
+    /// Returns the member list for the JoinGroup response to the group leader. The leader computes the assignment from
+    /// this list.
     pub(super) fn join_members(&self) -> Vec<JoinGroupResponseMember> {
         let protocol = self.protocol.as_deref().unwrap_or_default();
         let member = |m: &Member| JoinGroupResponseMember {
@@ -393,9 +394,9 @@ impl ClassicGroup {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MalformedSubscription;
 
-/// Returns the topic names in a member's `metadata`, which is an encoded `ConsumerProtocolSubscription`
-/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). As in Kafka, truncated data yields `Ok(None)`, but an
-/// invalid length field is an error.
+/// Returns the subscribed topic names from a member's `metadata`, an encoded `ConsumerProtocolSubscription`
+/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). As in Kafka, the result is `Ok(None)` if the data ends
+/// before a fixed-size field is complete. An invalid length field is an error.
 fn subscription_topics(metadata: &Bytes) -> Result<Option<Vec<String>>, MalformedSubscription> {
     let mut reader = Reader::new(metadata);
     // Ignore the version: every version starts with the fields of version 0.

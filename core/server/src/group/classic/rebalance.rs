@@ -35,9 +35,9 @@ impl ClassicGroup {
         env.cancel_timer(&self.timer(GroupTimerKind::Session { member: member_id.to_owned() }));
     }
 
-    /// Starts a rebalance if none is in its join phase. Otherwise ends the join phase if all members have rejoined,
-    /// unless the group is in its initial rebalance delay. `why` is the reason for a new rebalance, and is recorded in
-    /// the trace.
+    /// Starts a rebalance, and records the reason `why` in the trace. If a rebalance is already in its join phase,
+    /// tries to end that phase instead. The phase ends if all members have rejoined and the initial rebalance delay is
+    /// over.
     pub(super) fn rebalance_or_complete(&mut self, env: &mut Env, why: &str) -> Result<(), MalformedSubscription> {
         match self.state {
             State::Stable | State::CompletingRebalance | State::Empty => self.prepare_rebalance(env, why),
@@ -83,10 +83,11 @@ impl ClassicGroup {
         self.set_timer(env, GroupTimerKind::Join, delay.delay_ms);
     }
 
-    /// Handles the expiry of the join timer, which normally ends the join phase and starts the next generation.
+    /// Handles the expiry of the join timer. Normally this ends the join phase and starts the next generation.
     ///
-    /// The first rebalance of an empty group is an exception. If a member joined during the last delay, the group waits
-    /// again for more members, up to the rebalance timeout (`tryCompleteInitialRebalanceElseSchedule`).
+    /// The first rebalance of an empty group is an exception. If another member joined while the timer was running, the
+    /// timer is restarted to wait for more members, up to the rebalance timeout in total
+    /// (`tryCompleteInitialRebalanceElseSchedule`).
     pub(in crate::group) fn join_timed_out(&mut self, env: &mut Env) -> Result<(), MalformedSubscription> {
         if let Some(InitialDelay { delay_ms, remaining_ms }) = self.initial_delay
             && self.new_member_added

@@ -38,8 +38,8 @@ use crate::metadata::image::MetadataImage;
 
 const GROUP: &str = "g";
 
-/// A parsed command of a group test script. `who` is the first word after the verb, which usually names the client.
-/// `words` holds all the arguments. The other fields are the group and member identity to send in the request.
+/// A parsed command of a group test script. `words` holds all its arguments, and `who` is the first of them, which
+/// usually names the client. The group id, member id, generation and instance id are the values to send in the request.
 struct Line<'a> {
     who: &'a str,
     words: CommandArgs<'a>,
@@ -128,8 +128,9 @@ impl World {
         self.drain();
     }
 
-    /// Builds a `Line` from a script command's arguments. Unless the arguments override them, the member id and
-    /// generation are those that the named client last received.
+    /// Parses a test script command's arguments into a `Line`, which identifies the client and its group membership.
+    /// The first argument names the client. The member id and generation default to the ones that this client last
+    /// received.
     fn line<'a>(&self, words: CommandArgs<'a>) -> Line<'a> {
         let who = words.0.first().copied().unwrap_or_default();
         let known = self.members.get(who);

@@ -71,7 +71,8 @@ enum ScheduledEvent {
         to: End,
     },
     /// A power loss of `node`, followed by an immediate restart. It is scheduled just after the node votes, to test
-    /// that a vote that was sent is never lost. `life` is the node's start count when the event was scheduled.
+    /// that the node never forgets a vote that it has sent. `life` is the number of times the node had started by then;
+    /// the event is skipped if the node has restarted since.
     Ambush {
         node: NodeId,
         life: u32,

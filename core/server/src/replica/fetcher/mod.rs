@@ -159,7 +159,7 @@ impl Fetcher {
         }
     }
 
-    /// Resumes the partitions whose delay has expired.
+    /// Resumes fetching for each partition that was paused temporarily and whose pause has ended by `now`.
     fn end_delays(&mut self, now: Time) {
         while let Some(&(until, key)) = self.delayed.first().filter(|(until, _)| *until <= now) {
             self.delayed.remove(&(until, key));
@@ -206,8 +206,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Notifies the fetcher that follows this partition that its fetch offset or epoch may have changed. The next
-    /// incremental Fetch request then includes the partition if its state differs from the one last sent.
+    /// Notifies the replica fetcher for partition `key` that the partition's fetch offset or epoch may have changed.
+    /// The next incremental Fetch request then includes the partition if its state differs from the state last sent.
     pub(super) fn mark_fetch_changed(&mut self, key: PartitionKey) {
         for fetcher in self.fetchers.values_mut().filter(|f| f.followed.contains_key(&key)) {
             fetcher.changed.insert(key);

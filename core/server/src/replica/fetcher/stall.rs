@@ -53,10 +53,10 @@ impl ReplicaManager {
         }
     }
 
-    /// Checks that a successful fetch of partition `key` from `fetch_offset` added records to the local log. If the log
-    /// has not grown for `TRANSIENT_MAX_MS` although the leader has more records, logs a failure and pauses the
-    /// partition. A shorter stall is tolerated, because the response's size limit can leave a partition without a
-    /// complete batch.
+    /// Checks that this follower is making progress on partition `key` after a successful fetch from `fetch_offset`. If
+    /// the local log has not grown for `TRANSIENT_MAX_MS` although the leader has more records, logs a failure and
+    /// pauses the partition. A shorter stall is normal, because a size-limited Fetch response may have no room for a
+    /// complete batch of this partition.
     pub(super) fn check_progress(&mut self, ctx: &mut Ctx, leader: NodeId, key: PartitionKey, fetch_offset: i64) {
         let is_stuck = self.partitions.get(&key).is_some_and(|p| p.log.log_end_offset() == fetch_offset && p.lag() > 0);
         if !is_stuck {

@@ -31,12 +31,12 @@ pub(super) struct Session {
     pub(super) last_used: Time,
     asker: Requester,
     /// The session's partitions, keyed by a counter that gives their order in the response. A partition that returned
-    /// data moves to the end, so that the others get their turn.
+    /// data moves to the end, so that other partitions are read first in the next fetch.
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
     last_order: u64,
-    /// The partitions that the next fetch must read, as keys into `order`. The session's other partitions are skipped
-    /// until they change, because the client has caught up on them.
+    /// The partitions that the next fetch in this session must read, each given by its key in the `order` map. The
+    /// client has caught up on the session's other partitions, so they are skipped until they change.
     awake: BTreeSet<u64>,
     resting: BTreeMap<PartitionKey, u64>,
 }
@@ -80,8 +80,9 @@ impl Session {
         (planned.topic_id, name, planned.index)
     }
 
-    /// Adds a partition to the fetch session, or updates its fetch position, so that the next fetch reads it. Returns
-    /// its key if the session had been skipping it as idle, and `None` otherwise.
+    /// Adds a partition to the fetch session or, if it is already there, updates its fetch position. Either way, the
+    /// next fetch reads the partition. Returns the partition's key if the session had been skipping it as idle, and
+    /// `None` otherwise.
     pub(super) fn put(&mut self, planned: PlannedPartition) -> Option<PartitionKey> {
         let key = self.key(&planned);
         if let Some(&order) = self.index.get(&key)
@@ -116,8 +117,9 @@ impl Session {
         rested
     }
 
-    /// Returns the partitions that this fetch must read, in response order, leaving out those that are idle (unchanged
-    /// and fully read). `resolve` is first called on each to look up its topic in the current metadata.
+    /// Returns the partitions that this fetch must read, in response order. Idle partitions, which are unchanged and
+    /// fully read, are left out. Before a partition is returned, `resolve` is called on it to look up its topic in the
+    /// current metadata.
     pub(super) fn awake(&mut self, mut resolve: impl FnMut(&mut PlannedPartition)) -> Vec<PlannedPartition> {
         let Self { order, awake, .. } = self;
         let cached = awake.iter().filter_map(|place| {
@@ -136,9 +138,9 @@ impl Session {
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Records `asker`, the sender and API version of the session's latest Fetch request. If either differs from the
-    /// previous request, the client may now be allowed to read more, so the session stops skipping its idle partitions.
-    /// Returns the partitions that are no longer idle.
+    /// Records `asker`, the sender and API version of the session's latest Fetch request. A different sender or version
+    /// may be allowed to read records that the previous one could not. So if either has changed, the partitions that
+    /// the session was skipping as idle are made active again, and are returned.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();
@@ -177,11 +179,12 @@ impl Session {
         self.order.values().map(|cached| &cached.planned)
     }
 
-    /// Returns whether an incremental fetch response must include the partition, and records the offsets in `data` as
-    /// sent (`FetchSession.CachedPartition.maybeUpdateResponseData`).
+    /// Returns whether an incremental fetch response must include the partition `planned`, which it must if there are
+    /// records, an error, a diverging epoch or changed offsets
+    /// (`FetchSession.CachedPartition.maybeUpdateResponseData`). `data` is the partition's response entry, and `bytes`
+    /// is the size of its records.
     ///
-    /// The partition is included if it has records, an error, a diverging epoch or changed offsets. `bytes` is the size
-    /// of its records.
+    /// Also saves the offsets from `data`, to detect changes at the next fetch.
     pub(super) fn maybe_update_response_data(
         &mut self,
         planned: &PlannedPartition,

@@ -69,13 +69,15 @@ pub struct Sessions {
     /// session's consumer or follower has caught up on it, and fetches then skip it. When a partition changes, this
     /// index finds the sessions that must read it again.
     resting: BTreeSet<(PartitionKey, i32)>,
-    /// Pending updates to the followers' last caught-up times, drained by `take_caught_up`. An update is queued when a
-    /// follower's fetch session stops skipping an idle partition.
+    /// Pending updates to the followers' last caught-up times, drained by `take_caught_up`. A fetch session skips idle
+    /// partitions, so their caught-up times are not updated. When the session stops skipping a partition, an update is
+    /// queued here.
     level: Vec<CaughtUp>,
 }
 
-/// A report that `follower` was caught up on partition `key` at the time `until`. The leader needs it because fetches
-/// that skip an idle partition do not update the follower's last caught-up time.
+/// Tells the leader that `follower` was still caught up on partition `key` at the time `until`. Within a fetch session,
+/// fetches leave out idle partitions. Without this report, the follower's last caught-up time for such a partition
+/// would not advance.
 #[derive(Clone, Copy, Debug)]
 pub struct CaughtUp {
     pub key: PartitionKey,
@@ -157,7 +159,7 @@ impl Sessions {
     /// offsets.
     ///
     /// `answer` identifies the fetch session, `data` is the partition's response entry, and `bytes` is the size of its
-    /// records. The session records the offsets in `data` as sent to the client.
+    /// records. This call also saves the offsets from `data` in the session, to detect changes at the next fetch.
     pub fn must_respond(
         &mut self,
         answer: &SessionContext,
@@ -222,8 +224,8 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
-    /// Whether the high watermark and log start offset in `data` are the ones last sent to the client. `answer`
-    /// identifies the fetch session, and `planned` the partition.
+    /// Whether the high watermark and log start offset in `data` are the same as those last sent to the client for the
+    /// partition `planned`. `answer` identifies the client's fetch session.
     #[cfg(debug_assertions)]
     pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
@@ -254,8 +256,8 @@ impl Sessions {
 }
 
 /// Moves unknown partitions to the end of `partitions`, as in Kafka's Fetch response (`KafkaApis.handleFetchRequest`).
-/// For a consumer (`by_follower` is false), those with `UNKNOWN_TOPIC_ID` precede those with
-/// `UNKNOWN_TOPIC_OR_PARTITION`.
+/// If the fetch is from a consumer (`by_follower` is false), the moved partitions are also ordered by error:
+/// `UNKNOWN_TOPIC_ID` before `UNKNOWN_TOPIC_OR_PARTITION`.
 fn erroneous_last(mut partitions: Vec<PlannedPartition>, by_follower: bool) -> Vec<PlannedPartition> {
     partitions.sort_by_key(|planned| match planned.key {
         Err(ErrorCode::UnknownTopicId) => 1,
@@ -284,8 +286,9 @@ fn planned(topic: &Arc<str>, topic_id: Uuid, p: FetchPartition) -> PlannedPartit
 /// Looks up the partition `planned` in the metadata, and stores its key or an error in `planned.key`. `by_id` is set if
 /// the request identifies topics by id.
 ///
-/// An id is resolved to a name only once per session. A topic that is later deleted and recreated therefore gets
-/// `INCONSISTENT_TOPIC_ID` (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
+/// A topic id is resolved to a name only once per fetch session. If the topic is then deleted and recreated, that name
+/// has a new id, so the lookup fails with `INCONSISTENT_TOPIC_ID` (`FetchSession.CachedPartition`,
+/// `KafkaApis.handleFetchRequest`).
 fn resolve(planned: &mut PlannedPartition, by_id: bool, image: &MetadataImage) {
     if by_id
         && planned.topic.is_empty()

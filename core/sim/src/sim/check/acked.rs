@@ -62,8 +62,9 @@ impl Acked {
         order.keep_last(10_000);
     }
 
-    /// Checks that each newly elected leader among broker `id`'s `changed` replicas has every batch that was
-    /// acknowledged with acks=all. Adds any violation to `found`.
+    /// Checks that a newly elected leader has every batch that was acknowledged with acks=all, and adds any violation
+    /// to `found`. `changed` lists the replicas on broker `id` that have changed. Only those that have just become
+    /// leader are checked.
     pub(super) fn check(
         &mut self,
         id: NodeId,

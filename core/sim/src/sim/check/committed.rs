@@ -31,8 +31,8 @@ use super::{
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
-    /// Maps each partition name to the keys of deleted partitions with that name. Used to recognize acknowledgements
-    /// that were in flight when a topic was recreated.
+    /// Maps each partition name to the keys (topic id and index) of the deleted partitions that once had that name.
+    /// Used to recognize acknowledgements that were in flight when a topic was recreated.
     former: BTreeMap<TopicPartition, Vec<PartitionKey>>,
     logs: BTreeMap<PartitionKey, CommittedLog>,
     /// Maps each partition name to the key (topic id and index) of the partition that has it now. Clients identify
@@ -174,8 +174,9 @@ impl Committed {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Starts tracking each partition in `changed` that has not been seen before. Returns the names of those that reuse
-    /// the name of a deleted partition, so that the other checkers can discard its old data.
+    /// Starts tracking each partition in `changed` that has not been seen before. Returns the names of the new
+    /// partitions that have the same name as a deleted one, so that the other checkers can discard their data about the
+    /// deleted partition.
     pub(super) fn register_partitions(&mut self, changed: &[&Partition]) -> Vec<TopicPartition> {
         let mut again = Vec::new();
         for partition in changed {
@@ -469,9 +470,9 @@ impl CommittedLog {
         }
     }
 
-    /// Truncates the committed history to offset `from` after an unclean election. The argument `start` is the new
-    /// leader's log start offset. The producers' sequence numbers are rebuilt only from the batches since that offset,
-    /// because the new leader may not know earlier producers.
+    /// Truncates the checker's record of this partition's committed batches to offset `from`, after an unclean
+    /// election. It then rebuilds the producers' sequence numbers from the batches since `start`, the new leader's log
+    /// start offset. Earlier batches are ignored, because the new leader may not know their producers.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);
@@ -493,8 +494,9 @@ impl CommittedLog {
         }
     }
 
-    /// Updates the producer's epoch from a batch that has no sequence number: a transaction marker, or a coordinator's
-    /// transactional write. A changed epoch resets the producer's sequence.
+    /// Updates the epoch that the checker tracks for a producer, from a batch that has no sequence number. Such a batch
+    /// is a transaction marker, or a coordinator's transactional write. If the epoch has changed, the tracked sequence
+    /// number is reset.
     fn without_sequence(&mut self, header: &BatchHeader) {
         let (epoch, last) = self.sequences.entry(header.producer_id).or_insert((header.producer_epoch, -1));
         if *epoch != header.producer_epoch {

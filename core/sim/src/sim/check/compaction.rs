@@ -34,8 +34,10 @@ struct History {
     /// deleted value does not outlive its tombstone.
     tombstones: BTreeMap<NodeId, Vec<i64>>,
     /// The last unclean election that lost records of this partition, as (new leader epoch, first offset that may be
-    /// lost), or `None` if there was none. Records below that offset are no longer checked, because compaction may have
-    /// removed them in favor of newer values that the election lost.
+    /// lost), or `None` if there was none.
+    ///
+    /// Records below that offset are no longer checked. Compaction may have removed such a record because its key had a
+    /// newer value, and the election may then have lost that newer value.
     cut: Option<(i32, i64)>,
 }
 
@@ -100,9 +102,11 @@ impl Compaction {
         }
     }
 
-    /// Records that an unclean election lost the records of partition `key` from offset `from` onwards. The argument
-    /// `leader_epoch` is the new leader's epoch. If the checker tracked any of the lost records, or an earlier election
-    /// already reset it, it discards the partition's history and checks only records from that offset onwards.
+    /// Tells the compaction checker that an unclean election lost the records of partition `key` from offset `from`
+    /// onwards. `leader_epoch` is the new leader's epoch.
+    ///
+    /// The checker then discards its history of the partition, and checks only records from `from` onwards. It does so
+    /// only if that history includes a lost record, or was already discarded after an earlier election.
     pub(super) fn lose(&mut self, key: PartitionKey, leader_epoch: i32, from: i64, found: &mut Findings) {
         if let Some(history) = self.histories.get_mut(&key).filter(|it| from < it.end || it.cut.is_some()) {
             found.waive(Exemption::CompactedBeforeLoss, true);
@@ -153,9 +157,9 @@ impl History {
         }
     }
 
-    /// Checks the compacted part of a replica's log on broker `id`, and adds any violation to `found`. Each key must
-    /// appear at most once. A value that a tombstone deleted must not remain after compaction has removed the
-    /// tombstone. The argument `there` holds the records now in the log, by offset.
+    /// Checks the compacted part of a replica's log on broker `id`, and adds any violation to `found`. `there` holds
+    /// the log's current records by offset. Each key must appear at most once, and a deleted value must not outlive its
+    /// tombstone.
     fn check_cleaned(
         &mut self,
         id: NodeId,

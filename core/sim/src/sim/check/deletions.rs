@@ -20,10 +20,9 @@ pub(super) struct Deletions {
     /// The DeleteGroups and OffsetDelete requests that have no response yet, by broker and connection. They are kept so
     /// that the checker can tell what a successful response deleted.
     requests: BTreeMap<(NodeId, ConnId), Request>,
-    /// The successful deletions of committed offsets, kept to check that deleted offsets do not reappear. The key is
-    /// (group, partition), where a partition of `None` stands for the whole group. The value is the position of the
-    /// group's `__consumer_offsets` log when the deletion request arrived. The deletion covers the offset commits
-    /// written before that position.
+    /// The successful deletions of committed offsets, kept to check that those offsets do not reappear. The key is
+    /// (group, partition), with `None` as the partition if the whole group was deleted. The value is where the group's
+    /// `__consumer_offsets` log ended when the request arrived; commits before that point are deleted.
     done: BTreeMap<(String, Option<TopicPartition>), Position>,
 }
 
@@ -35,8 +34,9 @@ struct Request {
     groups: BTreeMap<String, Position>,
 }
 
-/// The state of a group's `__consumer_offsets` partition when a DeleteGroups or OffsetDelete request arrives. If the
-/// request succeeds, the affected offsets written before `log_end_offset` must stay deleted.
+/// The state of a group's `__consumer_offsets` partition when a DeleteGroups or OffsetDelete request arrives. It tells
+/// the checker which offset commits came before the request: those below `log_end_offset`. If the request succeeds, the
+/// ones that it deleted must never reappear.
 #[derive(Clone, Copy, Debug)]
 struct Position {
     leader_epoch: i32,

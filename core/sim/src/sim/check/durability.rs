@@ -17,8 +17,8 @@ pub(super) struct Durability {
     voters: BTreeMap<NodeId, Synced>,
 }
 
-/// A read position in the fsynced part of one voter's metadata log. It lets each durability check read only the new
-/// bytes.
+/// How far the durability checker has read the fsynced part of one voter's metadata log. The next check reads only the
+/// bytes after this position.
 #[derive(Clone, Debug, Default)]
 struct Synced {
     segment: String,

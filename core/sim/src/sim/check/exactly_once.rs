@@ -18,19 +18,20 @@ pub(super) struct Output {
     group: String,
     input: TopicPartition,
     offset: i64,
-    /// The offset of this result record in the output partition.
+    /// The offset of this output record in the partition that the application wrote it to.
     at: i64,
     producer_id: i64,
     producer_epoch: i16,
 }
 
-/// Tracks the result records that consume-transform-produce applications write to one partition, until their
-/// transactions end.
+/// Tracks the output records that consume-transform-produce applications write to one partition. Each record is tracked
+/// until its transaction ends.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Outputs {
-    /// The result records written by transactions that are still open, by producer id.
+    /// The records that consume-transform-produce applications have written to this partition in transactions that are
+    /// still open, by producer id.
     open: BTreeMap<i64, Vec<Output>>,
-    /// The result records of transactions that have ended, queued until `take_ended` is called. Each entry is (record,
+    /// The output records of transactions that have ended, queued until `take_ended` is called. Each entry is (record,
     /// whether its transaction committed).
     ended: Vec<(Output, bool)>,
 }
@@ -63,21 +64,22 @@ impl Outputs {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
-    /// The committed results for each (group, input partition). The inner map leads from an input offset to the
-    /// (partition, offset) of its result record. Used to detect duplicate and missing results.
+    /// The output record that was committed for each input record, used to detect duplicate and missing output. For
+    /// each (group, input partition), it maps an input offset to the output record's (partition, offset).
     done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
-    /// Maps each (group, input partition) to the lowest input offset processed, even in an aborted transaction. The
-    /// search for missing results starts there.
+    /// Maps each (group, input partition) to the lowest input offset that the group has processed, even in a
+    /// transaction that later aborted. The check that every input record has a committed output record starts at that
+    /// offset.
     first: BTreeMap<(String, TopicPartition), i64>,
-    /// Maps each consumer group to the (output partition, producer id) pairs of its results. Used to decide whether an
-    /// unclean election affects the group.
+    /// Maps each consumer group to the partitions that its applications wrote output to, each paired with the producer
+    /// id that wrote there. Used to decide whether an unclean election affects the group.
     writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
     /// The input records that are exempt from the exactly-once checks, because an unclean election may have lost the
     /// state of the transaction that processed them. Maps each (group, input partition) to the offset after the last
     /// such record.
     in_lost_epochs: BTreeMap<(String, TopicPartition), i64>,
-    /// The names of topics that were deleted and recreated. Their offsets start again, so duplicate results that
-    /// involve them are not reported.
+    /// The names of topics that were deleted and recreated. A recreated topic reuses offsets, so a new record could be
+    /// mistaken for one that was processed twice. Duplicates that involve these topics are therefore not reported.
     deleted: BTreeSet<String>,
     /// The groups whose offsets an administrator may have deleted. They may process records again, so their duplicate
     /// results are not reported.
@@ -145,9 +147,9 @@ impl ExactlyOnce {
         self.rewound.insert(group.to_owned());
     }
 
-    /// Checks that committed offsets and results agree for each exactly-once application whose group `broker`
-    /// coordinates. Every input record before the group's committed offset must have a result record, and no later one
-    /// may. Adds any violation to `found`. Call only once the cluster is quiescent.
+    /// Checks that each exactly-once application has produced output for exactly the input records before its group's
+    /// committed offset. Covers the groups that `broker` coordinates, and adds any violation to `found`. Call only once
+    /// the cluster is quiescent.
     pub(super) fn check_quiescent(&self, broker: &Broker, checks: &Checks, found: &mut Findings) {
         let Checks { committed, groups, reads, losses, .. } = checks;
         for (_, context) in broker.groups().contexts().filter(|(_, context)| context.is_active()) {

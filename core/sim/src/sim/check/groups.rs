@@ -28,8 +28,9 @@ pub(super) struct Groups {
     /// Maps each (group, generation, partition) to the member id of the consumer first seen to own that partition. A
     /// second owner in the same generation is a violation.
     owners: BTreeMap<(String, i32, TopicPartition), String>,
-    /// Maps each (group, partition) to (coordinator's leader epoch, highest replicated offset commit). No coordinator
-    /// in that epoch or a later one may hold a lower offset.
+    /// Maps each (group, partition) to (leader epoch of the group's coordinator, highest committed offset whose commit
+    /// has been replicated). A coordinator in that leader epoch or a later one must never have a lower committed
+    /// offset.
     committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
     /// The partitions whose committed offsets may decrease, because a consumer seeked in them or their topic was
     /// recreated.
@@ -43,9 +44,8 @@ pub(super) struct Groups {
     /// Maps each group to the newest generation in which a member received an assignment. Used to detect offset commits
     /// accepted from an older generation.
     newest: BTreeMap<String, i32>,
-    /// Used to check that the coordinator rejects offset commits from an old generation. Maps each consumer to (number
-    /// of offset commits it has sent, its group's newest generation when it sent the last one). The coordinator must
-    /// reject that last commit if the commit carries an older generation.
+    /// Maps each consumer to (number of offset commits it has sent, its group's newest generation when it sent the last
+    /// one). Used to check that the coordinator rejects that commit if the commit carries an older generation.
     sent: BTreeMap<NodeId, (u64, i32)>,
     /// Maps each consumer to a hash of its generation, member id and assignment. Partition ownership is checked again
     /// only when that hash changes.
@@ -110,8 +110,8 @@ impl Groups {
         self.owners.retain(|(g, of, _), _| g != group || *of + 8 > generation);
     }
 
-    /// Records that the process on node `id` has exited. Discards the consumer's count of offset commits, and notes
-    /// that the consumer has not rejoined its group yet.
+    /// Records that the process of the consumer on node `id` has exited. Discards the count of offset commits that it
+    /// sent, and marks it as not yet having rejoined its group.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.sent.remove(&id);
         self.returned.insert(id, None);
@@ -128,8 +128,8 @@ impl Groups {
         self.sought.insert(partition.clone());
     }
 
-    /// Records that an old OffsetCommit request of `group` was sent again. The coordinator accepts it within the same
-    /// generation, so the group's committed offsets may go back.
+    /// Records that an old OffsetCommit request of `group` was sent again. If the group's generation has not changed,
+    /// the coordinator accepts the request, so the committed offsets may move backwards.
     pub(super) fn repeated(&mut self, group: &str) {
         self.repeated.insert(group.to_owned());
     }
@@ -147,8 +147,8 @@ impl Groups {
     /// Checks that no committed offset decreases in the groups that broker `id` coordinates, even across a coordinator
     /// change. Adds any violation to `found`.
     ///
-    /// A deposed coordinator is exempt, because it may be behind. A decrease is also allowed after a seek, a resent
-    /// commit or a loss in an unclean election.
+    /// A coordinator that has been replaced is exempt, because its offsets may be out of date. A decrease is also
+    /// allowed after a consumer seeks, after a commit is resent, and after an unclean election loses records.
     pub(super) fn broker(&mut self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
         for (_, CoordinatorContext { shard, leader_epoch, .. }) in
             broker.groups().contexts().filter(|(_, c)| c.is_active())

@@ -75,10 +75,12 @@ impl HighWatermark {
         }
     }
 
-    /// Checks that broker `id`, the leader of partition `p`, was allowed to advance its high watermark. The ISR must
-    /// meet `min.insync.replicas`, and each in-sync follower must have all records below the new high watermark. The
-    /// argument `read` is the broker's metadata offset, at which `min.insync.replicas` is looked up. Adds any violation
-    /// to `found`.
+    /// Checks that broker `id`, the leader of partition `p`, was allowed to advance its high watermark, and adds any
+    /// violation to `found`. The ISR must meet `min.insync.replicas`, and each in-sync follower must have all records
+    /// below the new high watermark.
+    ///
+    /// `read` is the offset up to which the broker has read the metadata log. The check uses the value that
+    /// `min.insync.replicas` had at that offset.
     fn check_advance(&self, id: NodeId, p: &Partition, read: i64, ledger: &Ledger, found: &mut Findings) {
         let high_watermark = p.high_watermark();
         let (min_isr, known) = (ledger.min_isr(&p.name.topic, read), ledger.at(p.key, p.registration.partition_epoch));

@@ -52,9 +52,9 @@ pub(super) struct Ledger {
     /// Maps each registered broker's id to (whether it is fenced, whether it is in controlled shutdown). Used to decide
     /// which brokers may be elected.
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The id of the broker that the metadata batch being replayed unfences, if any. The same batch may elect this
-    /// broker as a leader even if the broker is in controlled shutdown. Kafka does so after a delayed heartbeat
-    /// (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+    /// The broker that is unfenced by the metadata batch being replayed, if any. That batch is allowed to elect this
+    /// broker as a leader even if the broker is in controlled shutdown. Kafka makes such an election after a delayed
+    /// heartbeat (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
     /// Maps each topic name to its changes of `min.insync.replicas`, as (metadata offset, new value or `None` if
     /// unset). The empty name holds the cluster default.
@@ -149,8 +149,9 @@ impl Ledger {
         }
     }
 
-    /// Checks that a clean election picks the first live replica in assignment order from the ISR, or from the ELR if
-    /// the ISR has none (`PartitionChangeBuilder.electAnyLeader`; KIP-966).
+    /// Checks that a clean election picks the right leader: the first replica, in assignment order, that is live and in
+    /// the ISR. If there is no such replica, the same rule applies to the eligible leader replicas
+    /// (`PartitionChangeBuilder.electAnyLeader`; KIP-966).
     fn check_election(&self, key: PartitionKey, before: &PartitionState, after: &PartitionState, found: &mut Findings) {
         let is_unclean = after.recovery == RECOVERING && before.recovery != RECOVERING;
         if after.leader < 0 || after.leader == before.leader || is_unclean {

@@ -61,8 +61,8 @@ impl LogMatching {
         *looked = next;
     }
 
-    /// Discards the checking progress for node `id`, whose process has exited, so that its log is checked again from
-    /// the start.
+    /// Forgets how much of node `id`'s log has been checked, so that the log is checked again from the start. Called
+    /// when the node's process exits.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.looked.remove(&id);
     }

@@ -21,22 +21,22 @@ use super::Findings;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Losses {
-    /// Maps each partition to (metadata offset, partition registration), the newest seen on any controller. The next
-    /// registration is compared with it to detect an unclean election.
+    /// The newest state of each partition seen on any controller, as (metadata log offset, partition registration).
+    /// When a newer registration appears, it is compared with this one to detect an unclean election.
     decided: BTreeMap<PartitionKey, (i64, PartitionRegistration)>,
     /// Maps a partition to the leader epoch of an unclean election whose losses are not known yet. The entry is removed
     /// once the checkers have seen the new leader's log.
     pending: BTreeMap<PartitionKey, i32>,
-    /// The record ranges that unclean elections may have lost, kept so that the other checkers permit those losses.
-    /// Maps each partition to one (new leader epoch, first offset that may be lost) per election. An election can lose
-    /// only records from earlier leader epochs.
+    /// Maps each partition to its unclean elections, each as (new leader epoch, first offset that may have been lost).
+    /// An election can lose only records from earlier leader epochs. The other checkers use this to permit those
+    /// losses.
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
     /// The same unclean elections as in the field `cuts`, but keyed by topic name and partition index rather than by
     /// topic id. The checks of clients and coordinators need this, because they know a partition only by name.
     lost: BTreeMap<TopicPartition, Vec<Loss>>,
     progress: Progress,
-    /// The number of partitions of `__consumer_offsets`, used to find the partition that stores a group. The next field
-    /// is the same for `__transaction_state`.
+    /// The number of partitions of `__consumer_offsets`, used to find the partition that stores a group.
+    /// `transaction_partitions` is the corresponding number for `__transaction_state`.
     offsets_partitions: i32,
     transaction_partitions: i32,
     /// Maps each producer id to its transactional id, which determines the `__transaction_state` partition that stores
@@ -47,15 +47,17 @@ pub(in crate::sim) struct Losses {
     pub(super) asked_for: bool,
 }
 
-/// The highest high watermarks, group generations and producer epochs seen in the cluster so far. A copy is saved at
-/// each unclean election, so that only state that existed by then is exempt from the invariant checks.
+/// How far the cluster has progressed: the greatest high watermarks, group generations and producer epochs seen so far.
+/// A copy is saved at each unclean election. The election may lose only state that existed by then, so only that state
+/// is exempt from the invariant checks.
 #[derive(Clone, Debug, Default)]
 struct Progress {
     high_watermarks: BTreeMap<TopicPartition, i64>,
     /// The highest generation that each consumer group has reached, by group id.
     generations: BTreeMap<String, i32>,
     /// The highest epoch that each transactional producer may have reached, by producer id. It is one above the epoch
-    /// seen at the coordinator, because the next bump may already be in the log.
+    /// in the transaction coordinator's state, because the next epoch bump may already be in the log without having
+    /// been applied.
     producer_epochs: BTreeMap<i64, i16>,
 }
 
@@ -64,11 +66,11 @@ struct Progress {
 #[derive(Clone, Debug)]
 struct Loss {
     leader_epoch: i32,
-    /// The first offset that the election may have lost.
+    /// The lowest offset whose record may have been lost in the unclean election.
     from: i64,
-    /// The offsets, generations and producer epochs that the cluster had reached at the election. They are updated if
-    /// the deposed leader keeps writing. Only state up to these values is exempt from the invariant checks because of
-    /// this election.
+    /// Limits what this unclean election exempts from the invariant checks. Only offsets, generations and producer
+    /// epochs up to these values are exempt. The values are those that the cluster had reached at the election, and are
+    /// updated if the deposed leader keeps writing.
     scope: Progress,
 }
 
@@ -80,9 +82,9 @@ fn raise<K: Ord + Clone, V: Ord + Copy>(highest: &mut BTreeMap<K, V>, key: &K, v
 }
 
 impl Losses {
-    /// Records how far the cluster has progressed, in order to bound the effect of an unclean election. Takes the high
-    /// watermark of each partition in `changed` that `broker` leads. For a coordinator's partition, also takes the
-    /// broker's group generations or producer epochs.
+    /// Records how far the cluster has progressed, which limits what an unclean election can be blamed for losing.
+    /// Stores the high watermark of each partition in `changed` that `broker` leads. For `__consumer_offsets` it also
+    /// stores the broker's group generations, and for `__transaction_state` the producer epochs.
     pub(super) fn broker(&mut self, broker: &Broker, changed: &[&Partition]) {
         for partition in changed.iter().filter(|partition| partition.leadership().is_some()) {
             raise(&mut self.progress.high_watermarks, &partition.name, partition.high_watermark());
@@ -106,10 +108,10 @@ impl Losses {
     }
 
     /// Detects new unclean elections in the metadata of `controller`, and records them so that the other checkers
-    /// permit their losses.
+    /// tolerate the records that those elections lose.
     ///
-    /// Adds a violation to `found` if an election passed over a replica that has every committed record. That check is
-    /// skipped if unclean elections were enabled or requested.
+    /// Adds a violation to `found` if a leader was elected uncleanly although another replica has every committed
+    /// record. That check is skipped if unclean elections were enabled or requested.
     pub(super) fn controller(&mut self, controller: &Controller, found: &mut Findings) {
         let image = controller.image();
         let count = |name| image.topic(name).map_or(0, |topic| topic.partitions.len() as i32);
@@ -158,9 +160,9 @@ impl Losses {
         self.lost.get(partition).into_iter().flatten()
     }
 
-    /// Returns the offset in the partition `input` below which an unclean election may have affected the processing of
-    /// records. This is the high watermark that `input` had reached at the last relevant election, or 0 if there was
-    /// none. An election is relevant if the `matches` callback returns true for the partition in which it took place.
+    /// Returns the offset in partition `input` below which an unclean election may have affected the processing of
+    /// records. Only elections in partitions for which `matches` returns true are considered. The result is the high
+    /// watermark that `input` had at the last of them, or 0 if there was none.
     pub(super) fn end_at_loss(&self, input: &TopicPartition, matches: impl Fn(&TopicPartition) -> bool) -> i64 {
         let losses = self.lost.iter().filter(|(name, _)| matches(name)).flat_map(|(_, losses)| losses);
         losses.filter_map(|loss| loss.scope.high_watermarks.get(input).copied()).max().unwrap_or(0)
@@ -171,17 +173,17 @@ impl Losses {
         TopicPartition::new(OFFSETS_TOPIC, partition_for(group, self.offsets_partitions))
     }
 
-    /// Whether an unclean election of the `__consumer_offsets` partition of `group` may have lost its `generation`.
-    /// That is so if the group had reached that generation by the election. The coordinator may then use the generation
-    /// number a second time.
+    /// Whether an unclean election may have lost the coordinator's record of `generation` of `group`. This is possible
+    /// if the group's `__consumer_offsets` partition had such an election after the group reached that generation. The
+    /// coordinator may then use the generation number a second time.
     pub(super) fn affects_generation(&self, group: &str, generation: i32) -> bool {
         let mut losses = self.of(&self.offsets_partition(group));
         losses.any(|loss| loss.scope.generations.get(group).is_some_and(|&reached| generation <= reached))
     }
 
-    /// Whether an unclean election may have lost the records that the coordinator of `group` wrote to
-    /// `__consumer_offsets` in `leader_epoch`. That is so if the election started a later leader epoch of the group's
-    /// partition.
+    /// Whether an unclean election may have lost the records that the coordinator of `group` wrote in `leader_epoch`.
+    /// This is true if the group's `__consumer_offsets` partition had an unclean election that started a later leader
+    /// epoch.
     pub(super) fn affects_group_write(&self, group: &str, leader_epoch: i32) -> bool {
         self.of(&self.offsets_partition(group)).any(|loss| leader_epoch < loss.leader_epoch)
     }
@@ -193,9 +195,10 @@ impl Losses {
         Some(TopicPartition::new(TRANSACTION_STATE_TOPIC, partition_for(id, self.transaction_partitions)))
     }
 
-    /// Whether an unclean election may have lost the coordinator's state for this producer id and epoch. That is so if
-    /// the producer had reached the epoch by an unclean election of its `__transaction_state` partition. The
-    /// coordinator may then have forgotten the epoch's transaction, or may hand out the epoch again.
+    /// Whether an unclean election may have lost the transaction coordinator's state for this producer id and epoch.
+    /// True if the producer's `__transaction_state` partition had an unclean election when the producer was already at
+    /// this epoch or a later one. The coordinator may then have forgotten the epoch's transaction, or may hand out the
+    /// epoch again.
     pub(in crate::sim) fn affects_transaction(&self, (producer_id, epoch): (i64, i16)) -> bool {
         let had_reached = |loss: &Loss| loss.scope.producer_epochs.get(&producer_id).is_some_and(|&it| epoch <= it);
         !self.lost.is_empty() && self.transaction_partition(producer_id).is_some_and(|it| self.of(&it).any(had_reached))
@@ -206,9 +209,9 @@ impl Losses {
         self.transactional_ids.entry(producer_id).or_insert_with(|| transactional_id.to_owned());
     }
 
-    /// Whether partition `key` has had an unclean election, in leader epoch `epoch` or earlier, whose losses the
-    /// checkers have not determined yet. If so, the log of the leader in that epoch becomes the partition's committed
-    /// history.
+    /// Whether partition `key` had an unclean election whose losses the checkers have not determined yet. Only
+    /// elections in leader epoch `epoch` or earlier count. If there was one, the checkers adopt the log of the leader
+    /// in `epoch` as the partition's committed history.
     pub(super) fn is_first_after_unclean(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
     }

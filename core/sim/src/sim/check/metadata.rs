@@ -34,8 +34,9 @@ pub(super) struct MetadataCheck {
 }
 
 impl MetadataCheck {
-    /// Checks the new batches in node `id`'s metadata log for log matching and against the committed history. Returns
-    /// the batches that this call is the first to see committed, in offset order.
+    /// Checks that the new batches in node `id`'s metadata log agree with the other nodes' logs (Raft's log matching
+    /// property) and with the batches already known to be committed. Returns the committed batches that the checker had
+    /// not seen committed before, in offset order.
     pub(super) fn log(&mut self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) -> Vec<Batch> {
         let mut committed = Vec::new();
         let (start, end) = (raft.log_start_offset(), raft.log_end_offset());

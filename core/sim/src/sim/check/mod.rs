@@ -214,9 +214,9 @@ impl Checks {
         }
     }
 
-    /// Returns the metadata log's high watermark if `controller` leads the quorum and that offset has not been checked
-    /// for durability yet. The caller must then pass it to `quorum_disks`, which checks that a majority of the voters
-    /// have the log on disk up to there.
+    /// Returns the metadata log's high watermark if its durability still needs checking, and `None` if it was already
+    /// checked or `controller` is not the quorum leader. The caller must pass the offset to `quorum_disks`, which
+    /// checks that a majority of the voters have the log on disk up to there.
     pub fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
         let raft = controller.raft();
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
@@ -308,9 +308,9 @@ impl Checks {
         changed
     }
 
-    /// Updates the checkers after an unclean election, for each replica in `changed` that has just become leader
-    /// through one. That replica's log, on broker `id`, becomes the partition's committed history. Committed records
-    /// that it lacks are reported in `found` as permitted losses, not as violations.
+    /// Updates the checkers for each replica in `changed` that has just become leader on broker `id` through an unclean
+    /// election. From now on, the checkers treat that replica's log as the partition's committed history. Committed
+    /// records missing from the log are reported in `found` as permitted losses, not as violations.
     fn accept_unclean_losses(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
         for p in changed.iter().filter(|p| p.leadership().is_some()) {
             let leader_epoch = p.leader_epoch();
@@ -370,9 +370,11 @@ impl Checks {
         self.delivered(id, delivery, producer.acks_all(), found);
     }
 
-    /// Checks that the batch in the report `delivery`, which was acknowledged to producer `id`, is in the committed
-    /// log. Adds any violation to `found`. Also remembers the batch, to check that every later leader has it. Does
-    /// nothing unless the batch succeeded with a known offset and `acks_all` is set.
+    /// Checks that a batch acknowledged to producer `id` is in the committed log, and adds any violation to `found`.
+    /// `delivery` is the producer's report on that batch. The batch is also remembered, to check that every later
+    /// leader has it.
+    ///
+    /// Does nothing unless `acks_all` is set and the batch succeeded with a known offset.
     pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
         // -1 marks a duplicate whose original offset the broker no longer knows.
         let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
@@ -478,8 +480,8 @@ impl Checks {
         }
     }
 
-    /// Checks the response `frame` that server `id` sends on connection `conn` against its request and the server's
-    /// state, and adds any violations to `found`.
+    /// Checks that a response is consistent with its request and with the server's state, and adds any violations to
+    /// `found`. `frame` is the response that server `id` sends on connection `conn`.
     pub fn on_response(
         &mut self,
         (id, process, disk): (NodeId, &Process, &MemDisk),

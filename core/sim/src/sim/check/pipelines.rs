@@ -67,8 +67,9 @@ impl World {
         }
     }
 
-    /// Checks that the state stores of `application` hold the true number of input records for each key, and adds any
-    /// violation to `found`. Does nothing unless the application uses transactions and counts all of its input records.
+    /// Checks an application that counts its input records by key. Each count in its state stores must equal the number
+    /// of committed input records with that key; any violation is added to `found`. Does nothing unless the application
+    /// uses transactions and counts all of its input records.
     fn check_counts(&self, config: &ApplicationConfig, application: &Application, found: &mut Findings) {
         let topology = config.topology();
         if !config.uses_transactions() || !topology.counts_all_records() {

@@ -11,16 +11,16 @@ pub(super) struct Producers {
     /// Maps each (producer id, partition) to the time (Unix milliseconds) of its last failed batch, which may or may
     /// not have been stored. The idempotence guarantees cover only records created later.
     unsure: BTreeMap<(i64, TopicPartition), i64>,
-    /// Marks where the idempotence guarantees resume after a failed batch. Maps each (producer, partition) to the total
-    /// number of records that the application had passed to the producer when its last batch for that partition failed.
-    /// Only later records are guaranteed to be stored once and in order.
+    /// Marks where the idempotence guarantees resume after a failed batch, for each (producer, partition). The value is
+    /// the total number of records that the producer had accepted from the application at the time of the latest
+    /// failure. Only later records are guaranteed to be stored once and in order.
     records: BTreeMap<(NodeId, TopicPartition), u64>,
 }
 
 impl Producers {
-    /// Records that the batch in `delivery` failed, so that it may or may not have been stored. In the batch's
-    /// partition, the idempotence guarantees then cover only records sent later. The argument `records` is the number
-    /// of records passed to the producer so far. Ignores a batch without a sequence number.
+    /// Records that the batch in `delivery` failed. Such a batch may or may not have been stored, so in its partition
+    /// the idempotence guarantees now cover only later records. `records` is the number of records passed to the
+    /// producer so far. Ignores a batch without a sequence number.
     pub(super) fn batch_failed(&mut self, producer: NodeId, delivery: &Delivery, records: u64, now_ms: i64) {
         if delivery.base_sequence >= 0 {
             self.unsure.insert((delivery.producer_id, delivery.partition.clone()), now_ms);
@@ -41,9 +41,9 @@ impl Producers {
         self.unsure.get(&(producer_id, partition.clone())).is_none_or(|&since| made_ms > since)
     }
 
-    /// Whether a record is guaranteed to be stored once and in order. The argument `handle` is the record's position
-    /// among all records passed to `producer`. The guarantee holds unless a batch of this producer for `partition`
-    /// failed after the record was passed in.
+    /// Whether the idempotent producer's guarantee, that a record is stored once and in order, applies to a record. It
+    /// applies unless a batch of `producer` for `partition` failed after the record was passed to the producer.
+    /// `handle` identifies the record by its position among all records passed to that producer.
     pub(super) fn covers_record(&self, producer: NodeId, partition: &TopicPartition, handle: u64) -> bool {
         self.records.get(&(producer, partition.clone())).is_none_or(|&records| handle >= records)
     }

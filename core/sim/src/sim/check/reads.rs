@@ -22,14 +22,15 @@ pub(super) struct Reads {
     /// The time (Unix milliseconds) at which each partition was recreated after its topic was deleted. A record with an
     /// older timestamp may come from the deleted topic, so reads of it are not checked.
     made: BTreeMap<TopicPartition, i64>,
-    /// Maps each partition to the highest log start offset of any replica. Consumers may skip the records below it,
-    /// because those may have been deleted.
+    /// Maps each partition to the highest log start offset among its replicas. A consumer that skips records below this
+    /// offset does not violate an invariant, because those records may have been deleted.
     deleted: BTreeMap<TopicPartition, i64>,
 }
 
 impl Reads {
-    /// Whether `record` is older than the recreation of its topic, and so may come from the deleted topic of the same
-    /// name. If so, also clears consumer `id`'s last read position in that partition.
+    /// Whether `record` may come from an earlier topic of the same name that has since been deleted. This is the case
+    /// if the record's timestamp is from before the topic was recreated. If so, also forgets the position up to which
+    /// consumer `id` had read in that partition.
     pub(super) fn is_from_deleted_topic(&mut self, id: NodeId, record: &FetchedRecord) -> bool {
         let is_older = self.made.get(&record.partition).is_some_and(|&made| record.timestamp < made);
         if is_older {
@@ -103,8 +104,8 @@ impl Reads {
         self.made.insert(partition.clone(), now_ms);
     }
 
-    /// Clears consumer `id`'s last read position in every partition that is not in `owned`, its current assignment. It
-    /// may resume those from another offset later.
+    /// Forgets consumer `id`'s last read position in every partition that is not in `owned`, its current assignment. If
+    /// the consumer gets such a partition back later, it may legitimately resume from a different offset.
     pub(super) fn owns(&mut self, id: NodeId, owned: &[&TopicPartition]) {
         self.came_to.retain(|(node, partition), _| *node != id || owned.contains(&partition));
     }
@@ -119,8 +120,8 @@ impl Reads {
         self.came_to.retain(|(_, p), _| p != partition);
     }
 
-    /// Discards what consumers read from `partition` at or after offset `from`, because those records no longer exist.
-    /// Also clears the consumers' last read positions there.
+    /// Makes the checker forget what consumers read from `partition` at or after offset `from`, because those records
+    /// no longer exist. Also forgets each consumer's last read position in that partition.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
         self.sought(partition);
         if let Some(records) = self.records.get_mut(partition) {

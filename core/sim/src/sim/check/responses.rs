@@ -72,7 +72,8 @@ impl Server<'_> {
 
 impl Responses {
     /// Stores the request `frame` that server `id` received on `conn`, so that its response can be checked later. Only
-    /// OffsetCommit, Heartbeat, AlterPartition and Vote are stored; a LeaveGroup is recorded in `sessions`.
+    /// OffsetCommit, Heartbeat, AlterPartition and Vote are stored. A LeaveGroup is instead reported to `sessions`, the
+    /// checker of group members' sessions.
     pub(super) fn on_request(
         &mut self,
         (id, process): (NodeId, &Process),

@@ -19,8 +19,9 @@ use lab_storage::disk::MemDisk;
 
 use super::{Findings, committed::Committed};
 
-/// The slack that the checker adds to a broker's retention check interval before it reports expired records as not
-/// deleted. The broker's retention check may have to wait for a running log cleaner pass.
+/// How much longer than a broker's retention check interval the invariant checker waits before it reports that expired
+/// records were not deleted. The extra time is needed because the broker may have to wait for a running log cleaner
+/// pass.
 const GRACE_MS: u64 = 5000;
 /// The time allowed for one log cleaner pass, which syncs each segment that it writes, before the cleaner counts as
 /// stalled.
@@ -28,15 +29,15 @@ const CLEANING_MS: u64 = 15_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Retention {
-    /// Maps each partition to the highest log start offset seen on any replica. Every replica may delete records below
-    /// that offset, even if they have not expired.
+    /// Maps each partition to the highest log start offset seen on any replica. Once one replica has deleted the
+    /// records below that offset, the checker lets the others delete them too, even if the records have not expired.
     starts: BTreeMap<PartitionKey, i64>,
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
     /// Maps each partition to the highest offset in any DeleteRecords request. Records below it may be deleted even if
     /// they have not expired.
     trimmed: BTreeMap<TopicPartition, i64>,
-    /// The time (Unix milliseconds) at which each broker last handled an input. The final check uses it as the broker's
-    /// current time, to tell how long a log has been idle.
+    /// The time (Unix milliseconds) at which each broker last handled an input. `check_quiescent` uses it as the
+    /// broker's current time, to tell how long a log has been idle.
     clocks: BTreeMap<NodeId, i64>,
     /// The time (Unix milliseconds) at which each broker's log cleaner last finished a pass. Used to detect a stalled
     /// cleaner.
@@ -75,8 +76,9 @@ impl Retention {
         self.starts.get(&key).copied().unwrap_or(0)
     }
 
-    /// Returns the offset below which this replica may delete records even if they have not expired. It is the highest
-    /// log start offset of any replica, or the highest offset of a DeleteRecords request if that is greater.
+    /// Returns the offset below which a replica of `partition` may delete records even if they have not expired. It is
+    /// the greater of two offsets: the highest log start offset of any replica, and the highest offset in any
+    /// DeleteRecords request.
     pub(super) fn allowed_start(&self, partition: &Partition) -> i64 {
         self.highest_start(partition.key).max(self.trimmed.get(&partition.name).copied().unwrap_or(0))
     }

@@ -17,8 +17,9 @@ type Name = (String, String);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Sessions {
-    /// Maps each (coordinator, (group id, member id)) to the arrival time of the member's last accepted heartbeat. The
-    /// coordinator is part of the key because a deposed one stops receiving heartbeats.
+    /// Maps each (coordinator, (group id, member id)) to the arrival time of the member's last accepted heartbeat.
+    /// Times are kept per coordinator, because after a coordinator change the old coordinator receives no more
+    /// heartbeats.
     heard: BTreeMap<(NodeId, Name), Time>,
     /// The members that sent LeaveGroup, as (group id, member id or static instance id). Their removal from the group
     /// is not a violation.

@@ -15,8 +15,8 @@ use super::{Exemption, Findings, losses::Losses};
 /// A transaction's outcome, as ((producer id, producer epoch), whether it committed).
 pub(super) type Verdict = ((i64, i16), bool);
 
-/// Transaction outcomes by producer id and epoch. The pair identifies one transaction, because ending a transaction
-/// bumps the epoch (KIP-890).
+/// Maps each transaction's (producer id, epoch) to whether it committed. That pair identifies a single transaction,
+/// because ending a transaction bumps the epoch (KIP-890).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
@@ -53,14 +53,16 @@ pub(super) struct Transactions {
     decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
     /// The batches of transactions that a new leader already treats as ended, although their markers are not yet known
-    /// to be replicated. Maps each batch's base offset to whether its transaction committed. The checks allow the last
-    /// stable offset to pass these batches, and allow consumers to read the committed ones.
+    /// to be replicated. Maps each batch's base offset to whether its transaction committed.
+    ///
+    /// It is not a violation for the last stable offset to pass these batches, or for consumers to read the committed
+    /// ones.
     inherited: BTreeMap<i64, bool>,
-    /// The outcomes of transactions that ended in this partition, queued until `take_ended` is called. They are then
-    /// compared with the outcomes reported elsewhere.
+    /// The outcomes (commit or abort) of transactions that ended in this partition, queued until `take_ended` is
+    /// called. Each must match the same transaction's outcome in its other partitions and at its producer.
     ended: Vec<Verdict>,
-    /// The base offsets of batches whose transaction marker an unclean election may have lost. The transaction
-    /// invariants are not checked for them.
+    /// The base offsets of transactional batches whose outcome is unknown, because an unclean election may have lost
+    /// their commit or abort marker. The transaction invariants are not checked for these batches.
     undecided: BTreeSet<i64>,
 }
 
@@ -89,12 +91,13 @@ impl Transactions {
         }
     }
 
-    /// Records the transactions that a new leader treats as ended before their markers are replicated, so that the
-    /// checks do not count them as open. The argument `rest` holds the unreplicated batches from which the leader
+    /// Records the transactions that a new leader treats as ended although their markers are not yet replicated, so
+    /// that the checks do not count them as open. `rest` holds the not yet replicated batches from which the leader
     /// reloaded its producer state.
     ///
-    /// Kafka 4.3.1 also treats such transactions as ended after a restart, because a producer snapshot does not store
-    /// `ProducerStateManager.unreplicatedTxns`. The outcome of such a transaction does not change.
+    /// Kafka 4.3.1 behaves the same way after a restart, because a producer snapshot does not store
+    /// `ProducerStateManager.unreplicatedTxns`. Ending a transaction early like this does not change whether it commits
+    /// or aborts.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
         for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
@@ -127,9 +130,9 @@ impl Transactions {
         self.uncommitted.contains(&batch)
     }
 
-    /// Checks that the last stable offset of `partition`, a leader replica, has not passed the first batch of an open
-    /// transaction. Adds any violation to `found`. Call only if the replica's high watermark is at the end of the
-    /// committed history that the checker has seen.
+    /// Checks that the last stable offset of the leader replica `partition` has not passed the first batch of an open
+    /// transaction. Adds any violation to `found`. Call it only if the committed batches that the checker has seen end
+    /// exactly at this replica's high watermark.
     pub(super) fn check_last_stable_offset(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
         // Retention does not wait for open transactions (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and a restart

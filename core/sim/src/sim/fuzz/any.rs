@@ -139,9 +139,10 @@ impl Generator {
         }
     }
 
-    /// Limits the applications' `batch.size` if their output topic has small segments. A broker rejects a batch that is
-    /// larger than a segment with `RECORD_LIST_TOO_LARGE`. As on Apache Kafka, the application would then abort, rewind
-    /// and send the same batch forever.
+    /// Limits the applications' `batch.size` to the segment size of their output topic, if the scenario gives that
+    /// topic small segments. Without the limit, a broker would reject a batch larger than a segment with
+    /// `RECORD_LIST_TOO_LARGE`. As on Apache Kafka, the application would then abort, rewind and send the same batch
+    /// forever.
     fn fit_application_batches(&mut self) {
         // A topic setting applies to the topics that precede it.
         let Some((_, later)) = self.text.split_once(",topic payments") else { return };

@@ -18,8 +18,9 @@ pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions:
         .or_else(|| client_problem(view, exemptions))
 }
 
-/// Describes the first partition that has no leader or whose replicas are not all in sync. Returns `None` if every
-/// partition is fully replicated; having no partitions or no active controller is also a problem.
+/// Describes the first replication problem in the cluster, or returns `None` if every partition is fully replicated. A
+/// problem is a partition with no leader or with a replica that is out of sync. Having no partitions or no active
+/// controller counts too.
 fn replication_problem(view: &ClusterView) -> Option<String> {
     let headline = view.headline();
     if headline.is_empty() {
@@ -107,8 +108,8 @@ pub(super) fn rebalancing(view: &ClusterView) -> Option<String> {
     Some(format!("group {} is {}", group.id, group.state.name()))
 }
 
-/// Returns a description of the first partition that a consumer group subscribes to but that does not have exactly one
-/// running reader in the group. Returns `None` if there is none. A partition without a reader is ignored if
+/// Checks that, in each consumer group, exactly one running member reads each subscribed partition. Returns a
+/// description of the first violation, or `None` if there is none. A partition without a reader is accepted if
 /// `exemptions` allows it to be unassigned.
 fn assignment_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
     let members = |group: &str| {

@@ -24,8 +24,8 @@ pub(super) struct Exemptions<'a> {
     world: &'a World,
     checks: &'a Checks,
     pub(super) applied: BTreeSet<Exemption>,
-    /// The partitions with a hanging transaction that an unclean election may have caused. The liveness check does not
-    /// require the consumers that it blocks to catch up.
+    /// The partitions with a hanging transaction that an unclean election may have caused. Consumers that are blocked
+    /// by such a transaction are exempt from the check that consumers eventually catch up.
     blocked: BTreeSet<TopicPartition>,
     /// The transactional ids that an unclean election may have left in PrepareCommit or PrepareAbort forever. The
     /// liveness check does not require their producers to make progress.
@@ -38,8 +38,9 @@ impl<'a> Exemptions<'a> {
         Self { world, checks, applied: BTreeSet::new(), blocked: BTreeSet::new(), stuck: BTreeSet::new() }
     }
 
-    /// Adds `exemption` to the set of exemptions used in this check if `applies` is true. Returns `applies` unchanged,
-    /// so that callers can return the result directly.
+    /// Records that `exemption` was used, if `applies` is true. An exemption skips a check in a situation from which
+    /// Apache Kafka does not recover either. Returns `applies` unchanged, so that callers can return the result
+    /// directly.
     fn grant(&mut self, exemption: Exemption, applies: bool) -> bool {
         if applies {
             self.applied.insert(exemption);
@@ -81,10 +82,10 @@ impl<'a> Exemptions<'a> {
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, it)| (id, it.producer_epoch))
     }
 
-    /// Whether the liveness check must tolerate `transaction` staying in PrepareCommit or PrepareAbort forever. That is
-    /// so if an unclean election may have lost the coordinator's state for the transaction's producer epoch. The
-    /// coordinator can then fall back to an old transaction, and keep resending a marker that partition leaders reject
-    /// (see the scripted test `sim/marker-of-a-lost-past.txt`).
+    /// Whether the liveness check must allow `transaction` to stay in PrepareCommit or PrepareAbort forever. This is
+    /// allowed if an unclean election may have lost the coordinator's state for the transaction's producer epoch. The
+    /// coordinator can then revert to an older transaction and keep resending its marker, which partition leaders
+    /// reject (see the scripted test `sim/marker-of-a-lost-past.txt`).
     pub(super) fn may_stay_prepared(&mut self, transaction: &TransactionView) -> bool {
         let applies = self.checks.losses.affects_transaction((transaction.producer_id, transaction.producer_epoch));
         if applies {
@@ -97,11 +98,12 @@ impl<'a> Exemptions<'a> {
         transactional_id.is_some_and(|id| self.stuck.contains(id))
     }
 
-    /// Whether the liveness check must tolerate `consumer` never catching up in one partition. The argument `at` is the
+    /// Whether the fuzzer's liveness check must tolerate `consumer` never catching up in one partition. `at` is the
     /// consumer's position in that partition.
     ///
-    /// True if the consumer is blocked by a hanging or stuck transaction that has already been exempted. Also true if
-    /// the consumer may have resumed from an offset committed for a deleted topic of the same name.
+    /// True if the consumer is blocked by a hanging or stuck transaction that the check already tolerates. Also true if
+    /// the topic was deleted and recreated, so that the consumer may have resumed from an offset committed for the old
+    /// topic.
     pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
         // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
         let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
@@ -117,12 +119,11 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// Whether the liveness check must tolerate the partition `name` having no consumer in `group`. That is so only if
-    /// a static member of the group has restarted, and the group has not rebalanced since (KIP-814).
+    /// Whether the liveness check must tolerate that partition `name` has no consumer in `group`. This can happen, in
+    /// Kafka too, after a static member has restarted without a rebalance (KIP-814).
     ///
-    /// In Kafka, a newly created partition can then stay unassigned until the next rebalance. The same holds for a
-    /// partition that the member was revoking in a cooperative rebalance (see the scripted test
-    /// `sim/group-static-cooperative.txt`).
+    /// Two kinds of partition can then stay unassigned until the next rebalance: a newly created one, and one that the
+    /// member was revoking in a cooperative rebalance. See the scripted test `sim/group-static-cooperative.txt`.
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =
             |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);

@@ -43,9 +43,9 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// The duration of the burst of load that producers send before each fault, so that the fault hits records in flight.
-/// Only randomly generated scenarios have such bursts. In runs that otherwise have little traffic, the burst continues
-/// for the same time after the fault.
+/// How long producers send a burst of records before each fault, so that the fault hits records in flight. Only
+/// randomly generated scenarios have such bursts. In runs that otherwise have little traffic, the burst continues for
+/// equally long after the fault.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {
@@ -101,8 +101,9 @@ impl Fuzz {
         }
     }
 
-    /// Runs a random number of simulation events, so that the next fault is likely to interrupt work in progress. At an
-    /// arbitrary time, usually nothing is in flight. Returns `None` if the run's time limit was reached.
+    /// Runs a random number of simulation events, so that the next fault is likely to interrupt work in progress.
+    /// Waiting for a random time instead would usually end while nothing is in flight. Returns `None` if the run's time
+    /// limit was reached.
     fn wait_for_traffic(&mut self) -> Option<()> {
         (0..self.rng.u8(..100)).try_for_each(|_| self.advance_to(self.world.next_at().unwrap_or(self.world.now())))
     }
@@ -182,8 +183,8 @@ impl Fuzz {
             .collect()
     }
 
-    /// Injects duplicate requests: delivers a random selection of the requests that `node` has already received to it
-    /// again.
+    /// Injects duplicate requests by resending to `node` a random selection of the requests that it has already
+    /// received.
     fn repeat(&mut self, node: NodeId) {
         for _ in 0..self.rng.u8(1..30) {
             let api_key = REPEATED[random::index(&mut self.rng, REPEATED.len())].code();
@@ -192,9 +193,10 @@ impl Fuzz {
         }
     }
 
-    /// Injects a fault into the consuming side: kills, stops, pauses or slows down a random consumer, or starts another
-    /// one. Sometimes cuts the power of a system outside Kafka instead, such as the database. Returns the action that
-    /// undoes a pause, slowdown or power loss, and `None` in every other case.
+    /// Injects a random consumer fault: kills, stops, pauses or slows down a consumer, or starts another one. Sometimes
+    /// cuts the power of a system outside Kafka instead, such as the database.
+    ///
+    /// For a pause, slowdown or power loss, returns the action that undoes it. Otherwise returns `None`.
     fn inject_member_fault(&mut self) -> Option<Action> {
         let externals = self.world.scenario().externals();
         if !externals.is_empty() && self.rng.u8(..5) == 0 {

@@ -14,8 +14,8 @@ pub struct Shrink {
     promise: String,
     seed: u64,
     best: FailingRun,
-    /// The number of consecutive actions that the next shrinking step tries to remove. It is halved after each sweep
-    /// over the actions, down to 1.
+    /// The number of consecutive actions that the shrinker will next try to remove from the failing run. It is halved
+    /// after each pass over all the actions, down to 1.
     width: usize,
     at: usize,
     /// The index of the comma-separated scenario option that the shrinker will next try to remove.
@@ -33,14 +33,15 @@ struct FailingRun {
     actions: Vec<(Time, Action)>,
     /// The simulated time at which this run violates the invariant.
     at: Time,
-    /// A session that replays this run, with every action up to the violation, including those that undo faults.
-    /// Playback starts one second before the violation.
+    /// The scenario, seed and actions needed to replay this run. It has every action up to the violation, including
+    /// those that undo faults. Playback starts one second before the violation.
     session: Session,
 }
 
 impl Shrink {
-    /// Starts minimizing the failed fuzzer run `outcome`, keeping its first violation. Returns `None` if the run has no
-    /// violation or the violation does not reproduce.
+    /// Starts reducing the failed fuzzer run `outcome` to a smaller run that violates the same invariant. If the run
+    /// has several violations, the first is used. Returns `None` if the run has no violation or the violation does not
+    /// reproduce.
     pub fn new(outcome: &Outcome) -> Option<Self> {
         let promise = invariant_name(outcome.violations.first()?).to_owned();
         let scenario = Scenario::parse(&outcome.scenario).ok()?.name;
@@ -104,7 +105,7 @@ impl Shrink {
         self.best.at
     }
 
-    /// Returns a session link that replays the smallest failing run so far, and opens it one second before the
+    /// Returns a share link that replays the smallest failing run found so far. Playback starts one second before the
     /// violation.
     pub fn link(&self) -> String {
         self.best.session.to_link()

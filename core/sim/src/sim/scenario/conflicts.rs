@@ -13,8 +13,8 @@ impl Scenario {
     }
 
     /// Returns Kafka's error message for the first producer whose idempotence or timeout settings conflict, or `None`
-    /// if there is none. `text` is the scenario's source, needed because only an explicit `enable.idempotence=true` can
-    /// conflict.
+    /// if there is none. `text` is the scenario's source text. It shows whether `enable.idempotence=true` was set
+    /// explicitly, because idempotence that is only on by default cannot conflict.
     ///
     /// Follows `ProducerConfig.postProcessAndValidateIdempotenceConfigs` and `KafkaProducer.configureDeliveryTimeout`.
     fn producers_settings(&self, text: &str) -> Option<String> {

@@ -10,7 +10,8 @@ pub struct Draft {
     /// scenario text does not parse, these are the last valid components plus any later form edits.
     lines: Vec<Line>,
     wrong: Option<String>,
-    /// Whether a manual edit has made the scenario text unparsable, so that the form still shows an earlier version.
+    /// Whether the form shows an earlier version of the scenario, because the user has edited the scenario text and it
+    /// no longer parses.
     behind: bool,
 }
 
@@ -191,8 +192,9 @@ impl Draft {
 }
 
 impl Scenario {
-    /// Returns an error message if a client or generated traffic uses a topic that the scenario does not declare, and
-    /// `None` otherwise. A lesson may do that on purpose, but in the cluster builder it is a mistake.
+    /// Returns an error message if the scenario's clients or generated traffic use a topic that the scenario does not
+    /// declare. Returns `None` otherwise. A lesson may use an undeclared topic on purpose, but in a scenario that the
+    /// user builds on the web page it is a mistake.
     fn missing_topic_error(&self) -> Option<String> {
         let is_new = |topic: &&String| self.topics.iter().all(|known| known.name != **topic);
         let read =

@@ -29,10 +29,9 @@ impl Scenario {
         ExternalConfig { kind, tables, queues, compatibility: self.compatibility }
     }
 
-    /// Returns the node to send the scenario's generated records to, if their destination `name` is outside Kafka. The
-    /// node is the database for a table's name, and the queue broker for a queue's name. For the name of an application
-    /// that accepts direct requests, the node is that application. Returns `None` for any other name, such as a
-    /// topic's.
+    /// Returns the node that receives generated records whose destination `name` is not a Kafka topic. Records for a
+    /// table go to the database, those for a queue go to the queue broker, and those for an application that accepts
+    /// direct requests go to that application. Returns `None` for any other name.
     pub(in crate::sim) fn direct_receiver(&self, name: &str) -> Option<NodeId> {
         let serves = |client: &&ClientConfig| {
             client.name() == name

@@ -20,8 +20,9 @@ use crate::sim::print_action;
 /// scenario text, such as `topic orders partitions=3 rf=3`, and to one entry of the cluster builder's form.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
-    /// The keyword that starts this component's statement: `topic`, `producer`, `consumer`, `application`, `broker`,
-    /// `traffic`, `load` or `accident` (a scheduled fault). Empty for the cluster-wide settings.
+    /// The keyword that starts this line of the scenario and says what it defines: `topic`, `producer`, `consumer`,
+    /// `application`, `broker`, `traffic`, `load` or `accident` (a scheduled fault). Empty for the line with the
+    /// cluster-wide settings.
     pub kind: &'static str,
     pub name: String,
     pub choices: Vec<Choice>,
@@ -102,8 +103,9 @@ fn lab_setting(key: &str) -> Option<(&'static str, &'static str)> {
 }
 
 impl Line {
-    /// Formats this component as scenario text, such as `topic orders partitions=3`, without a trailing newline. Only
-    /// explicit settings are included, so a broker or the cluster-wide component without any gives an empty string.
+    /// Formats this part of the scenario as text, such as `topic orders partitions=3`, without a trailing newline. Only
+    /// explicitly chosen settings are included. For a broker, or for the cluster as a whole, the text is empty if there
+    /// are no such settings.
     pub fn text(&self) -> String {
         let said = self.choices.iter().filter(|choice| choice.said);
         let said: Vec<String> = said.map(|choice| format!("{}={}", choice.key, quoted(&choice.value))).collect();
@@ -114,7 +116,8 @@ impl Line {
         }
     }
 
-    /// Returns the value of this component's setting `key`, or an empty string if it has no such setting.
+    /// Returns the value of the setting `key` of the topic, client or other part of the scenario that this line
+    /// describes. Returns an empty string if there is no such setting.
     pub fn get(&self, key: &str) -> &str {
         self.choices.iter().find(|choice| choice.key == key).map_or("", |choice| &choice.value)
     }
@@ -142,8 +145,9 @@ fn quoted(value: &str) -> String {
 }
 
 impl Scenario {
-    /// Breaks the scenario into one `Line` per component, each with all of its settings: the cluster, then brokers,
-    /// topics, clients, traffic and faults. This is the order in which they must be declared.
+    /// Converts the scenario to a list of `Line`s, each describing one thing with all of its settings. The cluster-wide
+    /// settings come first, then brokers, topics, clients, traffic and faults. A scenario's text must declare them in
+    /// this order.
     pub fn lines(&self) -> Vec<Line> {
         let line = |kind, name: &str, choices| Line { kind, name: name.into(), choices };
         let mut lines = vec![line("", "", self.of_all())];

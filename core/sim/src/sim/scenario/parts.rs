@@ -110,8 +110,9 @@ impl Scenario {
         client().or_else(broker).or_else(topic).or_else(table).or_else(queue)
     }
 
-    /// Splits a key such as `P1.acks` into the scenario component that it names and the setting name. Tries each dot in
-    /// turn, since names may contain dots too. Returns `None` if no prefix names a topic, client or broker.
+    /// Splits a key such as `P1.acks` into the topic, client or broker that it refers to (`P1`) and the setting name
+    /// (`acks`). Tries splitting at each dot in turn, since names may contain dots too. Returns `None` if no prefix
+    /// names a topic, client or broker.
     pub(super) fn part_and_key<'a>(&self, key: &'a str) -> Option<(Part, &'a str)> {
         key.match_indices('.').find_map(|(dot, _)| Some((self.part(&key[..dot])?, &key[dot + 1..])))
     }
@@ -298,8 +299,8 @@ pub(in crate::sim) fn set_of_client(client: &mut ClientConfig, key: &str, value:
 
 const NO_PRODUCER: &str = "there is no producer; write a line such as producer P1 above";
 
-/// Maps a producer name from `P1` to `P100` to its node id, starting at 1001, or returns `None` for any other name.
-/// Links, lessons and seeds refer to clients by id, so the mapping must be stable.
+/// Maps a producer name from `P1` to `P100` to its node id, starting at 1001, or returns `None` for any other name. The
+/// mapping must not change, because shared URLs, lessons and runs reproduced from a seed refer to clients by id.
 fn producer_id(name: &str) -> Option<i32> {
     (1..=100).find(|i| name == format!("P{i}")).map(|i| 1000 + i)
 }

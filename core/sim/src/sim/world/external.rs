@@ -30,8 +30,8 @@ pub(super) struct ExternalRequest {
 /// The simulated time after which the connection of a fire-and-forget request (`World::post`) is closed.
 const EXTERNAL_TIMEOUT_MS: u64 = 30_000;
 
-/// The base of the connection ids for requests sent directly to a server, without a simulated client. It is far above
-/// the ids of simulated connections, so they cannot collide.
+/// The start of the range of connection ids used when a test sends requests directly to a server, without a simulated
+/// client. It is far above the ids of simulated connections, so the two ranges cannot collide.
 const FIRST_CONN: u64 = 1 << 40;
 
 impl World {
@@ -98,8 +98,8 @@ impl World {
         Ok(&mut self.nodes[ix].disk)
     }
 
-    /// Stores `answer` as the outcome of the request that `World::request` is waiting for. Does nothing if `conn` is
-    /// not that request's connection, or if it already has an outcome.
+    /// Stores `answer` as the outcome of the request that `World::request` is waiting for. Does nothing if that request
+    /// was not sent on `conn`, or if the request already has an outcome.
     pub(super) fn complete_external_request(&mut self, conn: ConnId, answer: ExternalResponse) {
         if self.outside.as_ref().is_some_and(|o| o.conn == conn && o.answer == ExternalResponse::Nothing) {
             self.outside = Some(ExternalRequest { conn, answer });

@@ -15,20 +15,20 @@ use crate::{
     sim::{network::Item, node::Node},
 };
 
-/// The highest sustained number of simulator steps per simulated millisecond. The simulation halts once it has exceeded
-/// this rate by `BURST_STEPS` steps in total. A cluster handling 1,000 records per second needs only about five steps
-/// per millisecond.
+/// The limit on simulator steps per simulated millisecond, which detects a simulation that makes no progress. Short
+/// bursts above it are allowed: the simulation halts only when the excess adds up to more than `BURST_STEPS` steps. A
+/// cluster handling 1,000 records per second needs only about five steps per millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
-/// The number of bytes sent on the simulated network that count as one extra simulator step when a caller limits how
-/// many steps to run. Simulating that many bytes takes about as much real time as one step.
+/// When a caller limits how many simulator steps to run, every this many bytes of network traffic count as one extra
+/// step. Simulating that much traffic takes about as much real time as one step.
 const STEP_BYTES: u64 = 2048;
-/// The memory in MiB that logs and queued records may use before the simulation is halted. A rewindable timeline has
-/// the lower limit `MAX_TIMELINE_MIB`, because it runs in a browser.
+/// The simulation is halted if its logs and queued records use more than this much memory, in MiB. A simulation that
+/// supports rewinding runs in a browser, so it uses the lower limit `MAX_TIMELINE_MIB` instead.
 const MAX_MIB: u64 = 1024;
 const MAX_TIMELINE_MIB: u64 = 512;
-/// The limit on files across all disks. A replica starts with about four files, and each further segment adds about
-/// four.
+/// The maximum total number of files on all simulated disks, beyond which the simulation halts. A replica starts with
+/// about four files, and each further segment adds about four.
 const MAX_FILES: usize = 100_000;
 /// The maximum number of partition replicas in the simulated cluster, including those of topics created during the run.
 /// The simulation halts if the cluster exceeds it.
@@ -46,12 +46,11 @@ const ITEM_BYTES: usize = 200;
 /// `MEASURE_BYTES` bytes have been sent.
 const MEASURE_STEPS: u64 = 4096;
 const MEASURE_BYTES: u64 = 8 << 20;
-/// The growth of the simulated disks, in bytes, after which the replicas' identical files are deduplicated again to
-/// save memory.
+/// To save memory, identical files on the simulated disks are deduplicated each time that the disks have grown by this
+/// many bytes in total.
 const SHARE_BYTES: u64 = 64 << 20;
 
-/// The time at which, and the reason why, a simulation was stopped permanently, for example for exceeding a memory or
-/// step limit.
+/// Describes when and why a simulation was stopped permanently, for example because it exceeded a memory or step limit.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("the simulation stopped at {} ms: {why}", at.as_ms())]
 pub struct Halt {
@@ -62,25 +61,26 @@ pub struct Halt {
 #[derive(Clone, Default)]
 pub(super) struct Guard {
     pub halt: Option<Halt>,
-    /// Whether a timeline has saved snapshots of this world. Snapshots keep deleted log segments in memory, so the
-    /// memory limit then counts every byte ever produced.
+    /// Whether snapshots of this simulation have been saved for rewinding. Snapshots keep deleted log segments in
+    /// memory, so every byte ever produced then counts towards the memory limit.
     pub has_keyframes: bool,
     /// The accumulated number of simulator steps above the allowed rate. Each step adds one, and each simulated
     /// millisecond subtracts [`STEPS_PER_MS`], down to zero. The simulation halts when this passes `BURST_STEPS`.
     excess_steps: u64,
     counted_ms: u64,
-    /// The metadata log offset at the last check of the replica count against its limit. The check is skipped while the
-    /// offset is unchanged.
+    /// The metadata log offset at which the number of replicas was last checked against its limit. The check is skipped
+    /// while the offset is unchanged.
     counted_offset: i64,
     unmeasured_steps: u64,
     unmeasured_bytes: u64,
     /// The total size in bytes of all requests and responses sent on the simulated network so far.
     sent_bytes: u64,
-    /// The total size in bytes of all Produce requests so far. Used to estimate the memory of the logs when snapshots
-    /// keep deleted segments.
+    /// The total size in bytes of all Produce requests so far. It is used to estimate the memory that the logs take
+    /// when the simulator keeps snapshots for rewinding, because those snapshots still hold deleted segments.
     produced_bytes: u64,
-    /// The lowest total size in bytes of all simulated disks since their identical files were last deduplicated. The
-    /// files are deduplicated again once the total has grown by `SHARE_BYTES` from this value.
+    /// The baseline for deciding when to deduplicate identical files on the simulated disks. It is the lowest total
+    /// size of all disks, in bytes, since the last deduplication. The next one happens when the total reaches this
+    /// value plus `SHARE_BYTES`.
     shared_at_bytes: u64,
 }
 

@@ -18,13 +18,15 @@ use crate::{
     },
 };
 
-/// The number of node inputs, counted across all nodes, between runs of `check_drained`. That check verifies that a
-/// server left no work pending after an input. It is too expensive to run every time.
+/// How often the simulator runs `check_drained`, which verifies that a server left no work pending after handling an
+/// input. The check is too expensive to run after every input, so it runs once per this many inputs, counted across all
+/// nodes.
 const DRAIN_CHECK_INTERVAL: u64 = 499;
 
 impl World {
-    /// Runs the invariant checkers on node `ix` after it has handled an input. Also takes a client's delivery reports
-    /// and consumed records, even when checking is off, so that they do not accumulate.
+    /// Runs the invariant checkers on node `ix` after it has handled an input. If the node is a client, also drains its
+    /// delivery reports and consumed records. They are drained even when checking is off, so that they do not
+    /// accumulate.
     pub(super) fn check(&mut self, ix: NodeIndex) {
         let now = self.clock();
         let node = &mut self.nodes[ix];
@@ -64,9 +66,9 @@ impl World {
         self.check_drained(ix);
     }
 
-    /// Records an invariant violation if server `ix` left work pending after its last input. To find out, wakes a clone
-    /// of the server, which must produce no output. The check runs only once every `DRAIN_CHECK_INTERVAL` calls, and is
-    /// skipped if one of the server's timers is due.
+    /// Checks that server `ix` finished all the work caused by its last input. It wakes a clone of the server, and
+    /// records an invariant violation if the clone still produces output. The check runs once every
+    /// `DRAIN_CHECK_INTERVAL` calls, and is skipped if one of the server's timers is due.
     fn check_drained(&mut self, ix: NodeIndex) {
         self.checked += 1;
         let node = &self.nodes[ix];
@@ -116,8 +118,11 @@ impl World {
         self.report_findings(ix, None, found);
     }
 
-    /// Records each violation and each range of lost records in `found` as an event on node `ix`, caused by `cause`.
-    /// Also stores the exemptions that the checkers used, and updates the fuzzer's coverage counters.
+    /// Reports the invariant checkers' results, `found`. Each violation and each range of lost records becomes an event
+    /// on node `ix`, caused by `cause`.
+    ///
+    /// Also notes which checks were waived because Kafka makes no guarantee in that situation, and updates the fuzzer's
+    /// coverage counters.
     pub(super) fn report_findings(&mut self, ix: NodeIndex, cause: Option<EventId>, found: Findings) {
         if let Some(reach) = &mut self.reach {
             found.came_by.iter().for_each(|what| reach.cover(what));
@@ -151,9 +156,10 @@ impl World {
         self.report_findings(0, None, found);
     }
 
-    /// Runs the checks that are too expensive for every step, and records a violation for each failure. Every leader
-    /// must have all acknowledged records. No request between running nodes may have waited more than `limit_ms` for
-    /// its response. The simulation must not have halted.
+    /// Runs the checks that are too expensive to run after every step, and records a violation for each failure.
+    ///
+    /// It checks that every leader has all acknowledged records, and that the simulation has not halted. It also checks
+    /// that no request between running nodes has waited more than `limit_ms` for its response.
     pub fn check_quiescent(&mut self, limit_ms: u64) {
         if let Some(halt) = self.halted().map(ToString::to_string) {
             self.record_violation(0, None, "a run stays within the simulator's limits", halt);

@@ -59,13 +59,14 @@ use super::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// The estimated memory of one event in the simulation's history, in bytes. To bound total memory, a timeline keeps one
-/// event fewer for every this many bytes stored on the simulated disks.
+/// The estimated memory that one event in the simulation's history takes, in bytes. Events and simulated disks share
+/// one memory budget, so the history keeps one event fewer each time the disks grow by this many bytes.
 ///
 /// The estimate includes the event's share of frames, checker state and snapshots. It was measured in WASM, where an
 /// event is smaller than in a native build (`cargo xtask bench chromium`).
 const DISK_BYTES_PER_EVENT: u64 = 128;
-/// The minimum number of simulation events that a timeline retains, however large the partition logs grow.
+/// The minimum number of past events kept in a simulation's history. To save memory, the history shrinks as the
+/// simulated disks fill, but never below this number.
 const MIN_KEPT_EVENTS: usize = 20_000;
 
 /// One deterministic simulation of a Kafka cluster, with its nodes, clients, network, disks and clock. A clone
@@ -97,7 +98,7 @@ pub struct World {
     recordings: Vec<Bytes>,
     pub(in crate::sim) actions: Vec<(Time, Action)>,
     /// The command lines that the user has run in the simulated terminal, such as `kafka-topics --list`, in order. Each
-    /// runs as its own tool node, whose role holds the line's index.
+    /// command runs as a separate simulated node, which refers to its command line by the index in this list.
     pub(in crate::sim) lines: Vec<String>,
     pub(in crate::sim) violations: Vec<String>,
     /// The simulated time at which each entry of `violations` was found, in the same order.
@@ -114,8 +115,8 @@ pub struct World {
     /// The names of the exemptions used in this run, such as "hanging transaction". An exemption skips a check in a
     /// case where Kafka makes no guarantee.
     pub(in crate::sim) exempted: std::collections::BTreeSet<&'static str>,
-    /// Counts of the situations that this run reached (event kinds, API error codes and invariant cases), or `None` if
-    /// fuzzer coverage is not collected.
+    /// The fuzzer's coverage counters: how often this run reached each event kind, API error code and case of an
+    /// invariant check. `None` if coverage is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
     /// The number of node inputs checked for invariant violations so far. Used to run the expensive `check_drained`
     /// only once every `DRAIN_CHECK_INTERVAL` inputs.
@@ -158,9 +159,11 @@ impl World {
         RetainedHistory { events: self.events.clone(), frames: self.frames.clone() }
     }
 
-    /// Reduces memory use before the timeline saves a snapshot. Makes the replicas' identical files share memory. Also
-    /// lowers the number of events and frames kept in the history as the simulated disks grow. Replaying the run
-    /// produces the evicted ones again.
+    /// Reduces the simulation's memory use before the timeline saves a snapshot of it.
+    ///
+    /// Identical files of different replicas are made to share memory. Old events and frames are evicted from the
+    /// history, and the fuller the simulated disks are, the fewer are kept. Replaying the run produces the evicted ones
+    /// again.
     pub(in crate::sim) fn trim_history(&mut self) {
         self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
@@ -176,8 +179,8 @@ impl World {
         Self { events: self.events.forgotten(), frames: self.frames.forgotten(), ..self.clone() }
     }
 
-    /// Copies past events and frames that this world has evicted from `later`, a history saved later in the same run.
-    /// Entries newer than this world's current state are not copied.
+    /// Restores past events and frames that this simulation no longer holds. They are copied from `later`, a history
+    /// that was saved later in the same run. Entries newer than the simulation's current state are not copied.
     pub(in crate::sim) fn restore_history(&mut self, later: &RetainedHistory) {
         if later.events.first() < self.events.first() {
             self.events = later.events.until(self.events.len());
@@ -309,9 +312,9 @@ impl World {
         &self.actions
     }
 
-    /// Returns the simulation's history of recent events, indexed from the start of the run. The history keeps about
-    /// the newest 70,000 events. A [`super::timeline::Timeline`] lowers that to as few as 20,000 when the partition
-    /// logs are large.
+    /// Returns the simulation's recent events, indexed from the start of the run. About the newest 70,000 are kept. If
+    /// the partition logs are large, a [`super::timeline::Timeline`] that runs this simulation may keep as few as
+    /// 20,000.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }

@@ -19,8 +19,8 @@ use crate::{
     },
 };
 
-/// The limit on how many times in a row a node's timer may be due again immediately after the node handles an input.
-/// Reaching it indicates a busy loop, and halts the simulation.
+/// The limit for detecting a busy loop in a node. The simulator counts how many times in a row the node's timer is
+/// already due right after the node has handled an input. If the count reaches this limit, the simulation halts.
 const MAX_IDLE_WAKES: u32 = 10_000;
 
 impl World {

@@ -58,7 +58,8 @@ pub(super) enum ScheduledTask {
         side: usize,
         since: Time,
     },
-    /// The connection of a fire-and-forget request (`World::post`) times out and is closed.
+    /// Closes the connection that was opened for a fire-and-forget request (`World::post`), once its timeout has
+    /// passed.
     HangUp {
         node: NodeIndex,
         incarnation: u32,

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-/// The size in bytes of the chunks in which a simulated file is stored. Clones of a file share its full chunks, so a
-/// write after a sync or snapshot copies only the last, partial one.
+/// The size in bytes of the chunks in which a simulated file is stored. A sync or snapshot clones the file, and the
+/// clones share all full chunks. A later write therefore copies only the last, partial chunk.
 const CHUNK: usize = 4 << 10;
 
 /// The bytes of one file on the in-memory disk. They are stored as fixed-size chunks, which clones of the file share,

@@ -12,9 +12,11 @@ impl MemDisk {
         self.recount();
     }
 
-    /// Simulates a power loss, which all synced data survives. Each file keeps a random prefix of its unsynced appends,
-    /// sometimes with garbage at the end. Unsynced creations, truncations, renames and removals survive in order up to
-    /// a random point, as on a journaling file system.
+    /// Simulates a power loss. All synced data survives. Each file keeps a random prefix of its unsynced appends,
+    /// sometimes with garbage at the end.
+    ///
+    /// As on a journaling file system, unsynced creations, truncations, renames and removals are kept in order up to a
+    /// random point, and the rest are lost.
     pub fn power_loss(&mut self, rng: &mut fastrand::Rng) {
         self.handles.clear();
         let kept = random::index(rng, self.journal.len() + 1);

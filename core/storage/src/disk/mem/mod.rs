@@ -27,8 +27,8 @@ pub struct MemDisk {
     synced_names: BTreeMap<String, u64>,
     /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
-    /// The file truncations that a power loss may still undo. They are ordered with the directory changes in `journal`:
-    /// if a truncation is undone, so is every later file creation.
+    /// The file truncations that a power loss may still undo. If a power loss undoes one, it also undoes every file
+    /// creation that came after it in `journal`, the list of directory changes.
     cuts: Vec<Truncation>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
@@ -47,13 +47,14 @@ pub struct MemDisk {
 /// removed.
 type NameChange = (String, Option<u64>);
 
-/// A truncation of a file to `len` bytes that removed synced data and is not durable yet. A power loss may undo it,
-/// which brings that data back.
+/// A file truncation that has not been synced yet, and that removed data which had been synced. A power loss may undo
+/// the truncation and bring that data back. `len` is the file's length after the truncation.
 #[derive(Clone, Debug)]
 struct Truncation {
     file: u64,
     len: usize,
-    /// The position of this truncation in `MemDisk::journal`: the number of unsynced directory changes made before it.
+    /// The number of unsynced directory changes in `MemDisk::journal` that were made before this truncation. It orders
+    /// the truncation relative to those changes.
     after: usize,
 }
 

@@ -44,15 +44,19 @@ impl Log {
         self.cleaned_to = offset;
     }
 
-    /// Returns the offset range that compaction may clean now, like [`Self::cleanable_range`]. The difference is that a
-    /// segment without timestamps can be included even if it is younger than `min.compaction.lag.ms`.
+    /// Returns the offset range that compaction may clean now. Unlike [`Self::cleanable_range`], it cannot read file
+    /// modification times, so it cannot tell the age of a segment without timestamps. Such a segment may be included
+    /// even if it is younger than `min.compaction.lag.ms`.
     #[deprecated(note = "use `cleanable_range`, which can read the modification times of segments")]
     pub fn cleanable(&self, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
         self.cleanable_range(&MemDisk::new(), last_stable_offset, now_ms)
     }
 
-    /// Returns the range to clean, if the log is dirty enough or overdue. The range excludes the active segment,
-    /// offsets beyond the last stable offset, and segments younger than `min.compaction.lag.ms`.
+    /// Returns the offset range to compact, or `None` if compaction is not due. It is due if the log's dirty ratio is
+    /// high enough, or if an uncompacted record is older than `max.compaction.lag.ms`.
+    ///
+    /// The range excludes the active segment, offsets beyond the last stable offset, and segments younger than
+    /// `min.compaction.lag.ms`.
     pub fn cleanable_range(&self, disk: &dyn Disk, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
         if !self.config.compacted || self.segments.len() < 2 {
             return None;
@@ -78,10 +82,9 @@ impl Log {
         (is_due || cleanable.dirty_ratio() > self.config.min_cleanable_dirty_ratio).then_some(cleanable)
     }
 
-    /// Returns the base offset of the first segment that must not be compacted.
-    ///
-    /// Three segments can set this limit, and the earliest applies. One is the active segment, and another contains the
-    /// last stable offset. The third is the first uncompacted segment younger than `min.compaction.lag.ms`.
+    /// Returns the base offset of the first segment that must not be compacted. That is the earliest of three segments:
+    /// the active segment, the segment that contains the last stable offset, and the first uncompacted segment younger
+    /// than `min.compaction.lag.ms`.
     fn first_uncleanable(&self, disk: &dyn Disk, first_dirty_offset: i64, last_stable_offset: i64, now_ms: i64) -> i64 {
         let active = self.active().base_offset;
         let lag_ms = i64::try_from(self.config.min_compaction_lag_ms).unwrap_or(i64::MAX);

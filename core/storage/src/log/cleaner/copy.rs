@@ -26,9 +26,9 @@ pub(super) struct SegmentCopy {
     at: usize,
     position: u64,
     into: Segment,
-    /// Identifies each producer's last batch, whose header compaction must keep. Maps a producer id to (last offset of
-    /// its last data batch, producer epoch), as of the start of this segment copy. The offset is `None` if no data
-    /// batch is known for the producer.
+    /// Identifies each producer's last batch, because compaction must keep that batch's header. Maps a producer id to
+    /// (last offset of its last data batch, producer epoch), as of the start of this segment copy. The offset is `None`
+    /// if no data batch is known for the producer.
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
@@ -51,8 +51,9 @@ impl SegmentCopy {
     /// Reads the next batches of the segments being compacted, and returns them with flags that say which parts
     /// compaction must keep. Returns `None` once all segments are read.
     ///
-    /// Updates `transactions`, which tracks the transactions open at the read position. The argument `cleaned_to` is
-    /// the end offset of the range being compacted. The time `now_ms` decides which transaction markers have expired.
+    /// `transactions` tracks the transactions that are open at the read position, and this call updates it.
+    /// `cleaned_to` is the end offset of the range being compacted. `now_ms` is the current time, used to find expired
+    /// transaction markers.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
@@ -101,8 +102,8 @@ impl SegmentCopy {
         Some(ends_nothing)
     }
 
-    /// Whether this is a producer's last batch. Its header is retained so that a future leader knows the next sequence
-    /// number (KAFKA-5793).
+    /// Whether `header` belongs to its producer's last batch. Compaction keeps the header of such a batch, so that a
+    /// future leader knows the producer's next sequence number (KAFKA-5793).
     fn is_last_of_producer(&self, header: &BatchHeader) -> bool {
         let last = self.producers.get(&header.producer_id).filter(|_| !bug!(CleanedProducersForgotten));
         last.is_some_and(|&(last_offset, epoch)| match last_offset {

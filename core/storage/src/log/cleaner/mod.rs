@@ -51,8 +51,8 @@ const STEP_BYTES: usize = 1 << 20;
 /// can continue, or the end of the pass.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
-    /// The caller must run this background job, and pass its result to [`Cleaning::handle_work_result`] before the next
-    /// step.
+    /// Compaction needs this background job. The caller must run it and pass the result to
+    /// [`Cleaning::handle_work_result`] before continuing the compaction.
     Work(Work),
     /// The cleaned segment is fully written. The caller must fsync these files, then call [`Cleaning::synced`]. The old
     /// segments may be deleted only once the cleaned one is durable.
@@ -67,8 +67,7 @@ pub enum Step {
 /// before and after.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cleaned {
-    /// The first offset of the previously uncompacted range that the pass compacted. The field `to` is the range's
-    /// exclusive end.
+    /// The start of the offset range that this pass compacted for the first time. The range ends just before `to`.
     pub from: i64,
     pub to: i64,
     pub records_before: u64,
@@ -122,7 +121,8 @@ impl Cleaning {
     }
 
     /// Advances the compaction pass by one step, and returns what the caller must do next: run a job, sync files, or
-    /// stop. An error may leave temporary files, which the next startup removes or swaps in.
+    /// stop. An error may leave temporary files behind. The next startup either removes them or swaps them in for the
+    /// segments that they replace.
     pub fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
         if !self.is_valid_for(log) {
             self.abort(log, disk)?;
@@ -203,8 +203,8 @@ impl Cleaning {
         copying.append(disk, &filtered.bytes, log.config.index_interval_bytes)
     }
 
-    /// Continues the pass after the caller has synced the files that `Step::Sync` named: replaces the old segments with
-    /// the cleaned one. Does nothing if the log has changed so that the pass is no longer valid.
+    /// Replaces the old segments with the compacted one, continuing this compaction pass. Call it after syncing the
+    /// files named in `Step::Sync`. Does nothing if a change to the log has invalidated the pass.
     pub fn synced(&mut self, log: &mut Log, disk: &mut dyn Disk, now_ms: i64) -> DiskResult<()> {
         match self.copying.take() {
             Some(copying) if self.is_valid_for(log) && copying.is_valid_for(log) => copying.swap(log, disk, now_ms),

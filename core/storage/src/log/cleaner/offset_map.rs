@@ -11,8 +11,8 @@ use sha2::{Digest, Sha256};
 /// `log.cleaner.dedupe.buffer.size` into a number of keys.
 const BYTES_PER_KEY: u64 = 24;
 
-/// A key's SHA-256 hash, truncated to 16 bytes (Kafka uses MD5). It must be collision resistant, because a collision
-/// would delete the older key's value.
+/// A record key's SHA-256 hash, truncated to 16 bytes (Kafka uses MD5). The hash must be collision resistant. If two
+/// keys had the same hash, compaction would treat them as one and delete the value of the one written earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct KeyHash([u8; 16]);
 

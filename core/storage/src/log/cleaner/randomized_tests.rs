@@ -42,8 +42,8 @@ struct RandomLog {
     disk: CrashingDisk,
     log: Log,
     sequences: [i32; PRODUCERS],
-    /// For each producer, the records of its open transaction, as a map from offset to key. The next field holds the
-    /// same for all committed transactions.
+    /// For each producer, the records of its open transaction, as a map from offset to key. The field `committed` holds
+    /// the records of all committed transactions in the same form.
     open: [BTreeMap<i64, u8>; PRODUCERS],
     committed: BTreeMap<i64, u8>,
 }

@@ -24,8 +24,8 @@ pub(super) const CLEANED: &str = ".cleaned";
 /// File suffix of a complete cleaned segment that has not replaced the old segments yet.
 const SWAP: &str = ".swap";
 
-/// A segment that the log cleaner reads from. It stores the segment's file and size at the time of selection, so that
-/// the cleaner can detect a later change.
+/// A segment that the log cleaner reads from. Records the segment's file and size at the time when the cleaner selected
+/// it, so that the cleaner can detect whether the segment has changed since.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Source {
     pub base_offset: i64,
@@ -52,11 +52,11 @@ impl Log {
         self.between(from, to).iter().map(Source::of).collect()
     }
 
-    /// Splits the segments that start before offset `to` into groups of consecutive segments
-    /// (`Cleaner.groupSegmentsBySize`). Each returned group is small enough to be compacted into one segment.
+    /// Splits the segments that start before offset `to` into groups of consecutive segments, each small enough to be
+    /// compacted into one segment (`Cleaner.groupSegmentsBySize`).
     ///
-    /// A group's offset range must also fit in one index. For that check, the last segment is taken to end at
-    /// `first_uncleanable_offset`.
+    /// A group is limited not only in size, but also in the range of offsets that it spans, because one index must
+    /// cover them all. The last segment's range is taken to end at `first_uncleanable_offset`.
     pub(super) fn groups(&self, to: i64, first_uncleanable_offset: i64) -> VecDeque<Vec<Source>> {
         let sources = self.sources(0, to);
         let mut groups: VecDeque<Vec<Source>> = VecDeque::new();
@@ -80,8 +80,8 @@ impl Log {
         size <= u64::from(self.config.segment_bytes) && index_fits(0) && index_fits(1) && is_near
     }
 
-    /// Replaces the segments `old` with the `.cleaned` segment that compaction wrote at the first one's base offset.
-    /// That segment must be complete, durable and closed.
+    /// Replaces the segments `old` with their compacted copy. The copy is the `.cleaned` segment that has the same base
+    /// offset as `old[0]`. It must be complete, durable and closed.
     pub(super) fn replace_segments(&mut self, disk: &mut dyn Disk, old: &[Source], now_ms: i64) -> DiskResult<()> {
         let base_offset = old[0].base_offset;
         files::rename(disk, &self.dir, base_offset, CLEANED, SWAP)?;

@@ -129,8 +129,9 @@ fn dirty() -> (MemDisk, Log, LogConfig) {
     (disk, log, config)
 }
 
-/// Appends one batch for each number in `rounds`, then syncs the log. Each batch writes the keys `a`, `b` and `c`, and
-/// from round 9 onwards `b` is a tombstone. Every third batch also has a unique key.
+/// Appends one batch for each number in `rounds`, then syncs the log. Each batch has records with the keys `a`, `b` and
+/// `c`; for numbers from 9 onwards, the record for `b` is a tombstone. Every third batch also has a record with a
+/// unique key.
 fn write(log: &mut Log, disk: &mut MemDisk, rounds: std::ops::Range<i32>) {
     for round in rounds {
         let mut batch = BatchBuilder::new();

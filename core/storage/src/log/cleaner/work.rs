@@ -74,8 +74,8 @@ fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, B
     batches.iter().map(found).collect()
 }
 
-/// A batch read by the log cleaner, with flags that tell the filter job which parts to keep. The flags apply to the
-/// batch as a whole (`RecordFilter.checkBatchRetention`).
+/// A batch read by the log cleaner, with flags that tell the job that removes superseded records what to keep. The
+/// flags describe the batch as a whole, not individual records (`RecordFilter.checkBatchRetention`).
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClassifiedBatch {
     pub batch: Batch,
@@ -123,7 +123,7 @@ impl Filter {
     }
 
     /// Compacts one batch by removing its obsolete records (`MemoryRecords.filterTo`). Returns the resulting encoded
-    /// batch and the number of records kept. The batch is `None` if not even its header is kept.
+    /// batch and the number of records kept. The batch is `None` if it is dropped entirely, header included.
     fn filter_batch(&self, judged: &ClassifiedBatch) -> Result<(Option<Bytes>, u64), BatchError> {
         let ClassifiedBatch { batch, is_void, is_last, ends_nothing } = judged;
         let header = &batch.header;
@@ -153,9 +153,11 @@ impl Filter {
         Ok((Some(retained(header, &kept, horizon)?), kept.len() as u64))
     }
 
-    /// Whether compaction keeps this record: it must be the newest of its key and not an expired tombstone
-    /// (`Cleaner.shouldRetainRecord`). `horizon` is the time at which its batch's tombstones expire, if set. Records
-    /// beyond the key-to-offset map's last offset are always kept.
+    /// Whether compaction keeps this record (`Cleaner.shouldRetainRecord`). A record is kept if it is the newest for
+    /// its key and is not an expired tombstone. It is also kept if it lies beyond the offsets that the cleaner has
+    /// scanned for keys.
+    ///
+    /// `horizon` is the time at which the tombstones in the record's batch expire, or `None` if no such time is set.
     fn should_retain_record(&self, offset: i64, horizon: Option<i64>, record: &BorrowedRecord<'_>) -> bool {
         if offset > self.map.latest_offset() {
             return true;

@@ -20,8 +20,8 @@ use crate::{
     },
 };
 
-/// The width, in pixels, below which the box of an application or a consumer uses short labels. For an application with
-/// retry topics, the limit applies to each of its per-attempt columns.
+/// The width, in pixels, below which the box of an application or a consumer uses short labels. The box of an
+/// application with retry topics is divided into one column per attempt, and the limit then applies to each column.
 const SLIM_BELOW: f64 = 170.0;
 /// The minimum width, in pixels, of an application's box at which its name and state are shown on one line instead of
 /// two.
@@ -143,9 +143,10 @@ fn attempt(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Htm
     }
 }
 
-/// Renders an application's counts of successful and failed processing attempts. `stage` selects the attempts: 0 for
-/// records from its input, and N for records from its Nth retry topic. The record in progress is also shown if it came
-/// from there. `is_slim` hides the words beside the counts.
+/// Renders an application's counts of successful and failed processing attempts for one source of records. `stage`
+/// selects the source: 0 for the application's input, and N for its Nth retry topic.
+///
+/// Also shows the record being processed, if it came from that source. `is_slim` hides the words beside the counts.
 fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Html {
     let own = client.topology.attempts.iter().filter(|it| stage_of(client, &it.topic) == stage);
     let (succeeded, failed) =

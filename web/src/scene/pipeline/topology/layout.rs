@@ -8,12 +8,12 @@ use super::{
 use crate::scene::geometry::{Rect, rect};
 
 /// The minimum width, in pixels, of a column in the diagram. A column holds a topic, a resource such as a database
-/// table, or one processing attempt of an application. Four columns fit on a phone.
+/// table, or part of an application's box (one column, plus one per retry topic). Four columns fit on a phone.
 const MIN_COLUMN: f64 = 84.0;
 const MAX_CLIENT_COLUMN: f64 = 420.0;
 const MAX_RESOURCE: f64 = 320.0;
-/// The width, in pixels, that a box such as a database table needs to be comfortable to read. The Java code and the
-/// record details are placed in a row only if the row's other boxes can keep this width.
+/// The width, in pixels, at which a box in the diagram, such as a database table, is comfortable to read. The boxes for
+/// Java code and record details join a row only if its other boxes can stay this wide.
 const ROOMY_COLUMN: f64 = 170.0;
 
 /// The input for laying out the diagram: the available size in pixels, and whether to show the boxes for Java code and
@@ -32,7 +32,7 @@ pub(super) struct Space {
 /// Whether the diagram must include the box that shows a record's key, value and headers.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Need {
-    /// The record details box is shown only if there is spare space for it.
+    /// The box that shows a record's key, value and headers appears only if the diagram has room for it.
     #[default]
     Optional,
     /// The record details box is always shown, in an extra row if necessary.
@@ -118,8 +118,9 @@ impl Layout {
         self.clients.iter_mut().for_each(|card| card.h = height);
     }
 
-    /// Sets the vertical positions of the diagram's boxes, and its total height. `topics` is the height of the row of
-    /// topics. If `is_record_tall` is set, the record details box spans both the clients' row and the bottom row.
+    /// Sets the vertical positions of the diagram's boxes, and its total height. The diagram has three rows: topics,
+    /// clients, and a bottom row that includes the box with a record's details. `topics` is the height of the first
+    /// row. If `is_record_tall` is set, the details box also extends up through the clients' row.
     fn stack(&mut self, space: &Space, topics: f64, is_record_tall: bool) {
         let clients = self.clients.first().map_or(0.0, |card| card.h);
         let code = self.code.and(space.code).map_or(0.0, |(_, height)| height);

@@ -8,8 +8,8 @@ use lab_core::view::{
 
 use crate::{model, scene::context::Cx};
 
-/// The number of topics up to which the diagram adds topics that no application or consumer uses. Topics that are in
-/// use are always drawn.
+/// Topics that no application or consumer uses are added to the diagram only while it has fewer than this many topics.
+/// Topics that are in use are always drawn.
 const MAX_WITH_UNUSED: usize = 6;
 
 #[derive(Default)]
@@ -18,9 +18,10 @@ pub(super) struct Plan<'a> {
     pub topics: Vec<(String, usize)>,
     pub clients: Vec<Client<'a>>,
     pub resources: Vec<Resource>,
-    /// The connections from applications and consumers to the topics, which are drawn in the row above them.
+    /// The connections from applications and consumers to topics. The topics are drawn in the row above these clients.
     pub upper: Vec<Link>,
-    /// The connections from applications to resources such as database tables, which are drawn in the row below them.
+    /// The connections from applications to resources such as database tables. The resources are drawn in the row below
+    /// the applications.
     pub lower: Vec<Link>,
 }
 
@@ -50,10 +51,11 @@ pub(super) enum Resource {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Link {
     pub client: usize,
-    /// The column of the client's box that the line is attached to. Column 0 processes the client's input, and column N
-    /// processes its Nth retry topic.
+    /// The index of the column, inside the client's box in the diagram, to which this line is attached. Column 0 shows
+    /// the processing of the client's input, and column N shows the processing of its Nth retry topic.
     pub stage: usize,
-    /// The index of the connected topic in `Plan::topics`, or of the connected resource in `Plan::resources`.
+    /// The topic or resource that this link connects to the client, as an index into `Plan::topics` or
+    /// `Plan::resources`.
     pub target: usize,
     pub role: Role,
 }
@@ -67,7 +69,7 @@ pub(super) enum Role {
     Success,
     Failure,
     Changelog,
-    /// An application that reads a database table's changes stores its read position in the connected topic.
+    /// The client uses the topic to store how far it has read in a database table's changes.
     Offsets,
     Write,
     Changes,
@@ -132,8 +134,8 @@ impl<'a> Client<'a> {
         1 + self.topology.retry_topics.len()
     }
 
-    /// Returns the application's current activity, such as polling or committing. Returns `None` if the application is
-    /// down, or if this client is only a consumer.
+    /// Returns what this client's application is doing, such as polling or committing. Returns `None` if the
+    /// application is down, or if the client is a plain consumer with no application.
     pub(super) fn phase(&self) -> Option<ApplicationPhase> {
         self.application.filter(|_| self.consumer.process != ProcessState::Down).map(|it| it.phase)
     }

@@ -6,8 +6,8 @@
 use super::plan::{Link, Role, index_of};
 use crate::scene::geometry::{Rect, Wire, rect};
 
-/// The horizontal gap, in pixels, to keep between unrelated connecting lines or their labels. Lines are related if they
-/// have the same target and role.
+/// The horizontal gap, in pixels, to keep between two connecting lines or their labels. It does not apply to lines that
+/// lead to the same box for the same purpose.
 const CLEARANCE: f64 = 12.0;
 /// The vertical distance, in pixels, between the horizontal tracks (lanes) that connecting lines follow between two
 /// rows of boxes. It leaves room for a label above each track.
@@ -20,8 +20,8 @@ const LABEL_HEIGHT: f64 = 16.0;
 /// caller then sets `top` and `bottom`, the y coordinates of the gap's edges.
 #[derive(Default)]
 pub(super) struct Channel {
-    /// One entry per connecting line: (x coordinate at which it leaves its client's box, index in `bundles` of the
-    /// group of lines that it merges into).
+    /// The start of each connecting line, as (x coordinate at which it leaves its client's box, index in `bundles`). A
+    /// bundle is a group of lines that merge on the way to their target.
     ports: Vec<(f64, usize)>,
     pub bundles: Vec<Bundle>,
     pub top: f64,
@@ -31,10 +31,12 @@ pub(super) struct Channel {
 pub(super) struct Bundle {
     pub target: usize,
     pub role: Role,
-    /// The x coordinate at which this group of merged lines meets the box of its topic or resource.
+    /// The x coordinate at which this group of merged lines in the diagram reaches the box that it leads to. That box
+    /// shows a topic or another resource that the clients use.
     x: f64,
     lane: usize,
-    /// The (left edge, width), in pixels, of the label that this group of lines shares, such as "poll".
+    /// The horizontal extent, as (left edge, width) in pixels, of the one label that is drawn for this group of merged
+    /// lines in the diagram. An example label is "poll".
     label: (f64, f64),
 }
 
@@ -63,21 +65,23 @@ impl Channel {
         channel
     }
 
-    /// Returns (x coordinate, index in `bundles`) for each vertical line section routed so far. Each line has a section
-    /// at its client, and each group of merged lines (bundle) has one at its target.
+    /// Returns the vertical parts of the connecting lines routed so far, each as (x coordinate, index in `bundles`).
+    /// Each line has one vertical part where it leaves its client. Lines then merge into bundles, and each bundle has
+    /// one vertical part where it reaches its target.
     fn verticals(&self) -> impl Iterator<Item = (f64, usize)> + Clone {
         self.ports.iter().copied().chain(self.bundles.iter().enumerate().map(|(index, bundle)| (bundle.x, index)))
     }
 
-    /// Returns the leftmost and the rightmost x coordinate reached by the group of merged lines at index `bundle`.
+    /// Returns the leftmost and the rightmost x coordinate of one bundle, a group of connecting lines that merge into
+    /// one. `bundle` is its index.
     fn extent(&self, bundle: usize) -> (f64, f64) {
         let own = self.verticals().filter(|(_, owner)| *owner == bundle);
         own.fold((f64::MAX, f64::MIN), |(left, right), (x, _)| (left.min(x), right.max(x)))
     }
 
-    /// Returns the x coordinate at which the group of merged lines at index `bundle` should meet the box `target`. The
-    /// point is as near as possible to where one of the lines leaves its client, while keeping clear of other groups'
-    /// lines.
+    /// Returns the x coordinate at which a group of merged lines in the diagram should meet the box `target`. `bundle`
+    /// is the group's index. The result keeps clear of other groups' lines, and is otherwise as near as possible to a
+    /// point where one of this group's lines leaves a client's box.
     fn entry(&self, bundle: usize, target: Rect) -> f64 {
         let inset = (target.w / 5.0).min(44.0);
         let own = self.ports.iter().filter(|(_, owner)| *owner == bundle).map(|(x, _)| *x);
@@ -90,8 +94,9 @@ impl Channel {
         cheapest(straight.chain(grid), cost)
     }
 
-    /// Chooses where to put the label of the group of merged lines at index `bundle`, so that the fewest lines cross
-    /// it. Returns the label's (left edge, width). The label stays within the diagram's width, `scene_width`.
+    /// Chooses a position for the label of a bundle, a group of diagram lines that merge into one. `bundle` is the
+    /// bundle's index. Returns the label's (left edge, width), placed so that the fewest lines cross it and it stays
+    /// within the diagram's width, `scene_width`.
     fn place_label(&self, bundle: usize, scene_width: f64) -> (f64, f64) {
         let ((left, right), text) = (self.extent(bundle), self.bundles[bundle].role.label());
         let width = text.len() as f64 * 6.6 + 4.0;
@@ -105,8 +110,9 @@ impl Channel {
         (cheapest(places.map(|start| start.min(scene_width - width).max(0.0)), cost), width)
     }
 
-    /// Returns the index of the first horizontal track (lane) that is free for the group of merged lines at index
-    /// `bundle`. A track is free if the group's lines and label overlap no earlier group on that track.
+    /// Returns the index of the first horizontal lane that has room for a bundle, a group of diagram lines that merge
+    /// into one. `bundle` is the bundle's index. A lane has room if the bundle's lines and label would overlap no
+    /// earlier bundle in that lane.
     fn free_lane(&self, bundle: usize) -> usize {
         let span = |index: usize| {
             let ((left, right), (start, width)) = (self.extent(index), self.bundles[index].label);
@@ -129,8 +135,9 @@ impl Channel {
         (self.top + spare / 2.0 + 2.0 + (bundle.lane + 1) as f64 * LANE).round()
     }
 
-    /// Returns the connecting line for the link at index `link` of the slice passed to `new`. The line runs from the
-    /// client's box, at the y coordinate `client_y`, to the target's box at `target_y`.
+    /// Returns the line that connects a client's box to a topic's or resource's box in the diagram. `link` selects the
+    /// connection, as an index into the links passed to `new`. The line starts at the y coordinate `client_y` and ends
+    /// at `target_y`.
     pub(super) fn wire(&self, link: usize, client_y: f64, target_y: f64) -> Wire {
         let (x, bundle) = (self.ports[link].0, &self.bundles[self.ports[link].1]);
         let y = self.lane_y(bundle);

@@ -32,7 +32,7 @@ pub(super) struct Topic<'a> {
 struct Shelf<'a> {
     log: &'a ReplicaView,
     records: Vec<&'a RecordView>,
-    /// Maps indexes into `records` to positions in the topic's box.
+    /// Gives the position at which each record is drawn in the topic's box, from its index in `records`.
     axis: Axis,
     trough: Rect,
     has_offsets: bool,

@@ -13,7 +13,7 @@ const DEFLATE: u8 = 8;
 /// The base-2 logarithm of the largest deflate window, which is 32 KiB.
 const WINDOW_BITS: u8 = 15;
 /// The maximum number of compressed bytes passed to the gzip inflater in one call. It matches the input buffer size of
-/// Kafka's Java reader, so that corrupt data fails in the same `read` call.
+/// Kafka's Java reader, so that both readers detect corrupt data in the same `read` call.
 const CHUNK_BYTES: usize = 8192;
 /// If at most this many bytes follow a gzip member's compressed data, the decoder does not look for another
 /// concatenated member. The count includes the member's 8-byte trailer. Java's `GZIPInputStream` uses the same
@@ -61,8 +61,9 @@ impl<'a> GzipDecoder<'a> {
 }
 
 impl GzipDecoder<'_> {
-    /// Decompresses data into `buf`, and returns the number of bytes written and whether the gzip member has ended
-    /// (`Status::StreamEnd`). As with Java's `Inflater.inflate`, an error discards the output of the same call.
+    /// Decompresses data into `buf`. Returns the number of bytes written, and a status that is `Status::StreamEnd` if
+    /// the current gzip member has ended. If the call fails, any bytes that it had already decompressed are lost, as
+    /// with Java's `Inflater.inflate`.
     fn inflate(&mut self, buf: &mut [u8]) -> io::Result<(usize, Status)> {
         let mut filled = 0;
         loop {

@@ -151,8 +151,9 @@ fn with_zeros(mut packed: &[u8], room: usize) -> Option<Vec<u8>> {
     }
 }
 
-/// Decodes an LZ4 literal or match length from its four-bit field in the token (`short`). The value 15 means that more
-/// length bytes follow, which are consumed from `packed`. Returns `None` if the input ends first.
+/// Decodes the length of an LZ4 literal run or match. `short` is the four-bit length field from the LZ4 token byte. If
+/// it is 15, the length continues in further bytes, which are consumed from `packed`. Returns `None` if `packed` ends
+/// before the length does.
 fn length(short: u8, packed: &mut &[u8]) -> Option<usize> {
     let mut len = usize::from(short);
     if short == 15 {

@@ -142,8 +142,9 @@ impl<'a> Frame<'a> {
         Ok(Box::new(Self { decoder, source, given: 0, content_size, last_block: None, fault: None }))
     }
 
-    /// Decompresses into `buf` until `buf` is full or the zstd frame ends, and returns the number of bytes written. If
-    /// the frame has an invalid block, the call that would return the last valid bytes returns an error instead.
+    /// Decompresses into `buf` until `buf` is full or the zstd frame ends, and returns the number of bytes written. An
+    /// invalid block is reported when the valid data before it runs out: the call that reaches the end of that data
+    /// returns an error instead of its bytes.
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {
