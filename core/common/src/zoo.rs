@@ -28,266 +28,272 @@ macro_rules! bugs {
         }
 
         /// All bugs, each with its component and description. The description is the bug's doc comment, without the
-        /// leading `Bug:`.
+        /// leading `Injected bug:`.
         pub const BUGS: &[(Bug, &str, &str)] =
-            &[$($((Bug::$bug, $of, concat!($($what),+).split_at(" Bug:".len()).1),)+)+];
+            &[$($((Bug::$bug, $of, concat!($($what),+).split_at(" Injected bug:".len()).1),)+)+];
     };
 }
 
 bugs! {
     "raft" {
-        /// Bug: A voter grants its vote to the longer log, regardless of its last epoch (KIP-595).
+        /// Injected bug: A voter grants its vote to the longer log, regardless of its last epoch (KIP-595).
         VoteForLongerLog,
-        /// Bug: A voter grants votes to two candidates in the same epoch (KIP-595).
+        /// Injected bug: A voter grants votes to two candidates in the same epoch (KIP-595).
         SecondVote,
-        /// Bug: A restarted voter loses the record of its vote (`FileQuorumStateStore`).
+        /// Injected bug: A restarted voter loses the record of its vote (`FileQuorumStateStore`).
         VoteForgotten,
-        /// Bug: A voter sends its vote before persisting it.
+        /// Injected bug: A voter sends its vote before persisting it.
         VoteBeforeDisk,
-        /// Bug: The quorum leader counts its own records toward the majority before they are fsynced.
+        /// Injected bug: The quorum leader counts its own records toward the majority before they are fsynced.
         LeaderCountsUnsynced,
-        /// Bug: A voter sends its next fetch, which acknowledges its records, before they are fsynced.
+        /// Injected bug: A voter sends its next fetch, which acknowledges its records, before they are fsynced.
         VoterAcksUnsynced,
-        /// Bug: The quorum leader commits records that one voter has, instead of a majority.
+        /// Injected bug: The quorum leader commits records that one voter has, instead of a majority.
         CommitWithoutMajority,
-        /// Bug: The quorum leader commits records of earlier epochs before one of its own epoch is on a majority (Raft,
-        /// figure 8).
+        /// Injected bug: The quorum leader commits records of earlier epochs before one of its own epoch is on a
+        /// majority (Raft, figure 8).
         CommitOfOldEpochs,
-        /// Bug: The quorum leader does not resign after losing contact with the majority (KAFKA-15489).
+        /// Injected bug: The quorum leader does not resign after losing contact with the majority (KAFKA-15489).
         NoCheckQuorum,
-        /// Bug: A follower grants pre-votes although it is in contact with its leader (KIP-996).
+        /// Injected bug: A follower grants pre-votes although it is in contact with its leader (KIP-996).
         PreVoteDespiteLeader,
-        /// Bug: The quorum leader does not detect that a voter's log has diverged (`validateOffsetAndEpoch`).
+        /// Injected bug: The quorum leader does not detect that a voter's log has diverged (`validateOffsetAndEpoch`).
         QuorumDivergenceUnnoticed,
-        /// Bug: A controller becomes active before it has replayed the records of earlier leaders (KAFKA-17333).
+        /// Injected bug: A controller becomes active before it has replayed the records of earlier leaders
+        /// (KAFKA-17333).
         ActiveBeforeReplay,
     }
     "controller" {
-        /// Bug: A clean election picks the first replica in ISR order instead of assignment order.
+        /// Injected bug: A clean election picks the first replica in ISR order instead of assignment order.
         ElectionByIsrOrder,
-        /// Bug: An election picks any live replica, even one outside the ISR.
+        /// Injected bug: An election picks any live replica, even one outside the ISR.
         ElectionOfAnybody,
-        /// Bug: The last known leader is elected although the ELR still has an eligible replica (KIP-966).
+        /// Injected bug: The last known leader is elected although the ELR still has an eligible replica (KIP-966).
         LastLeaderBeforeElr,
-        /// Bug: A replica stays in the ELR after the ISR is large enough again (KIP-966).
+        /// Injected bug: A replica stays in the ELR after the ISR is large enough again (KIP-966).
         ElrForEver,
-        /// Bug: A metadata snapshot omits the ELR.
+        /// Injected bug: A metadata snapshot omits the ELR.
         SnapshotWithoutElr,
-        /// Bug: A broker skips the first record of each metadata batch.
+        /// Injected bug: A broker skips the first record of each metadata batch.
         RecordLeftOut,
-        /// Bug: The controller treats a broker that lost power as cleanly shut down (KIP-966).
+        /// Injected bug: The controller treats a broker that lost power as cleanly shut down (KIP-966).
         UncleanStopTrusted,
-        /// Bug: A fenced broker stays in the ISR.
+        /// Injected bug: A fenced broker stays in the ISR.
         FencedInIsr,
-        /// Bug: A leader change does not bump the leader epoch.
+        /// Injected bug: A leader change does not bump the leader epoch.
         LeaderEpochStays,
-        /// Bug: The controller accepts an ISR change with a stale partition epoch (KIP-497).
+        /// Injected bug: The controller accepts an ISR change with a stale partition epoch (KIP-497).
         OldPartitionEpoch,
-        /// Bug: A fenced broker may join the ISR (KAFKA-13916, KIP-841).
+        /// Injected bug: A fenced broker may join the ISR (KAFKA-13916, KIP-841).
         FencedJoinsIsr,
-        /// Bug: A restarted broker may join the ISR based on the progress of its previous incarnation (KAFKA-14139,
-        /// KIP-903).
+        /// Injected bug: A restarted broker may join the ISR based on the progress of its previous incarnation
+        /// (KAFKA-14139, KIP-903).
         RebornJoinsIsr,
-        /// Bug: The controller responds before its metadata records are committed.
+        /// Injected bug: The controller responds before its metadata records are committed.
         AnswerBeforeCommit,
-        /// Bug: A new active controller never fences a broker from which it has received no heartbeat.
+        /// Injected bug: A new active controller never fences a broker from which it has received no heartbeat.
         DeadBrokerForgotten,
-        /// Bug: Two brokers receive the same block of producer IDs (KIP-730).
+        /// Injected bug: Two brokers receive the same block of producer IDs (KIP-730).
         ProducerIdsTwice,
-        /// Bug: The preferred replica becomes leader although it is not in the ISR.
+        /// Injected bug: The preferred replica becomes leader although it is not in the ISR.
         PreferredOutOfSync,
-        /// Bug: A reassignment completes as soon as one of the new replicas is in sync (KIP-455).
+        /// Injected bug: A reassignment completes as soon as one of the new replicas is in sync (KIP-455).
         ReassignmentEndsEarly,
     }
     "replication" {
-        /// Bug: An acks=all request is acknowledged when only the leader has the records.
+        /// Injected bug: An acks=all request is acknowledged when only the leader has the records.
         AcksAllAtOnce,
-        /// Bug: A producer's retry is acknowledged although the first attempt is not replicated yet.
+        /// Injected bug: A producer's retry is acknowledged although the first attempt is not replicated yet.
         RetryAckedEarly,
-        /// Bug: The leader uses its log end offset as the high watermark.
+        /// Injected bug: The leader uses its log end offset as the high watermark.
         HighWatermarkOfLeader,
-        /// Bug: The high watermark advances while the ISR is smaller than `min.insync.replicas` (KIP-966).
+        /// Injected bug: The high watermark advances while the ISR is smaller than `min.insync.replicas` (KIP-966).
         HighWatermarkBelowMinIsr,
-        /// Bug: `min.insync.replicas` is checked against the proposed ISR instead of the committed one.
+        /// Injected bug: `min.insync.replicas` is checked against the proposed ISR instead of the committed one.
         MinIsrOfAskedIsr,
-        /// Bug: A leader's high watermark may decrease.
+        /// Injected bug: A leader's high watermark may decrease.
         HighWatermarkFalls,
-        /// Bug: A follower uses its log end offset as the high watermark.
+        /// Injected bug: A follower uses its log end offset as the high watermark.
         HighWatermarkOfFollower,
-        /// Bug: A restarted replica treats its whole log as committed.
+        /// Injected bug: A restarted replica treats its whole log as committed.
         RestartCommitsAll,
-        /// Bug: A follower joins the ISR at the high watermark, before it reaches the start offset of the leader's
-        /// epoch (KAFKA-7128).
+        /// Injected bug: A follower joins the ISR at the high watermark, before it reaches the start offset of the
+        /// leader's epoch (KAFKA-7128).
         JoinAtHighWatermark,
-        /// Bug: The leader does not wait for a replica that is about to join the ISR (KIP-497).
+        /// Injected bug: The leader does not wait for a replica that is about to join the ISR (KIP-497).
         JoiningNotAwaited,
-        /// Bug: The leader stops waiting for a replica before the controller has removed it from the ISR (KIP-497).
+        /// Injected bug: The leader stops waiting for a replica before the controller has removed it from the ISR
+        /// (KIP-497).
         ShrinkAtOnce,
-        /// Bug: A lagging replica is never removed from the ISR.
+        /// Injected bug: A lagging replica is never removed from the ISR.
         LaggardStays,
-        /// Bug: A new follower truncates its log to its high watermark (KIP-101).
+        /// Injected bug: A new follower truncates its log to its high watermark (KIP-101).
         TruncateToHighWatermark,
-        /// Bug: A leader does not detect that a follower's log has diverged (KIP-101).
+        /// Injected bug: A leader does not detect that a follower's log has diverged (KIP-101).
         DivergenceUnnoticed,
-        /// Bug: A follower truncates to the end of the leader's epoch, ignoring its own leader epochs (KAFKA-6361,
-        /// KIP-279).
+        /// Injected bug: A follower truncates to the end of the leader's epoch, ignoring its own leader epochs
+        /// (KAFKA-6361, KIP-279).
         TruncateByLeaderAlone,
-        /// Bug: A fetch from a diverged log counts toward the high watermark (KAFKA-13141).
+        /// Injected bug: A fetch from a diverged log counts toward the high watermark (KAFKA-13141).
         DivergingFetchCounts,
-        /// Bug: A restarted broker acts on metadata meant for its previous incarnation, before it has registered again.
+        /// Injected bug: A restarted broker acts on metadata meant for its previous incarnation, before it has
+        /// registered again.
         OldOrdersFollowed,
-        /// Bug: Consumers read beyond the high watermark.
+        /// Injected bug: Consumers read beyond the high watermark.
         ReadUncommitted,
-        /// Bug: An incremental fetch response omits a partition if only its high watermark changed (KIP-227).
+        /// Injected bug: An incremental fetch response omits a partition if only its high watermark changed (KIP-227).
         HighWatermarkUntold,
-        /// Bug: A fetch that finds no data gets no response when its wait time expires.
+        /// Injected bug: A fetch that finds no data gets no response when its wait time expires.
         FetchForgotten,
     }
     "log" {
-        /// Bug: An index lookup returns a position past the requested batch.
+        /// Injected bug: An index lookup returns a position past the requested batch.
         IndexOneLate,
-        /// Bug: Retention deletes records that are not committed yet.
+        /// Injected bug: Retention deletes records that are not committed yet.
         RetentionOfUncommitted,
-        /// Bug: Retention deletes a segment as soon as compaction has emptied it, so lagging consumers reset and skip
-        /// live records.
+        /// Injected bug: Retention deletes a segment as soon as compaction has emptied it, so lagging consumers reset
+        /// and skip live records.
         EmptiedSegmentExpires,
-        /// Bug: A segment without timestamps never expires, and blocks retention of all later segments.
+        /// Injected bug: A segment without timestamps never expires, and blocks retention of all later segments.
         UntimedSegmentStays,
-        /// Bug: Duplicate detection covers only a producer's last batch instead of the last five (KIP-98).
+        /// Injected bug: Duplicate detection covers only a producer's last batch instead of the last five (KIP-98).
         OneBatchRemembered,
-        /// Bug: The leader accepts gaps in a producer's sequence numbers.
+        /// Injected bug: The leader accepts gaps in a producer's sequence numbers.
         AnySequence,
-        /// Bug: Followers do not update their producer state from replicated batches.
+        /// Injected bug: Followers do not update their producer state from replicated batches.
         ProducersUnknownToFollowers,
-        /// Bug: Truncated batches stay in the producer state, so a retry is acknowledged but not stored.
+        /// Injected bug: Truncated batches stay in the producer state, so a retry is acknowledged but not stored.
         TruncatedBatchesRemembered,
-        /// Bug: Log recovery after a crash keeps batches with an invalid checksum.
+        /// Injected bug: Log recovery after a crash keeps batches with an invalid checksum.
         RecoveryWithoutChecksum,
-        /// Bug: A flush that started before a truncation also counts for records written after it.
+        /// Injected bug: A flush that started before a truncation also counts for records written after it.
         FlushOutlivesTruncation,
-        /// Bug: Retention measures a segment's age from its oldest record instead of its newest.
+        /// Injected bug: Retention measures a segment's age from its oldest record instead of its newest.
         RetentionByOldestRecord,
-        /// Bug: Retention deletes a segment although the rest of the log is smaller than `retention.bytes`.
+        /// Injected bug: Retention deletes a segment although the rest of the log is smaller than `retention.bytes`.
         RetentionBelowSizeLimit,
-        /// Bug: Truncation leaves the entries of the truncated batches in the time index.
+        /// Injected bug: Truncation leaves the entries of the truncated batches in the time index.
         TimeIndexNotTruncated,
-        /// Bug: Recovery rebuilds the offset index with the position of the following batch.
+        /// Injected bug: Recovery rebuilds the offset index with the position of the following batch.
         RecoveredIndexOneLate,
-        /// Bug: A follower that restarts at its leader's log start offset keeps its producer state.
+        /// Injected bug: A follower that restarts at its leader's log start offset keeps its producer state.
         RestartKeepsProducers,
-        /// Bug: A follower that restarts at its leader's log start offset keeps its leader epochs.
+        /// Injected bug: A follower that restarts at its leader's log start offset keeps its leader epochs.
         RestartKeepsEpochs,
-        /// Bug: A cleaning pass marks the whole dirty range as clean although its key map filled up.
+        /// Injected bug: A cleaning pass marks the whole dirty range as clean although its key map filled up.
         FullKeyMapIgnored,
     }
     "compaction" {
-        /// Bug: Compaction removes the newest value of a key along with the older ones.
+        /// Injected bug: Compaction removes the newest value of a key along with the older ones.
         NewestValueGoes,
-        /// Bug: The first cleaning removes a tombstone, before all consumers could read it (KIP-534).
+        /// Injected bug: The first cleaning removes a tombstone, before all consumers could read it (KIP-534).
         TombstoneGoesAtOnce,
-        /// Bug: Compaction also cleans the records of open transactions, whose outcome is still unknown.
+        /// Injected bug: Compaction also cleans the records of open transactions, whose outcome is still unknown.
         UndecidedCleaned,
-        /// Bug: Compaction removes a producer's last batch entirely, so a new leader rejects its next sequence number
-        /// (KAFKA-5793).
+        /// Injected bug: Compaction removes a producer's last batch entirely, so a new leader rejects its next sequence
+        /// number (KAFKA-5793).
         CleanedProducersForgotten,
-        /// Bug: After a crash during a segment swap, the old segments remain alongside the new one.
+        /// Injected bug: After a crash during a segment swap, the old segments remain alongside the new one.
         CompactedSegmentsStay,
-        /// Bug: Compaction treats an aborted value as the newest of its key.
+        /// Injected bug: Compaction treats an aborted value as the newest of its key.
         AbortedValueCounts,
-        /// Bug: If the offset map fills up within a segment, compaction retains later aborted records as if they were
-        /// committed.
+        /// Injected bug: If the offset map fills up within a segment, compaction retains later aborted records as if
+        /// they were committed.
         AbortedBeyondMap,
-        /// Bug: A fetch that starts in a gap at the end of a segment does not report the aborted transactions of the
-        /// next segment.
+        /// Injected bug: A fetch that starts in a gap at the end of a segment does not report the aborted transactions
+        /// of the next segment.
         AbortedBehindGap,
     }
     "groups" {
-        /// Bug: A heartbeat during a rebalance gets a response but does not renew the member's session.
+        /// Injected bug: A heartbeat during a rebalance gets a response but does not renew the member's session.
         HeartbeatInVain,
-        /// Bug: The coordinator accepts offset commits from an older generation.
+        /// Injected bug: The coordinator accepts offset commits from an older generation.
         OldGenerationCommits,
-        /// Bug: The group leader of an older generation may assign the partitions of the current one.
+        /// Injected bug: The group leader of an older generation may assign the partitions of the current one.
         OldGenerationShares,
-        /// Bug: The group coordinator responds before its records are on every in-sync replica.
+        /// Injected bug: The group coordinator responds before its records are on every in-sync replica.
         GroupAnswersEarly,
-        /// Bug: The coordinator returns committed offsets that are not replicated yet, which a failover may lose.
+        /// Injected bug: The coordinator returns committed offsets that are not replicated yet, which a failover may
+        /// lose.
         UnsafeOffsetsTold,
-        /// Bug: A new coordinator never expires members from which it has received no heartbeat.
+        /// Injected bug: A new coordinator never expires members from which it has received no heartbeat.
         DeadMemberForgotten,
-        /// Bug: The group's metadata record omits the partition assignment.
+        /// Injected bug: The group's metadata record omits the partition assignment.
         AssignmentNotLogged,
-        /// Bug: Committed offsets expire while their group is still active (KAFKA-4682, KIP-211).
+        /// Injected bug: Committed offsets expire while their group is still active (KAFKA-4682, KIP-211).
         OffsetsOfLivingExpire,
     }
     "transactions" {
-        /// Bug: A fenced producer may end the transaction that its successor started (KIP-98).
+        /// Injected bug: A fenced producer may end the transaction that its successor started (KIP-98).
         FencedProducerEnds,
-        /// Bug: A delayed EndTxn ends the next transaction, because both have the same producer epoch (KIP-890).
+        /// Injected bug: A delayed EndTxn ends the next transaction, because both have the same producer epoch
+        /// (KIP-890).
         EpochOutlivesTransaction,
-        /// Bug: A new coordinator does not send the markers of transactions that its predecessor prepared, so they
-        /// hang.
+        /// Injected bug: A new coordinator does not send the markers of transactions that its predecessor prepared, so
+        /// they hang.
         DecisionForgotten,
-        /// Bug: A `read_committed` consumer receives records of open transactions.
+        /// Injected bug: A `read_committed` consumer receives records of open transactions.
         OpenTransactionRead,
-        /// Bug: A marker takes effect before every in-sync replica has it (`unreplicatedTxns`).
+        /// Injected bug: A marker takes effect before every in-sync replica has it (`unreplicatedTxns`).
         MarkerCountsEarly,
-        /// Bug: The offsets of an aborted transaction are committed anyway.
+        /// Injected bug: The offsets of an aborted transaction are committed anyway.
         AbortedOffsetsCount,
-        /// Bug: Deleting a group or an offset spares offsets in open transactions, which reappear on commit
+        /// Injected bug: Deleting a group or an offset spares offsets in open transactions, which reappear on commit
         /// (KAFKA-14505).
         DeletedOffsetsReturn,
-        /// Bug: OffsetFetch returns an offset that a pending transaction may still change (KIP-447).
+        /// Injected bug: OffsetFetch returns an offset that a pending transaction may still change (KIP-447).
         UnstableOffsetsTold,
-        /// Bug: A leader appends a transaction's first batch regardless of the coordinator's verification, so the
-        /// transaction may hang (KIP-890).
+        /// Injected bug: A leader appends a transaction's first batch regardless of the coordinator's verification, so
+        /// the transaction may hang (KIP-890).
         UnverifiedAppend,
-        /// Bug: The coordinator does not resend a marker that a leader failed to write.
+        /// Injected bug: The coordinator does not resend a marker that a leader failed to write.
         MarkerSentOnce,
-        /// Bug: A transaction stays open after its timeout.
+        /// Injected bug: A transaction stays open after its timeout.
         TimeoutIgnored,
-        /// Bug: The coordinator commits a producer's abandoned transaction instead of aborting it.
+        /// Injected bug: The coordinator commits a producer's abandoned transaction instead of aborting it.
         AbandonedCommitted,
-        /// Bug: A fetch reports only the aborted transactions whose markers are in the segment that it reads.
+        /// Injected bug: A fetch reports only the aborted transactions whose markers are in the segment that it reads.
         AbortedOfOneSegment,
-        /// Bug: A producer state snapshot omits open transactions.
+        /// Injected bug: A producer state snapshot omits open transactions.
         SnapshotWithoutTransactions,
     }
     "clients" {
-        /// Bug: A retried batch is queued behind newer ones, so only sequence numbers protect the order.
+        /// Injected bug: A retried batch is queued behind newer ones, so only sequence numbers protect the order.
         RetryBehindNewer,
-        /// Bug: Batches get new sequence numbers while others for the same partition are still in flight (KIP-360).
+        /// Injected bug: Batches get new sequence numbers while others for the same partition are still in flight
+        /// (KIP-360).
         RenumberedInFlight,
-        /// Bug: A consumer commits offsets of records that it has fetched but not returned to the application
+        /// Injected bug: A consumer commits offsets of records that it has fetched but not returned to the application
         /// (KAFKA-2942).
         CommitOfUnread,
-        /// Bug: A consumer whose position is inside a batch returns the whole batch to the application.
+        /// Injected bug: A consumer whose position is inside a batch returns the whole batch to the application.
         BatchFromItsStart,
-        /// Bug: A consumer starts from the beginning, ignoring its group's committed offsets.
+        /// Injected bug: A consumer starts from the beginning, ignoring its group's committed offsets.
         CommittedIgnored,
-        /// Bug: A consumer keeps reading revoked partitions.
+        /// Injected bug: A consumer keeps reading revoked partitions.
         RevokedReadOn,
-        /// Bug: An application continues after an aborted transaction as if it had been committed.
+        /// Injected bug: An application continues after an aborted transaction as if it had been committed.
         AbortedNotDoneAgain,
-        /// Bug: A transaction is committed before the group coordinator has its offsets.
+        /// Injected bug: A transaction is committed before the group coordinator has its offsets.
         CommittedWithoutOffsets,
-        /// Bug: A record that expires while it waits for the next transaction makes the producer treat the current one
-        /// as aborted.
+        /// Injected bug: A record that expires while it waits for the next transaction makes the producer treat the
+        /// current one as aborted.
         CommitTakenBack,
-        /// Bug: A producer waits forever for a coordinator that is no longer in its metadata.
+        /// Injected bug: A producer waits forever for a coordinator that is no longer in its metadata.
         FencedCoordinatorAwaited,
-        /// Bug: The group leader assigns the same partition to several members (`RangeAssignor`).
+        /// Injected bug: The group leader assigns the same partition to several members (`RangeAssignor`).
         OverlappingShares,
-        /// Bug: A partition is assigned to its new owner before the old owner has revoked it (KIP-429).
+        /// Injected bug: A partition is assigned to its new owner before the old owner has revoked it (KIP-429).
         MoveWithoutRevocation,
     }
     "applications" {
-        /// Bug: An application pauses a retry topic without seeking back to the record that is not due yet.
+        /// Injected bug: An application pauses a retry topic without seeking back to the record that is not due yet.
         DelayedRetrySkipped,
-        /// Bug: An application keeps the changes of an aborted transaction in its state store.
+        /// Injected bug: An application keeps the changes of an aborted transaction in its state store.
         StoreKeptAfterAbort,
-        /// Bug: An application restores its state store from aborted changelog records too.
+        /// Injected bug: An application restores its state store from aborted changelog records too.
         RestoreReadsAborted,
-        /// Bug: The database compares a new row only with the last one when it checks a unique constraint.
+        /// Injected bug: The database compares a new row only with the last one when it checks a unique constraint.
         UniqueAgainstLastRow,
     }
 }
