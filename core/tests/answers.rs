@@ -167,8 +167,8 @@ fn a_broker_answers_as_kafka_did() {
     files::compare("answers", |text| Ok(run(text).unwrap_or_else(|| text.to_owned())));
 }
 
-/// Test script commands that call an API without naming it, each with the API that it calls. The test that every API
-/// has a recorded response normally finds the API's name in an `ask` command, and needs this table for the rest.
+/// Maps shorthand commands in the test scripts, such as `elect`, to the API that each calls. The test that checks that
+/// every API is covered needs this, because these commands do not name their API.
 const SHORT: &[(&str, ApiKey)] = &[
     ("elect", ApiKey::ElectLeaders),
     ("reassign", ApiKey::AlterPartitionReassignments),
@@ -243,15 +243,15 @@ struct TestClient {
     /// The broker that requests currently go to.
     asked: NodeId,
     who: Principal,
-    /// The last response, formatted with `Debug`. A test script command normally prints a summary of the response, but
-    /// prints this text if it has the flag `whole`.
+    /// The last response, formatted with `Debug`. A test script command with the flag `whole` prints this instead of a
+    /// summary.
     last: String,
     /// The producer ID and epoch of each producer, keyed by the name that the test script gave it.
     producers: BTreeMap<String, (i64, i16)>,
     /// The member ID and generation of each group member, keyed by the name that the test script gave it.
     members: BTreeMap<String, (String, i32)>,
-    /// The (name, ID) of each topic that a test script has referred to as `@name`, which stands for the topic's ID.
-    /// When a response is printed, these IDs are replaced by the topic names.
+    /// The (name, ID) of each topic whose ID a test script has requested by writing `@name`. Printed responses show the
+    /// name in place of the ID.
     topic_ids: Vec<(String, Uuid)>,
     /// The values that the cluster generated, such as member IDs, as (placeholder name, value) pairs. These values vary
     /// between runs, so the test output shows the placeholder instead.

@@ -55,8 +55,8 @@ const TINY_OFFSET_MAP: Properties = &[
     ("log.cleaner.io.buffer.load.factor", "0.00001"),
 ];
 
-/// The test cases, one per dynamic broker setting. Each holds the setting's name, the value to change it to, other
-/// broker properties that are needed for the change to matter, and the workload that reveals its effect.
+/// One test case per dynamic broker setting, as (name, new value, other broker properties that the change needs,
+/// workload that shows its effect).
 const CASES: &[(&str, &str, Properties, Workload)] = &[
     ("compression.gzip.level", "1", GZIP, write_records),
     ("compression.type", "gzip", PLAIN, write_records),
@@ -194,9 +194,8 @@ impl Cluster {
     }
 }
 
-/// A test workload that produces one batch per second, with repeated keys and a tombstone, and then waits for the log
-/// cleaner. Returns two strings: one lists the leader's log files with their sizes, and the other gives the number of
-/// compaction passes.
+/// Produces one batch per second, with repeated keys and tombstones, and then waits for the log cleaner. Returns two
+/// strings: the leader's log files with their sizes, and the number of compaction passes.
 fn write_records(cluster: &mut Cluster) -> Vec<String> {
     let value: String = (0..1500).map(|n| (n * n % 9973).to_string()).collect();
     let value = Some(value.as_bytes());
@@ -249,9 +248,8 @@ fn lose_the_leader(cluster: &mut Cluster) -> Vec<String> {
     vec![format!("has a leader: {}", cluster.leader_known_to(follower) == follower)]
 }
 
-/// Starts a cluster with the broker `properties`, applies the dynamic setting `change`, runs `workload` and returns its
-/// observations. If `change` is `None`, a setting that has no effect is changed instead, so that all runs take the same
-/// steps.
+/// Starts a cluster with `properties`, applies the dynamic setting `change`, and returns what `workload` observes.
+/// Without a `change`, it alters a harmless setting, so that all runs take the same steps.
 fn observe(properties: &[(&str, &str)], change: Option<(&str, &str)>, workload: Workload) -> Vec<String> {
     let mut cluster = Cluster::start(properties);
     cluster.alter(BROKER, "", &[change.unwrap_or(("background.threads", "11"))]);

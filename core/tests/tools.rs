@@ -70,8 +70,8 @@ fn run_kafka_tools(text: &str) -> String {
     print(text, |_| answers.pop_front().expect("one answer for each command").to_owned())
 }
 
-/// Returns the test script `text` with the normalized output of each tool command inserted after that command,
-/// replacing any previous output. The `run` closure executes one command and returns its output.
+/// Runs each tool command in the test script `text` through `run`. Returns the script with each command's normalized
+/// output below it, replacing any previous output.
 fn print(text: &str, mut run: impl FnMut(&str) -> String) -> String {
     let mut printed = String::new();
     let mut lines = text.lines().peekable();
@@ -150,8 +150,8 @@ fn varies(word: &str) -> bool {
     is_address || is_broker || is_time_ms || is_uuid || word.starts_with("console-consumer-")
 }
 
-/// Whether `word`, from a tool's output, is a number that may increase over time, such as an offset or a time, and so
-/// must be masked. Any non-negative integer qualifies except 101, the controller's node ID.
+/// Whether `word`, from a tool's output, must be masked because it may grow over time, like an offset. This is true of
+/// every non-negative integer except 101, the controller's node ID.
 fn grows(word: &str) -> bool {
     word.trim_end_matches(',').parse::<u64>().is_ok_and(|number| number != 101)
 }

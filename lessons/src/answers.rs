@@ -56,13 +56,13 @@ pub struct KeyPoint {
     pub evidence: Option<Evidence>,
 }
 
-/// The lesson step or quiz question that teaches one key point of an interview question's answer.
+/// A reference to the lesson step or quiz question that teaches a key point. Key points are what a good answer to an
+/// interview question must mention.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Evidence {
     pub kind: EvidenceKind,
     pub lesson: String,
-    /// The name of the lesson step that teaches a key point of an interview answer. If `kind` is
-    /// [`EvidenceKind::Question`], it is the name of a quiz question instead.
+    /// The name of the lesson step or quiz question (see `kind`) that teaches a key point of an interview answer.
     pub name: String,
 }
 

@@ -19,12 +19,10 @@ use crate::{
 /// The maximum number of wrong options in the follow-up question "Which event decided the outcome?".
 const MAX_DISTRACTORS: usize = 3;
 
-/// Builds the multiple-choice question "Which event decided the outcome?", as a follow-up to the quiz question
-/// `template`. Pass the same arguments as to [`quiz::ask`] for that question. `facts` holds the lesson's variables, and
-/// `before` holds what has been observed in `world` so far.
+/// Builds the multiple-choice follow-up to a quiz question: "Which event decided the outcome?" Takes the same arguments
+/// as [`quiz::ask`].
 ///
-/// Returns `None` if no single event decided the outcome, or if there are too few other events to offer as wrong
-/// options.
+/// Returns `None` if no single event decided it, or if too few other events could serve as wrong options.
 pub fn cause(
     lesson: &Lesson,
     template: &Template,
@@ -82,11 +80,11 @@ struct Fork<'a> {
 }
 
 impl Fork<'_> {
-    /// Finds the point at which a quiz question's answer is decided. It replays the question's actions and waits on a
-    /// copy of the simulation, and re-evaluates the answer as events occur.
+    /// Replays a quiz question on a copy of the simulation to find the event that decides its answer. Returns the
+    /// number of events after which the answer is final, and all the events.
     ///
-    /// Returns the number of events after which the answer is final, and all events of the run. Returns `None` if the
-    /// replay fails, the answer never changes, or one of the question's own actions decides the answer directly.
+    /// Returns `None` if the replay fails, the answer never changes, or one of the question's own actions decides it
+    /// directly.
     fn turning_point(&self) -> Option<(usize, Vec<Event>)> {
         // The answer and the event count at each observation.
         let mut seen = Vec::new();
@@ -125,11 +123,9 @@ impl Fork<'_> {
         Some((world, evidence))
     }
 
-    /// Computes the quiz question's correct answer from the observations in `evidence`.
-    ///
-    /// The returned list starts with the value of the question's `answer` expression, if it has one. Then come the
-    /// values of the options' `holds` conditions, which say whether each option is correct. An expression that fails
-    /// yields `Value::None`.
+    /// Computes the quiz question's correct answer from the observations in `evidence`. Returns the value of its
+    /// `answer` expression, if any, followed by whether each option's `holds` condition is true. An expression that
+    /// fails gives `Value::None`.
     fn answer(&self, evidence: &Evidence) -> Vec<Value> {
         let scope = self.variables.scope(evidence);
         let holds = self.template.options.iter().filter_map(|option| option.holds.as_ref());
@@ -137,12 +133,11 @@ impl Fork<'_> {
     }
 }
 
-/// Picks the options for the follow-up question "Which event decided the outcome?". Returns the deciding event and the
-/// wrong options, which are nearby events of other kinds. Returns `None` if no event was decisive or there are fewer
-/// than two wrong options.
+/// Picks the options for the follow-up question "Which event decided the outcome?": the deciding event, and nearby
+/// events of other kinds as wrong options. Returns `None` without a deciding event and two wrong options.
 ///
-/// The original quiz question's answer was final after the first `at` of the `events`. `words` is that question's text:
-/// if it names a partition, an event on that partition is preferred as the deciding one.
+/// The original question's answer was final after `at` events. Events on a partition that its text (`words`) names are
+/// preferred.
 fn candidates(events: Vec<Event>, at: usize, words: &str) -> Option<(Event, Vec<Event>)> {
     // Offer cluster state changes, not the messages or metadata records that caused them.
     let is_told = |event: &Event| {
@@ -187,8 +182,8 @@ mod tests {
         lesson,
     };
 
-    /// Builds the follow-up question "Which event decided the outcome?" for each of the lesson's first three quiz
-    /// questions, skipping those that have none. Returns (name of the quiz question, follow-up) pairs.
+    /// Returns (quiz question name, follow-up) for the lesson's first three quiz questions. The follow-up asks which
+    /// event decided the outcome. Questions without such a follow-up are omitted.
     fn causes(lesson: &Lesson) -> Vec<(String, Question)> {
         let cause_of = |template: &Template| {
             let (session, progress) = prepare(lesson, &Round::of(lesson, template, 5).first).expect("a cluster");

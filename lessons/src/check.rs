@@ -52,17 +52,13 @@ pub struct Report {
 pub struct Effort {
     /// The number of seeds to run, starting at 1.
     pub seeds: u64,
-    /// How many simulation states to sample at random from each scripted run through the lesson. The lesson's quiz
-    /// questions are tested in those states.
-    ///
-    /// Unless this value is 0, the state after each completed lesson step is collected too. Whatever the value,
-    /// questions are tested at the lesson's start or end.
+    /// How many random moments to sample from each scripted run of a lesson, to test its quiz questions there. If this
+    /// is above 0, they are also tested after each lesson step. They are always tested at the lesson's start or end.
     pub moments: usize,
 }
 
-/// Validates the lesson whose files are in `folder`, by running its scripted solutions and its quiz questions in the
-/// simulator. `effort` sets the number of random seeds and of sampled simulation states. Returns a report that lists
-/// every problem found.
+/// Runs a lesson's scripted solutions and quiz questions in the simulator, and reports every problem found. `effort`
+/// sets how many random seeds and simulation states are tried.
 pub fn check(folder: &LessonFiles, effort: Effort) -> Report {
     check_in(folder, effort, |_| {})
 }
@@ -117,9 +113,9 @@ pub fn check_in(folder: &LessonFiles, effort: Effort, tamper: impl Fn(&mut Scena
     report
 }
 
-/// For some quiz questions, Apache Kafka's real answer was recorded in one particular cluster state (the pinned case).
-/// The lesson checker tries at least this many random seeds to reproduce that state. The value matches the default of
-/// `lesson check --seeds`.
+/// The minimum number of seeds that the checker tries in order to reproduce a pinned case. A pinned case is a cluster
+/// state in which Apache Kafka's real answer to a quiz question was recorded. Equals the default of `lesson check
+/// --seeds`.
 const PINNED_SEEDS: u64 = 20;
 
 /// The state of validating one lesson: the problems and statistics found on one seed, or merged over all seeds.
@@ -129,14 +125,13 @@ struct Check<'a> {
     /// The problems found in the lesson. Each key is (lesson section, problem text with its digits removed). Removing
     /// the digits merges problems that differ only in their numbers.
     found: BTreeMap<(String, String), Diagnostic>,
-    /// For each quiz question, by index, how often the simulation reached the situation for which Apache Kafka's answer
-    /// is recorded (the question's `pinned` case). Only in that situation can the simulator's answer be compared with
-    /// Kafka's.
+    /// For each quiz question, how often the simulation reached its pinned case: the cluster state in which Apache
+    /// Kafka's real answer was recorded.
     pinned: Vec<u64>,
     asked: usize,
-    /// The names of the quiz questions whose follow-up differed from the original question on at least one seed. A
-    /// follow-up asks the question again with one cluster setting changed. If its text, options and answer are the same
-    /// as the original's on every seed, the checker reports a problem.
+    /// The names of the quiz questions whose follow-up differed from the original on at least one seed. A follow-up
+    /// repeats the question with one cluster setting changed. One that never differs in text, options or answer is
+    /// reported as a problem.
     anew: BTreeSet<String>,
     unsaid: UnshownSentences,
 }
@@ -159,9 +154,10 @@ impl<'a> Check<'a> {
         self.unsaid.intersect(&other.unsaid);
     }
 
-    /// Records `problem` in the lesson's report, unless the same problem was already recorded for the same section. The
-    /// argument `of` is the key of the lesson section at fault, such as `quiz.NAME`. `cure` is a hint for fixing the
-    /// problem. `when` describes the seed and the point in the run at which the problem occurred, and may be empty.
+    /// Adds `problem` to the lesson's report, unless it is a duplicate.
+    ///
+    /// `of` is the lesson section at fault, such as `quiz.NAME`, and `cure` is a hint for the fix. `when` gives the
+    /// seed and the point in the run, or is empty.
     fn report(&mut self, of: &str, when: &str, problem: impl Into<String>, cure: impl Into<String>) {
         let problem = problem.into();
         let kind = problem.chars().filter(|c| !c.is_ascii_digit()).collect();

@@ -55,7 +55,7 @@ pub struct LearningPath {
     pub summary: &'static str,
     /// The name of the icon that the web page shows for this learning path.
     pub icon: &'static str,
-    /// Lesson directory names, in the path's order.
+    /// The directory names of this learning path's lessons, in the order in which they are taught.
     pub lessons: &'static [&'static str],
 }
 

@@ -9,11 +9,11 @@ use crate::{
 
 pub use crate::deprecated::coverage::*;
 
-/// A common Kafka interview question, without its model answer. The questions are compiled into every build, whereas
-/// the web page downloads the answers on demand.
+/// A common Kafka interview question. It is compiled into every build, unlike its model answer, which the web page
+/// downloads on demand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct InterviewQuestion {
-    /// The interview question's id in `asked.md`, such as `Q001`.
+    /// The ID of this practice job interview question in `asked.md`, such as `Q001`.
     pub id: &'static str,
     /// The difficulty level: B (beginner), I (intermediate) or A (advanced).
     pub level: &'static str,
@@ -34,8 +34,8 @@ impl InterviewQuestion {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Status {
-    /// The lessons teach every key point of the model answer, and demonstrate more than half of them on a simulated
-    /// cluster.
+    /// The lessons teach every key point of the model answer to an interview question, and show more than half of the
+    /// points in a simulation.
     Simulated,
     /// The lessons cover every key point of an interview question's model answer. But at least half of the points are
     /// only explained in text, and not shown in a simulation.

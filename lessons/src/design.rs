@@ -12,8 +12,8 @@ pub use trial::{Report, Trial, Verdict};
 
 use crate::line::{self, Line};
 
-/// The name of the variable that holds the scenario text of the learner's design. An exercise's expressions search it
-/// to find out which options are selected.
+/// The name of the variable that holds the learner's design, written as a simulator scenario. The exercise's
+/// expressions search that text to see which options the learner chose.
 const SCENARIO: &str = "scenario";
 
 /// The catalog entry of a system-design exercise. The entry is compiled in, so the web page can list the exercise
@@ -43,8 +43,7 @@ pub struct Exercise {
     pub answer: Vec<String>,
     /// A note for the learner on what the simulation leaves out or scales down, compared with a production system.
     pub simplified: String,
-    /// The base of the scenario text that defines the simulated cluster and its clients. Each option that the learner
-    /// selects appends its own lines to this text.
+    /// The scenario text that all designs start from. Each option that the learner selects appends its own lines.
     scenario: String,
     pub seed: u64,
     #[serde(rename = "choice")]
@@ -84,12 +83,10 @@ pub struct Alternative {
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Phase {
-    /// The text that describes this phase of the design's simulated test to the learner. A phase without a description
-    /// still runs, but is not shown.
+    /// The description of this test phase that the learner sees. A phase without one still runs, but is not shown.
     pub text: Option<String>,
-    /// The variables defined in this phase of the simulation that tests a design, as a map from name to expression.
-    /// They are evaluated when the phase begins. This phase's commands, later phases and the exercise's requirements
-    /// can use them.
+    /// The variables that this phase defines, as a map from name to expression. They are evaluated when the phase
+    /// begins, and can be used by its commands, later phases and the exercise's requirements.
     #[serde(default, rename = "let")]
     values: BTreeMap<String, String>,
     #[serde(default, rename = "do")]
@@ -117,11 +114,12 @@ pub struct Requirement {
     causes: Vec<Cause>,
 }
 
-/// One possible reason for a requirement to fail.
+/// A possible explanation of why the learner's design failed one of the exercise's requirements.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Cause {
-    /// The expression that is true if this reason applies. It is evaluated only if the requirement failed.
+    /// An expression that is true if this cause explains why a design requirement failed. It is evaluated only after
+    /// such a failure.
     when: String,
     text: String,
 }

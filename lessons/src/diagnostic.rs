@@ -50,8 +50,8 @@ impl Source<'_> {
         Diagnostic { line: first.line + mistake.line - 1 + usize::from(begins_below), ..first }
     }
 
-    /// Converts an error in a goal expression embedded in this lesson file into a diagnostic with the file's line
-    /// number. `at` is the byte offset of the opening quote of the expression's TOML string.
+    /// Converts an error in a goal expression into a diagnostic that points to its line in this file. The expression is
+    /// a TOML string, and `at` is the byte offset of its opening quote.
     pub fn goal(&self, at: usize, error: &GoalError) -> Diagnostic {
         self.diagnostic(at + error.at + 1, error.problem.clone(), error.cure.clone())
     }

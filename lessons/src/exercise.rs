@@ -83,11 +83,8 @@ pub fn text(lesson: &str) -> Option<&'static str> {
     brought.or_else(|| EXERCISES.iter().find(|(name, _)| *name == lesson).map(|(_, text)| *text))
 }
 
-/// Parses and validates the hands-on exercise of `lesson`. `text` is the content of its `exercise.toml`, or `None` if
-/// that file is missing.
-///
-/// Returns the exercise, or `Ok(None)` if the file is missing and the lesson does not need one. Fails with the problems
-/// found, which include a required file being missing.
+/// Parses and validates a lesson's hands-on exercise from `text`, the content of its `exercise.toml`. Pass `None` if
+/// the file is missing. The result is then an error if the lesson needs an exercise, and `Ok(None)` otherwise.
 pub fn check(lesson: &Lesson, text: Option<&str>) -> Result<Option<Exercise>, Vec<Diagnostic>> {
     let source = Source { folder: &lesson.name, file: FILE, text: text.unwrap_or_default() };
     if text.is_none() {

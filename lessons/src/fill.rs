@@ -29,9 +29,8 @@ impl Variables {
         expr.eval(&self.scope(evidence)).is_ok_and(|value| value.is_true())
     }
 
-    /// Fails if the goal expression `expr` is too expensive to evaluate on `evidence`, the observations of the cluster.
-    /// All other evaluation errors are ignored. Use this to report an expression that exceeds the evaluator's work
-    /// limit, because [`Self::holds`] silently treats one as false.
+    /// Fails only if evaluating `expr` on `evidence` exceeds the evaluator's work limit. This check is needed because
+    /// [`Self::holds`] silently treats such an expression as false.
     pub fn check_work(&self, expr: &Expr, evidence: &Evidence) -> Result<(), GoalError> {
         expr.eval(&self.scope(evidence)).err().filter(GoalError::is_too_much_work).map_or(Ok(()), Err)
     }

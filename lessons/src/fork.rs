@@ -7,23 +7,19 @@ use crate::{
     line::{self, Line},
 };
 
-/// A recording of the [`Action`]s that were run on a copy of the simulation to compute a quiz question's answer.
-/// Replaying them shows the learner what happens.
-///
-/// Each entry of `actions` is (delay in milliseconds before the action, action). `then_ms` is the delay after the last
-/// action.
+/// The [`Action`]s that were simulated to compute a quiz question's answer, kept so that the learner can watch them.
+/// Each action is paired with the delay before it, in milliseconds. `then_ms` is the delay after the last one.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Reveal {
     pub actions: Vec<(u64, Action)>,
     pub then_ms: u64,
-    /// The point in this recording at which the quiz question's setup ends, as (number of setup actions, milliseconds
-    /// after the last one). The setup is everything before the line `mark premise` in the question's script. `None` if
-    /// the script has no such line.
+    /// The position of the line `mark premise`, which ends the setup in a quiz question's script. It is stored as
+    /// (actions before it, milliseconds since the last of them). `None` if there is no such line.
     premise: Option<(usize, u64)>,
 }
 
-/// The name used in the script line `mark premise`. In a quiz question's script, that line ends the setup: the
-/// question's text presents all earlier commands as having already happened.
+/// The mark that ends the setup in a quiz question's script, written as `mark premise`. The question treats the
+/// commands before it as having already happened.
 pub(crate) const PREMISE_MARK: &str = "premise";
 
 impl Reveal {
@@ -33,8 +29,8 @@ impl Reveal {
         }
     }
 
-    /// Splits off and returns the recorded actions that set up the quiz question: those before the script line `mark
-    /// premise`. The later actions remain in `self`. Returns `None` if the script has no such line.
+    /// Removes and returns the actions that set up the quiz question, which are those before the script line `mark
+    /// premise`. Returns `None` if the script has no such line.
     pub fn take_premise(&mut self) -> Option<Self> {
         let (count, then_ms) = self.premise.take()?;
         let actions = self.actions.drain(..count).collect();
@@ -46,18 +42,16 @@ impl Reveal {
 /// The simulated time after which a script's `until CONDITION` line fails if the condition is still false.
 const UNTIL_MS: u64 = 60_000;
 const POLL_MS: u64 = 50;
-/// How often, in simulated time, the callback that watches a running lesson script is called while the script waits.
+/// While a lesson script waits, its observer callback is called at this interval of simulated time.
 const OBSERVE_INTERVAL_MS: u64 = 250;
 
 /// A callback that watches a lesson script (a list of commands) as it runs. It receives the simulation and the cluster
 /// observations collected so far. It is called after each command, and periodically during a wait.
 pub(crate) type Observer<'a> = &'a mut dyn FnMut(&World, &Evidence);
 
-/// Runs the commands in `lines` on a copy of the simulation `world`, to find out a quiz question's outcome without
-/// changing the learner's cluster. Placeholders in the commands are filled from `variables`.
-///
-/// Returns what was observed of the cluster during the run, and a recording of the actions for replay to the learner.
-/// The observations exclude events from before the copy was made, so that those events cannot affect the answer.
+/// Runs a quiz question's commands on a copy of `world`, filling their placeholders from `variables`. Returns the
+/// observations of that run, and its actions for replay to the learner. Earlier events are not observed, so they cannot
+/// affect the answer.
 pub(crate) fn fork(lines: &[String], variables: &Variables, world: &World) -> Result<(Evidence, Reveal), String> {
     let (mut world, mut evidence) = copy(world);
     let mut reveal = Reveal::default();
@@ -76,11 +70,11 @@ pub(crate) fn copy(world: &World) -> (World, Evidence) {
     (world, evidence)
 }
 
-/// Runs the script `lines` on the simulation `world`, filling placeholders from `variables`. Adds observations to
-/// `evidence`, and records actions in `reveal` for replay. Calls `look` after each line and periodically during waits.
+/// Runs the script `lines` on the simulation `world`. Collects observations in `evidence` and actions in `reveal`, for
+/// replay. Calls `look` after each line and periodically during waits.
 ///
-/// Fails if a line is invalid, cannot be performed or times out. Lines of the form `answer QUIZ right` or `answer QUIZ
-/// wrong` also fail, because only the lesson checker runs them.
+/// Fails if a line is invalid, cannot be performed or times out. `answer` lines also fail, because only the lesson
+/// checker runs them.
 pub(crate) fn run(
     lines: &[String],
     variables: &Variables,

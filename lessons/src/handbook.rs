@@ -69,8 +69,8 @@ pub fn parse(files: &BTreeMap<String, String>) -> Result<Vec<Page>, String> {
     course::modules().into_iter().map(read).collect()
 }
 
-/// Returns the compiled-in handbook files as a map from file name to content, for [`parse`]. The files are left out of
-/// a program that never calls this.
+/// Returns the compiled-in handbook files as a map from file name to content, for [`parse`]. A binary includes the
+/// files only if it calls this function.
 #[inline]
 pub fn compiled_files() -> BTreeMap<String, String> {
     crate::library::HANDBOOK.iter().map(|(name, text)| ((*name).into(), (*text).into())).collect()

@@ -21,8 +21,8 @@ pub const MINUTES: [usize; 3] = [5, 12, 30];
 pub const QUESTIONS: usize = 8;
 /// The interview difficulty levels, each as (letter used in question files, display name).
 pub const LEVELS: [(&str, &str); 3] = [("B", "Beginner"), ("I", "Intermediate"), ("A", "Advanced")];
-/// How long the cluster keeps running after a lesson's scripted solution has finished, in simulated milliseconds. A
-/// practice interview then asks its question about the resulting state.
+/// How long the cluster keeps running between the end of a lesson's scripted solution and the practice interview
+/// question about that cluster, in simulated milliseconds.
 const SETTLE_MS: u64 = 1000;
 
 /// The settings of a practice job interview, which determine the questions that the learner is asked.
@@ -35,14 +35,13 @@ pub struct InterviewOptions {
     /// The interview's duration, one of [`MINUTES`].
     pub minutes: usize,
     pub seed: u64,
-    /// The subjects that the learner is due to review, each mapped to its urgency. A practice interview asks about more
-    /// urgent subjects first. A subject is named by a quiz question's `concept` field, or by the ID of an interview
-    /// question in `asked.md`.
+    /// The urgency of each subject that is due for review. A practice interview asks about the most urgent first. The
+    /// key is a quiz question's `concept`, or a question ID from `asked.md`.
     pub due: BTreeMap<String, u32>,
 }
 
-/// A reference to a lesson's quiz question, as asked in a practice interview. `scenario` (the cluster definition) and
-/// `seed` determine the simulated cluster that the question is about.
+/// A lesson's quiz question, as asked in a practice interview. It is about the simulated cluster that `scenario` and
+/// `seed` define.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Item {
     pub lesson: String,
@@ -51,8 +50,8 @@ pub struct Item {
     pub level: String,
     pub scenario: String,
     pub seed: u64,
-    /// For a follow-up question, the text that tells the learner which setting has changed since the question that it
-    /// follows. `None` if this question is not a follow-up.
+    /// The text that tells the learner which setting has changed since the previous question. `None` unless this
+    /// question is a follow-up.
     pub says: Option<String>,
 }
 
@@ -126,11 +125,8 @@ pub fn own_topic(template: &Template) -> Option<&str> {
     template.lines.first()?.strip_prefix("create-topic ")?.split(' ').next()
 }
 
-/// Returns the kind of diagram to show with the quiz question `template`, which is taken from the lesson step that asks
-/// the question.
-///
-/// If no step asks it, the last step is used for a question about the lesson's end state, and the first step for any
-/// other. If the step has no diagram, returns the replication diagram.
+/// Returns the diagram to show with a quiz question: that of the lesson step that asks it. If no step asks it, uses the
+/// first step, or the last for a question about the lesson's end state. The default is the replication diagram.
 pub fn scene(lesson: &Lesson, template: &Template) -> Scene {
     let asking = lesson.steps.iter().find(|step| step.kind == StepKind::Predict(template.name.clone()));
     let step = asking.or(if template.at_end { lesson.steps.last() } else { lesson.steps.first() });
@@ -144,9 +140,8 @@ impl Round {
         [Some(self.first), self.second].into_iter().flatten().map(|item| item.lesson)
     }
 
-    /// Creates one round of a practice job interview from the quiz question `template`. The question is about the
-    /// lesson's cluster, simulated with `seed`. If `template` defines a follow-up, the round asks the question a second
-    /// time with one cluster setting changed.
+    /// Creates a round of a practice interview: a quiz question about the lesson's cluster, which is simulated with
+    /// `seed`. If `template` has a follow-up, the question is asked again with one setting changed.
     pub fn of(lesson: &Lesson, template: &Template, seed: u64) -> Self {
         let second = template.follow.as_ref().map(|option| {
             let says = lesson.words.heading(&follow_key(&template.name)).to_owned();
@@ -156,9 +151,10 @@ impl Round {
     }
 }
 
-/// Returns the question to ask after `asked` in a practice job interview, or `None` if `asked` is not from `lesson`. It
-/// is the same question with one cluster setting changed, if the lesson defines such a variant. Otherwise it is the
-/// lesson's next quiz question.
+/// Returns the follow-up to `asked` in a practice job interview: the same question with one cluster setting changed. If
+/// the lesson has no such variant, returns its next quiz question.
+///
+/// Returns `None` if `asked` is not from `lesson`.
 #[deprecated(since = "0.2.0", note = "use `Round::of`")]
 pub fn follow_up(lesson: &Lesson, asked: &Item) -> Option<Item> {
     let at = lesson.quizzes.iter().position(|template| template.name == asked.quiz)?;
@@ -180,8 +176,7 @@ pub(crate) fn item(lesson: &Lesson, template: &Template, scenario: String, seed:
     }
 }
 
-/// Returns the key of the section in the lesson's text file (`en.md`) that describes the follow-up question to the quiz
-/// question named `quiz`.
+/// Returns the key of the section in the lesson's `en.md` that describes the follow-up to the question `quiz`.
 pub(crate) fn follow_key(quiz: &str) -> String {
     format!("quiz.{quiz}.follow")
 }

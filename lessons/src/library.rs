@@ -39,9 +39,8 @@ pub struct Entry {
 include!(concat!(env!("OUT_DIR"), "/library.rs"));
 
 impl Entry {
-    /// Returns the keywords by which the web page's search finds this lesson: the concepts that its quiz questions
-    /// test, and the Kafka settings and errors that it mentions. The troubleshooting challenge that ends a module has
-    /// no keywords, because they would reveal its solution.
+    /// Returns this lesson's search keywords: the concepts in its quiz, and the Kafka settings and errors that it
+    /// mentions. A module's final troubleshooting challenge has none, because they would reveal its solution.
     pub fn keywords(&self) -> impl Iterator<Item = &'static str> + use<> {
         let index = LIST.iter().position(|entry| entry.name == self.name);
         index.into_iter().flat_map(|index| KEYWORDS[index].split('|')).filter(|keyword| !keyword.is_empty())

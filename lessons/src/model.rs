@@ -68,8 +68,8 @@ pub struct Step {
     pub name: String,
     pub kind: StepKind,
     pub done: Option<Expr>,
-    /// The commands, such as `kill 1`, that the learner can run with this step's buttons. There is one entry per
-    /// button. The buttons' labels are in the lesson's text file, `en.md`, as list items of the section `step.NAME`.
+    /// The command that each of this step's buttons runs, such as `kill 1`. The button labels are the list items under
+    /// `step.NAME` in the lesson's `en.md`.
     pub offer: Vec<String>,
     /// The name of the partition that the step's diagram focuses on. It may contain placeholders for lesson variables,
     /// as in `orders-{home}`.
@@ -117,8 +117,8 @@ pub struct Template {
     pub concept: String,
     pub level: String,
     pub at_end: bool,
-    /// The IDs of the job interview questions, from the list in `asked.md`, whose subject this quiz question fully
-    /// covers. The field `touches` lists those that it covers only in part.
+    /// The IDs of the job interview questions in `asked.md` that this quiz question fully covers. `touches` lists those
+    /// that it covers in part.
     pub covers: Vec<String>,
     pub touches: Vec<String>,
     /// The condition that the cluster must meet for the question to be asked. The section `quiz.NAME.when` of `en.md`
@@ -127,8 +127,8 @@ pub struct Template {
     pub draw: Vec<(String, Expr)>,
     pub lets: Vec<(String, Expr)>,
     pub lines: Vec<String>,
-    /// The cluster setting to change for a follow-up question, such as `rf=2` (replication factor 2). In a practice job
-    /// interview, the learner gets the same question again on a cluster with this setting.
+    /// A changed cluster setting, such as `rf=2` (replication factor 2). As a follow-up, a practice interview asks this
+    /// question again on a cluster with that setting.
     pub follow: Option<String>,
     pub answer: Option<Expr>,
     /// An expression for the answer that the question's author expects, and that the written explanation assumes. If
@@ -148,9 +148,8 @@ pub struct Choice {
     pub value: Option<Expr>,
     pub holds: Option<Expr>,
     pub at: Option<Expr>,
-    /// The condition under which this answer option is shown. It keeps the option's text true of the simulated cluster.
-    /// For example, an option that calls a partition "the emptiest" is shown only if that partition really is the
-    /// emptiest.
+    /// The condition under which this answer option is shown. For example, an option that calls a partition "the
+    /// emptiest" is shown only if that is true in the simulated cluster.
     pub claims: Option<Expr>,
     pub because: String,
 }
@@ -158,8 +157,8 @@ pub struct Choice {
 /// The origin of a question's correct answer: the simulator, or a cited source.
 #[derive(Clone, Debug)]
 pub enum AnsweredBy {
-    /// The simulator computes the answer. `Pinned` holds the answer that Apache Kafka gave in one reference case, so
-    /// that the lesson checker can compare the two.
+    /// The simulator computes the answer. The lesson checker compares it with `Pinned`, the answer that real Apache
+    /// Kafka gave in one reference case.
     Kafka(Pinned),
     /// The answer is taken from a reference, such as a KIP, because running a cluster cannot determine it. The string
     /// names that reference.
@@ -200,8 +199,8 @@ impl Lesson {
         self.quizzes.iter().find(|quiz| quiz.name == name)
     }
 
-    /// Returns the number of actions on the cluster, such as killing a broker, in the shortest of the lesson's correct
-    /// scripted solutions. Waits are not counted. This number is the benchmark for the learner's own solution.
+    /// Returns the benchmark for the learner's solution: the number of actions, such as killing a broker, in the
+    /// lesson's shortest correct script. Waits are not counted.
     pub fn par(&self) -> usize {
         let acts = |script: &Script| script.lines.iter().filter(|line| line::is_action(line)).count();
         self.scripts.iter().filter(|script| script.fails.is_none()).map(acts).min().unwrap_or_default()

@@ -9,12 +9,12 @@ use crate::{
 };
 
 impl Lesson {
-    /// Simulates this lesson up to the start of the step named `step`, as if a learner had performed all earlier steps.
-    /// Returns the recording (scenario, seed and actions) from which that state can be reproduced, so that a link can
-    /// open the lesson at this step.
+    /// Simulates this lesson up to the start of `step`, as if a learner had performed all earlier steps. Returns the
+    /// scenario, seed and actions, so that a link can reproduce that state.
     ///
     /// # Errors
-    /// Fails if there is no such step, or if a command of an earlier step cannot be performed.
+    ///
+    /// Fails if there is no such step, or if an earlier step's command cannot be performed.
     pub fn session_before(&self, step: &str) -> Result<Session, String> {
         let index = self.steps.iter().position(|it| it.name == step);
         let index = index.ok_or_else(|| format!("the lesson has no step {step:?}"))?;

@@ -122,9 +122,10 @@ impl Progress {
         variables
     }
 
-    /// Returns the names of the web page's panels, such as `timeline`, that the lesson has revealed so far. A panel is
-    /// revealed by the lesson's `show` list, or by that of any step up to the current one. A lesson whose steps each
-    /// specify a diagram does not reveal panels gradually, so all panels are returned for it.
+    /// Returns the names of the page's panels, such as `timeline`, that are visible at the current step. These are the
+    /// panels in the `show` lists of the lesson and of its steps so far.
+    ///
+    /// If every step specifies a diagram, all panels are visible.
     pub fn shown<'a>(&self, lesson: &'a Lesson) -> Vec<&'a str> {
         if lesson.has_scenes() {
             return crate::REGIONS.to_vec();

@@ -28,7 +28,8 @@ pub struct Question {
     pub output: Option<(String, String)>,
     /// A code snippet that the question is about.
     pub code: Option<String>,
-    /// The reference that the answer is taken from, or `None` if the simulator computed the answer.
+    /// A citation that supports the answer, such as a section of Kafka's documentation. `None` if the simulator
+    /// computed the answer.
     pub source: Option<String>,
     pub options: Vec<AnswerOption>,
     pub reveal: Reveal,
@@ -149,11 +150,10 @@ pub(crate) fn ask_with_variables(
     Ok((question, variables))
 }
 
-/// Returns the lesson's variables, `facts`, extended with those of the quiz question `template`.
+/// Returns the lesson's variables (`facts`) plus those that the quiz question defines. Each `draw` variable is picked
+/// at random from its list, and then the `let` variables are computed.
 ///
-/// The question's `draw` table gives a list of possible values for some variables, and one value is picked at random
-/// for each. Then the question's `let` expressions define the rest. All expressions are evaluated on `before`, the
-/// cluster observations so far. Fails if an expression fails or a list is empty.
+/// Expressions are evaluated on the cluster observations in `before`. Fails if an expression fails or a list is empty.
 pub(crate) fn generate_variables(
     template: &Template,
     facts: &Variables,
@@ -174,9 +174,8 @@ pub(crate) fn generate_variables(
     Ok(variables)
 }
 
-/// Returns a quiz question's answer options, each marked as right or wrong. `before` is the cluster as observed when
-/// the question is asked. `after` is the cluster as observed after the question's commands, such as killing a broker,
-/// have run.
+/// Returns a quiz question's answer options, each marked right or wrong. `before` and `after` describe the cluster
+/// before and after the question's commands, such as killing a broker.
 fn offers(
     lesson: &Lesson,
     template: &Template,

@@ -87,8 +87,8 @@ pub(crate) struct RawStep {
     /// The condition on the cluster that marks this step as complete. Only for steps in which the learner acts on the
     /// cluster (`act`) or watches it (`observe`).
     pub done: Option<Text>,
-    /// Commands that the diagram has no button for, and that the page therefore offers as buttons beside the lesson's
-    /// text. Applies only to an `act` step, in which the learner acts on the cluster.
+    /// Commands offered as buttons beside the lesson's text, because the diagram has no button for them. Used only in
+    /// an `act` step, where the learner acts on the cluster.
     #[serde(default)]
     pub offer: Vec<Text>,
     /// The partition that the step's text refers to, such as `orders-0`, which the page shows enlarged.
@@ -114,8 +114,8 @@ pub(crate) struct RawStep {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawWhatIf {
-    /// The lesson's summary compares two simulation runs. These commands, such as `wait 15s`, are executed in both
-    /// runs, after the commands that are specific to each run.
+    /// Commands, such as `wait 15s`, shared by the two simulation runs that the lesson's summary compares. They follow
+    /// each run's own commands.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
     #[serde(default, rename = "run")]
@@ -162,8 +162,8 @@ pub(crate) struct RawGoal {
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawScript {
     pub name: String,
-    /// The name of the first goal that this command sequence must leave unmet. It is set only if the sequence is a
-    /// deliberately wrong solution, which tests that the lesson's goals reject it.
+    /// Set if these commands are a deliberately wrong solution, to test the lesson's goals. Names the first goal that
+    /// must stay unmet.
     pub fails: Option<Text>,
     #[serde(rename = "do")]
     pub lines: Vec<Text>,
@@ -186,8 +186,8 @@ pub(crate) struct RawQuiz {
     /// The point in the lesson at which the question is asked: `start` (the default) or `end`.
     #[serde(default)]
     pub at: Option<Text>,
-    /// The IDs of the common Kafka job interview questions that this quiz question fully covers. The IDs come from
-    /// `asked.md`. Interview questions that it covers only in part are listed in the field `touches`.
+    /// The job interview questions that this quiz question fully covers, by their IDs in `asked.md`. Partly covered
+    /// ones go in `touches`.
     #[serde(default)]
     pub covers: Vec<Text>,
     #[serde(default)]
@@ -200,18 +200,16 @@ pub(crate) struct RawQuiz {
     /// question is asked, the variable gets a random element of that list.
     #[serde(default)]
     pub draw: BTreeMap<String, Text>,
-    /// The quiz question's `let` table, which maps variable names to expressions. The expressions are evaluated before
-    /// the question's commands run. They may use the cluster's state and the random variables in the question's `draw`
-    /// table.
+    /// The quiz question's `let` table: named expressions that are evaluated before its commands run. They may use the
+    /// cluster's state and the random variables of the `draw` table.
     #[serde(default, rename = "let")]
     pub lets: BTreeMap<String, Text>,
     /// The commands that the quiz question asks about, such as `kill {leader}`. They are run on a copy of the
     /// simulation to find the correct answer.
     #[serde(default, rename = "do")]
     pub lines: Vec<Text>,
-    /// The cluster setting to change for a follow-up question, such as `rf=2` (replication factor 2). In a practice job
-    /// interview, the follow-up asks this question again with the setting applied. The section `quiz.NAME.follow` of
-    /// the lesson's text describes the change to the learner.
+    /// A changed cluster setting, such as `rf=2` (replication factor 2), with which a practice interview asks this
+    /// question a second time. The lesson's text describes the change in its section `quiz.NAME.follow`.
     pub follow: Option<Text>,
     /// An expression for the correct answer, evaluated after the question's commands have run on a copy of the
     /// simulation.
@@ -236,8 +234,8 @@ pub(crate) struct RawQuiz {
     pub code: Option<String>,
     #[serde(default, rename = "option")]
     pub options: Vec<RawOption>,
-    /// The reference, such as a KIP, that supports this question's answer. It is set if simulation cannot compute the
-    /// answer, as for questions about Kafka's history, related products or application code.
+    /// The source of this question's answer, such as a KIP. Set if simulation cannot compute the answer, as for
+    /// questions about Kafka's history, related products or application code.
     pub source: Option<String>,
     /// The answer that Apache Kafka gave when this quiz question's situation was tried on a real cluster. `lesson
     /// check` verifies that the simulator computes the same answer in that situation. A question must set either this
@@ -271,15 +269,15 @@ pub(crate) struct RawOption {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawPinned {
-    /// A condition that is true when the quiz question is asked in the same situation that was tested on real Apache
-    /// Kafka. Only then is the simulator's answer compared with Kafka's.
+    /// A condition that holds when the simulated situation is the one that was tested on real Apache Kafka. Only then
+    /// is the simulator's answer to the quiz question compared with Kafka's.
     #[serde(rename = "where")]
     pub is_where: Text,
     /// The names of the answer options that were correct when this case of the quiz question was reproduced on a real
     /// Apache Kafka cluster.
     pub right: Vec<Text>,
-    /// The expected text of the correct answer option, such as `Broker 2`, according to the experiment on Apache Kafka.
-    /// The simulator computes a value for that text, and this field is used to check the value.
+    /// The text of the correct option according to the experiment on Apache Kafka, such as `Broker 2`. The text that
+    /// the simulator computes must match it.
     pub text: Option<String>,
     /// A description of the experiment on Apache Kafka that confirmed this quiz question's answer. Kafka's result is in
     /// the field `said`.

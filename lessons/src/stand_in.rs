@@ -13,8 +13,8 @@ use crate::{
     quiz::{Question, Reveal},
 };
 
-/// The number of seeds to try when looking for a simulated cluster that resembles the learner's real one, so that quiz
-/// answers can be computed on it. Trying a seed means simulating the scenario up to the lesson's start.
+/// How many seeds to try to find a simulated cluster that resembles the learner's real one. Quiz answers are computed
+/// on that simulation. Each try runs the scenario up to the lesson's start.
 const SEEDS: u64 = 12;
 
 /// A simulated substitute for the learner's real cluster, used to compute quiz answers. Computing an answer runs
@@ -28,8 +28,8 @@ pub struct StandIn {
     pub differs: Vec<Difference>,
 }
 
-/// A lesson variable, such as the initial leader, whose value differs between a real cluster and its simulated
-/// stand-in. When a lesson runs on a real cluster, its quiz questions are computed on that simulation.
+/// A lesson variable, such as the initial leader, that has different values on a real cluster and in its simulation. A
+/// lesson on a real cluster uses that simulation to compute its quiz questions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
     pub name: String,
@@ -91,9 +91,8 @@ impl StandIn {
         )
     }
 
-    /// Returns a replayable simulation (scenario, seed and timed actions) that demonstrates the answer to `question`.
-    /// It has the actions performed so far on this substitute for the real cluster, followed by the actions that the
-    /// question asks about.
+    /// Returns a replayable simulation that demonstrates the answer to `question`. It replays the actions performed so
+    /// far, then those that the question asks about.
     pub fn answer(&self, question: &Question) -> Session {
         let Reveal { actions, .. } = &question.reveal;
         let mut session = self.session.clone();
@@ -122,9 +121,8 @@ mod tests {
         world
     }
 
-    /// Tests that `stand_in` finds a simulated substitute for the learner's real cluster. The lesson's variables must
-    /// have the same values on both, and every quiz question must be computable on the substitute. A second simulation
-    /// plays the part of the real cluster.
+    /// Tests that `stand_in` finds a simulation to replace the learner's real cluster, which is itself simulated here.
+    /// The lesson's variables must match on both, and every quiz question must work on the replacement.
     #[test]
     fn a_cluster_like_the_real_one_is_found_and_asked() {
         for name in ["first-record", "kill-the-leader", "groups-share-partitions"] {

@@ -37,8 +37,8 @@ pub struct Figure {
     pub(crate) is_peak: bool,
     pub(crate) is_duration: bool,
     pub(crate) better: Option<Better>,
-    /// The index (0 or 1) of the compared run that the lesson claims has the better value of this metric, or `None` if
-    /// the lesson makes no claim. `lesson check` verifies the claim.
+    /// Which of the two runs (0 or 1) does better on this metric, according to the lesson. `None` if the lesson makes
+    /// no claim. `lesson check` verifies the claim.
     pub(crate) favours: Option<usize>,
 }
 

@@ -21,8 +21,8 @@ fn run(exercise: &Exercise, design: &[usize], seed: u64) -> Report {
     }
 }
 
-/// Returns every solution to the system-design `exercise` that differs from its reference solution only in the design
-/// choice with this `index`. A solution lists the index of the selected option for each choice.
+/// Returns every variation of the exercise's reference solution that changes only the choice at `index`. A solution
+/// lists the selected option of each choice.
 fn single_changes(exercise: &Exercise, index: usize) -> Vec<Vec<usize>> {
     let reference = exercise.reference();
     let others = (0..exercise.choices[index].options.len()).filter(|option| *option != reference[index]);

@@ -121,8 +121,8 @@ impl Client {
         }
     }
 
-    /// Connects to a broker that accepts requests for the controller, such as CreateTopics. Under KRaft every broker
-    /// forwards them (KIP-590); under ZooKeeper only the broker that is the controller handles them.
+    /// Connects to a broker that can take controller requests, such as CreateTopics. Under KRaft this is any broker,
+    /// because brokers forward them (KIP-590). Under ZooKeeper it must be the controller itself.
     fn connect_to_controller(bootstrap: &str) -> Outcome<Self> {
         let mut client = Self::connect(bootstrap)?;
         if client.has_quorum() {

@@ -357,11 +357,10 @@ impl RunningConsumer {
 pub struct RunningClient(Running<Process>);
 
 impl RunningClient {
-    /// Starts a client with tracing enabled. [`Self::take_events`] returns its trace events, whose timestamps come from
-    /// `clock`.
+    /// Starts a client that records trace events, timestamped by `clock`. Get them with [`Self::take_events`].
     ///
-    /// The parameter `numbering` holds the counters from which the client allocates event IDs. To restart a client
-    /// without reusing IDs, pass the value that `kill` returned.
+    /// Event IDs are allocated from `numbering`. When restarting a client, pass the value that `kill` returned, so that
+    /// no ID is reused.
     pub fn traced(bootstrap: &str, mut config: ClientConfig, clock: Clock, numbering: Numbering) -> Outcome<Self> {
         config.set_bootstrap(admin::endpoints(bootstrap)?);
         let (id, program) = (config.id(), Program::from(config.with_seed(random_u64())));

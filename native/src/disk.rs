@@ -36,10 +36,8 @@ pub struct FileDisk {
     free: Vec<usize>,
     /// The index into `files` for each path. The map is sorted, so that a range scan finds the files under a directory.
     by_path: BTreeMap<String, usize>,
-    /// The files whose descriptors are open but may be closed to make room, least recently used first. Maps each file's
-    /// `last_used` value to its index in `files`.
-    ///
-    /// Deleted files are not listed, because once closed they could not be reopened by name.
+    /// The open files that may be closed to free a descriptor, as a map from `last_used` to the index in `files`.
+    /// Deleted files are left out, because they could not be reopened.
     idle: RefCell<BTreeMap<u64, usize>>,
     /// The capacity of the LRU cache of file descriptors. When it is exceeded, the least recently used file is closed,
     /// and later reopened on demand.
@@ -200,8 +198,8 @@ impl FileDisk {
         Ok((open, file))
     }
 
-    /// Marks a file as the most recently used in the LRU cache of descriptors. The parameter `open` is the file's entry
-    /// in `files`, and `number` is that entry's index.
+    /// Marks the file `open` as the most recently used in the cache of file descriptors. `number` is its index in
+    /// `files`.
     fn mark_used(&self, number: usize, open: &OpenFile) {
         self.clock.set(self.clock.get() + 1);
         let mut idle = self.idle.borrow_mut();
@@ -218,9 +216,8 @@ impl FileDisk {
         }
     }
 
-    /// Calls the `open` closure and returns its result, retrying if the process is out of file descriptors. Before each
-    /// retry, it frees descriptors by permanently halving the number of files that this disk keeps open. Sockets count
-    /// against the same process limit.
+    /// Calls `open`, and retries if the process is out of file descriptors, which sockets also use. Before each retry,
+    /// permanently halves the number of files that this disk keeps open.
     fn with_descriptor_retry<T>(&self, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
         loop {
             let opened = open();

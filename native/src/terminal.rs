@@ -28,12 +28,9 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Handles one line typed into the console. If a Kafka tool is running, `line` is sent to it as input. Otherwise
-    /// `line` is started as a new command against the cluster at `bootstrap`, and the `tell` callback is called
-    /// whenever that command's output or state changes.
-    ///
-    /// # Errors
-    /// Fails if no tool is running and the line does not start with the name of a tool.
+    /// Sends a typed `line` to the running Kafka tool, or else starts it as a command against the cluster at
+    /// `bootstrap`. `tell` is called whenever the new command's output or state changes. Fails if a new command does
+    /// not start with a tool's name.
     pub fn type_line(
         &mut self,
         bootstrap: &str,

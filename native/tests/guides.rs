@@ -109,7 +109,8 @@ fn blocks(name: &str, page: &str) -> Vec<Block> {
     blocks
 }
 
-/// Runs the shell code blocks of one guide in order, in a new sandbox. The error describes the first block that failed.
+/// Runs a guide's shell code blocks in order, isolated in new Linux namespaces. The error describes the first block
+/// that failed.
 fn run_page(blocks: &[Block]) -> Result<(), String> {
     let mut sandbox = Sandbox::new().expect("the namespaces can be created");
     for block in blocks {
@@ -123,8 +124,8 @@ fn run_page(blocks: &[Block]) -> Result<(), String> {
 /// all of its processes.
 struct Sandbox<'a> {
     dir: tempfile::TempDir,
-    /// The `unshare` process that keeps the sandbox's namespaces alive. Its child is process 1 of the PID namespace,
-    /// and exits when its standard input is closed.
+    /// The `unshare` process that keeps this guide's network and PID namespaces alive. Its child is PID 1 there, and
+    /// exits when its standard input is closed.
     holder: Child,
     started: Vec<Started<'a>>,
 }

@@ -18,8 +18,7 @@ use lab_core::{
 use serde_json::Value;
 
 const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
-/// The broker port in the cluster directories archived from earlier releases. The controller's port in those files is
-/// 100 higher.
+/// The broker's port in the test clusters saved by earlier releases. The controller's port is 100 higher.
 const PORT: u16 = 34092;
 
 /// Extracts `entry`, a top-level file or directory, from the test archive of an earlier `release` into `directory`. For

@@ -40,11 +40,11 @@ enum TransferOutcome {
 
 type Transfers = BTreeMap<String, TransferOutcome>;
 
-/// Runs money transfers, one transaction at a time, until `stop` is set, and returns the outcome of each. `teller` is
-/// the number in the producer's transactional ID.
+/// Runs money transfers, one per transaction, until `stop` is set, and returns their outcomes. `teller` identifies the
+/// producer.
 ///
-/// In every second transfer, the producer is dropped midway and replaced by a new one with the same transactional ID.
-/// Of the other transfers, every seventh is aborted.
+/// Every second transfer is interrupted by replacing its producer with a new one that has the same transactional ID. Of
+/// the rest, every seventh is aborted.
 async fn transfer(bootstrap: &str, teller: u64, stop: &AtomicBool) -> Transfers {
     let mut random = fastrand::Rng::with_seed(teller);
     let mut transfers = Transfers::new();

@@ -100,8 +100,8 @@ fn a_broken_promise_is_reported_with_its_line_and_leaves_nothing() {
     assert_eq!(fs::read_dir(temporary.path()).unwrap().count(), 0);
 }
 
-/// Runs every lesson's hands-on exercise on a real cluster and checks its output. This test does nothing unless it is
-/// run by `cargo xtask test --full`. An ordinary test run covers only two exercises, which are tested in `lesson.rs`.
+/// Runs every lesson's hands-on exercise on a real cluster and checks its output, but only under `cargo xtask test
+/// --full`. An ordinary run checks just two exercises, in `lesson.rs`.
 #[test]
 fn every_exercise_shows_what_it_promises() {
     if std::env::var_os("LAB_FULL").is_some() {

@@ -171,9 +171,8 @@ fn Cluster(props: &ClusterProps) -> Html {
     }
 }
 
-/// A hook that holds the page's UI state, such as the layout and which partition is shown in detail. The detailed
-/// partition changes automatically when a topic is created, when a lesson step is about another partition, or when the
-/// partition no longer exists.
+/// A hook that holds the page's UI state, such as the layout and the partition shown in detail. It switches to another
+/// partition when a topic is created, when a lesson step calls for it, or when the shown one is gone.
 #[hook]
 fn use_ui(snapshot: &Snapshot) -> UiHandle {
     let first = opening_partition(snapshot);
@@ -204,9 +203,8 @@ fn use_ui(snapshot: &Snapshot) -> UiHandle {
     ui
 }
 
-/// A hook that switches the detailed view to partition 0 of a topic when the topic is created, because the user will
-/// want to see it. Does nothing when the page is attached to an external cluster, where other clients create the
-/// topics.
+/// A hook that shows partition 0 of each newly created topic in the detailed view. Does nothing on an external cluster,
+/// where other clients create the topics.
 #[hook]
 fn use_new_topics(snapshot: &Snapshot, ui: &UiHandle) {
     let headlines = model::headlines(&snapshot.view);

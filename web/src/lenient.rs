@@ -31,11 +31,11 @@ pub fn to_json(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("the value serializes to JSON")
 }
 
-/// Parses the JSON object in `text` into a `T`, replacing each invalid field with its default. Returns `None` if `text`
-/// is not a JSON object.
+/// Parses the JSON object in `text`, replacing each invalid field with its default. Returns `None` if `text` is not a
+/// JSON object.
 ///
-/// Fields are validated one at a time: `is_valid` receives a `T` in which that field is parsed and all others have
-/// their defaults. Every field of `T` must therefore have a default.
+/// Every field of `T` needs a default, because `is_valid` sees one parsed field at a time, with the rest at their
+/// defaults.
 pub fn salvage<T: DeserializeOwned>(text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
     let mut fields: Object = parse(text)?;
     fields.retain(|name, raw| {

@@ -19,8 +19,7 @@ use crate::memory::Memory;
 /// The id of the HTML element that lists the lesson files, which the page downloads on demand. Its content is JSON that
 /// maps each lesson name to a file name.
 const NAMES: &str = "lessons";
-/// The name of the file that holds the model answers to interview questions. The page's HTML has an index of
-/// downloadable files, and this name is the key for looking up the file's address there.
+/// The name of the file of model answers to interview questions, as listed in the page's index of downloadable files.
 const ANSWERS: &str = "asked.md";
 
 /// A lesson's downloaded JSON file: the source text of its definition, prose, quiz and optional exercise.

@@ -72,7 +72,7 @@ pub struct LessonProgress {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Answer {
-    /// The time of the answer, in milliseconds since the Unix epoch.
+    /// The time at which the learner answered the quiz question, in Unix milliseconds.
     pub at_ms: f64,
     pub lesson: String,
     pub quiz: String,
@@ -100,7 +100,7 @@ pub struct SavedPosition {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step_name: Option<String>,
     pub stepped: i64,
-    /// The learner's answers by question name, each as (answer text, whether it was correct).
+    /// Maps each quiz question's name to the learner's answer and whether it was correct.
     pub answers: BTreeMap<String, (String, bool)>,
     /// Whether the learner has ever met all of the lesson's goals. It stays true even if the cluster changes
     /// afterwards.
@@ -178,8 +178,8 @@ impl Memory {
         Storage::Local.set(KEY, to_json(self));
     }
 
-    /// Merges `other`, the progress imported from a file, into this progress. For each lesson, keeps the furthest step
-    /// and the most recently saved position. Interview answers are combined without duplicates.
+    /// Merges in `other`, the learner's progress imported from a file. For each lesson, keeps the furthest step and the
+    /// most recently saved position. Answers to questions are combined without duplicates.
     pub fn add(&mut self, other: Self) {
         for (name, taken) in other.lessons {
             let known = self.lessons.entry(name).or_default();

@@ -84,9 +84,10 @@ pub fn is_fault_free(view: &ClusterView) -> bool {
         && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
 }
 
-/// Whether the cluster is quiescent, meaning that no pending work will complete on its own. This requires that no fault
-/// is active, no producer has records waiting, no transaction is open, no application has a record to process or
-/// retry, and every running group consumer has joined a stable group.
+/// Whether the cluster has no pending work that would finish on its own.
+///
+/// There must be no active fault, no record waiting in a producer, and no open transaction. Applications must have
+/// nothing to process or retry, and every running group consumer must be in a stable group.
 pub fn is_quiescent(view: &ClusterView) -> bool {
     let mut replicas = brokers(view).flat_map(|(_, broker)| &broker.replicas).filter(|replica| replica.is_leader);
     // A live producer with an open transaction will still commit or abort it.
@@ -179,8 +180,8 @@ fn headlines_from_brokers(view: &ClusterView) -> Vec<Headline> {
     found
 }
 
-/// Returns the consumers that have no consumer group. One that has no position in any partition is omitted if it is
-/// down or belongs to an application. This leaves out applications that read no topics.
+/// Returns the consumers that are not in a group. A consumer that is down or part of an application is included only if
+/// it has a position in some partition. Applications that read no topics are therefore left out.
 pub fn without_group(view: &ClusterView) -> Vec<ConsumerView> {
     let is_application = |c: &ConsumerView| view.applications().any(|it| it.consumer.id == c.id);
     let ran = |c: &ConsumerView| c.process != ProcessState::Down && !is_application(c) || !c.positions.is_empty();

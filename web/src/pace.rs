@@ -18,12 +18,11 @@ pub const WAITING: f64 = 10.0;
 /// How long playback stays slow after an action or a notable event, in simulated time. During this period, each message
 /// takes `HOP_MS` to cross the screen.
 pub const ATTENTION_MS: u64 = 600;
-/// Playback pauses itself once the cluster has had no pending work and only background traffic, such as heartbeats, for
-/// this much simulated time.
+/// Playback pauses once the cluster has been idle for this much simulated time. Idle means no pending work, and only
+/// background traffic such as heartbeats.
 pub const IDLE_MS: u64 = 10_000;
-/// The largest step, in microseconds of simulated time, by which playback advances while no message is in flight. It is
-/// small enough that a message cannot be both sent and delivered within one step, which would hide the message from
-/// playback.
+/// The largest playback step while no message is in flight, in microseconds of simulated time. With larger steps, a
+/// message could be sent and delivered within one step, and never be shown.
 const STRIDE_US: f64 = 1000.0;
 
 pub const SPEEDS: [f64; 7] = [0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0];
@@ -39,9 +38,8 @@ pub(crate) struct Pace {
     /// The ratio of simulated time to real time while no message is in flight, at a playback speed of 1.
     waiting: f64,
     hop_ms: f64,
-    /// The simulated time at which slow motion ends. Playback is in slow motion after a notable event, so that the user
-    /// can follow the resulting network messages. After this time, a message crosses the screen faster, taking
-    /// `ROUTINE_HOP_MS`.
+    /// The simulated time at which slow motion ends. Playback slows down after a notable event, so that the user can
+    /// follow the messages. Afterwards, a message takes only `ROUTINE_HOP_MS` to cross the screen.
     attention_until: Time,
 }
 
@@ -50,9 +48,8 @@ impl Pace {
         Self { speed, waiting: WAITING, hop_ms: HOP_MS, attention_until }
     }
 
-    /// Returns the playback pace for a lesson's diagram, scaled by the factor `speed`. At a speed of 1, a network
-    /// message takes `hop_ms` of wall-clock time to cross the screen. The time between messages passes in real time, so
-    /// that the learner can read the timers.
+    /// Returns the playback pace for a lesson's diagram, scaled by `speed`. At speed 1, a message crosses the screen in
+    /// `hop_ms`. Time between messages passes in real time, so that the learner can read the timers.
     pub(crate) fn of_scene(speed: f64, hop_ms: f64) -> Self {
         Self { speed, waiting: 1.0, hop_ms, attention_until: Time::MAX }
     }
@@ -88,9 +85,8 @@ impl Pace {
     }
 }
 
-/// Returns a label that compares playback at `speed` with real time. Playback has two rates, one while a network
-/// message is in flight (a hop) and one between messages (waiting). The label gives both, as in `a 4 ms hop is shown
-/// ×112 slower, waiting ×10 faster`.
+/// Returns a label that compares playback at `speed` with real time, such as `a 4 ms hop is shown ×112 slower, waiting
+/// ×10 faster`. A hop is a message crossing the network, and waiting is the time between messages.
 pub fn badge(speed: f64) -> String {
     let times = |factor: f64| if factor >= 2.0 { format!("{factor:.0}") } else { format!("{factor:.1}") };
     format!("a 4 ms hop is shown ×{} slower, waiting ×{} faster", times(HOP_MS / 4.0 / speed), times(WAITING * speed))

@@ -7,8 +7,8 @@ use lab_core::{
     trace::{Event, EventKind},
 };
 
-/// The number of cluster events that the web page keeps in its history. Older events are dropped from this history
-/// only, not from their source. User actions and cluster decisions, such as fencing a broker, are never dropped.
+/// The number of cluster events kept in the web page's history. User actions and cluster decisions, such as fencing a
+/// broker, are kept even beyond this limit. Dropping an event does not remove it from the cluster that it came from.
 const MAX_EVENTS: usize = 20_000;
 /// The number of events by which the history may exceed `MAX_EVENTS` before old ones are evicted. It lets eviction run
 /// in batches instead of for every new event.
@@ -18,9 +18,8 @@ const SLACK: usize = 2_000;
 /// that fault. If it exits later, the exit itself is reported as a cause of the outage.
 const KILL_ENDS_MS: u64 = 1000;
 
-/// The page's copy of the cluster's user-visible events, oldest first. After a rewind, the events ahead of the playback
-/// position are still included. If the user has forked the simulation into alternative histories, only the selected
-/// history's events are included.
+/// The page's copy of the cluster's user-visible events, oldest first. Rewinding does not remove the later events. If
+/// the timeline has been forked, only the selected branch's events are included.
 #[derive(Default)]
 pub struct EventHistory {
     events: Vec<Event>,
@@ -55,9 +54,8 @@ impl EventHistory {
         }
     }
 
-    /// Removes the oldest `surplus` events, but keeps those that may explain later events: user actions, configuration
-    /// changes, partition changes and broker fencing. At most `MAX_EVENTS / 2` of these old events are kept, preferring
-    /// the newest.
+    /// Removes the oldest `surplus` events, except for up to `MAX_EVENTS / 2` of the newest that may explain later
+    /// events. Those are user actions, config changes, partition changes and broker fencing.
     fn prune(&mut self, surplus: usize) {
         let old: Vec<Event> = self.events.drain(..surplus).filter(survives_pruning).collect();
         let from = old.len().saturating_sub(MAX_EVENTS / 2);
@@ -71,9 +69,8 @@ impl EventHistory {
         self.is_thinned && self.until(now).iter().all(survives_pruning)
     }
 
-    /// Removes all stored events, so that the cluster's events are read again from the start. Called when the stored
-    /// events no longer apply, for example when the user switches to another branch of the simulation's timeline, or
-    /// shows or hides background traffic.
+    /// Removes all stored events, so that they are read again from the start. This is needed, for example, when the
+    /// user switches to another branch of the timeline or toggles background traffic.
     pub fn clear(&mut self) {
         self.events.clear();
         self.is_thinned = false;
@@ -109,8 +106,8 @@ impl EventHistory {
         ended
     }
 
-    /// Returns the event to describe in the line under the cluster diagram: the newest one up to `now` that the filter
-    /// `shown` accepts. Routine events (a follower catching up, a record being buffered) are skipped.
+    /// Returns the event for the caption under the cluster diagram: the newest one up to `now` that `shown` accepts.
+    /// Skips the routine events of a follower catching up and a record being buffered.
     pub fn caption(&self, now: Time, shown: impl Fn(&Event) -> bool) -> Option<&Event> {
         let told = |event: &&Event| {
             !matches!(event.kind, EventKind::FollowerCaughtUp { .. } | EventKind::RecordBuffered { .. }) && shown(event)

@@ -13,7 +13,8 @@ pub enum Layout {
     /// Draws the cluster as a matrix, with a row per broker and a column per partition. This layout suits large
     /// clusters.
     Fleet,
-    /// A card for each broker with the replicas that it hosts, drawn together with the controllers and clients.
+    /// The layout of the cluster diagram that shows one card per broker, with its replicas. Controllers and clients are
+    /// drawn too.
     Brokers,
     /// The layout of the cluster diagram that shows the replicas of one partition, stacked and aligned by offset.
     Partitions,
@@ -30,9 +31,8 @@ impl Layout {
         }
     }
 
-    /// Returns the layout of the cluster diagram that is one step more detailed (`by` = 1) or less detailed (`by` = -1)
-    /// than this one. From least to most detailed, the layouts are Fleet, Brokers and Partitions. Returns this layout
-    /// if there is no further step.
+    /// Returns the next more detailed layout if `by` is 1, or the next less detailed one if `by` is -1. Zooming in goes
+    /// from Fleet to Brokers to Partitions, and stops at either end.
     pub fn zoom(self, by: isize) -> Self {
         let at = Self::ALL.iter().position(|layout| *layout == self).unwrap_or(1);
         Self::ALL[at.saturating_add_signed(by).min(Self::ALL.len() - 1)]
@@ -110,8 +110,8 @@ pub struct Ui {
     /// item, and the command console.
     pub sheet: Sheet,
     pub sheet_up: bool,
-    /// Whether the user has opened the inspection tools (the details panel, the timeline and the console) on a page
-    /// that hides them by default, such as a lesson that shows an animation.
+    /// Whether the user has opened the details panel, timeline and console on a page that hides them by default, such
+    /// as an animated lesson.
     pub inspecting: bool,
 }
 
@@ -126,8 +126,8 @@ pub enum UiAction {
     Layout(Layout),
     Scene(Option<Scene>),
     Select(Selection),
-    /// Selects the partition whose logs, one per replica, are drawn enlarged in the cluster diagram. If the details
-    /// panel is showing another partition, the panel switches to this one too.
+    /// Enlarges this partition's replica logs in the cluster diagram. If the details panel is showing a different
+    /// partition, it also switches to this one.
     Large(TopicPartition),
     Tab(Tab),
     /// Expands the broker cards to show all their partitions (`true`), or collapses them to the default number.

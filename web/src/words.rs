@@ -137,9 +137,8 @@ pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     }
 }
 
-/// Returns the id of the node that `word`, an argument of a console command, refers to. `word` may be a numeric id, a
-/// client's name, or the name of a simulated system outside Kafka, such as `database`. `registry` is short for
-/// `schema-registry`. The error is a message that lists the valid broker ids and names.
+/// Resolves a console argument to a node id. `word` may be a numeric id, or the name of a client or an external system,
+/// such as `database` (`registry` is short for `schema-registry`). The error lists the valid broker ids and names.
 pub(crate) fn node_named(word: &str, view: &ClusterView) -> Result<NodeId, String> {
     let names = model::client_names(view);
     let wanted = if word == "registry" { "schema-registry" } else { word };
@@ -151,9 +150,8 @@ pub(crate) fn node_named(word: &str, view: &ClusterView) -> Result<NodeId, Strin
     })
 }
 
-/// Parses `rest`, the words after `admin` in a console command, into an `Action`. Fails on invalid syntax, or if a
-/// reassignment names an unknown broker or the same broker twice. The error message omits the command line, which the
-/// caller puts in front of it.
+/// Parses the words after `admin` in a console command. Fails on invalid syntax, or if a reassignment names an unknown
+/// broker or the same broker twice. The caller prefixes the error message with the command line.
 fn parse_admin(rest: &[&str], view: &ClusterView) -> Result<Action, String> {
     let command = AdminCommand::parse(rest)?;
     if let AdminCommand::Reassign { replicas, .. } = &command {

@@ -14,9 +14,8 @@ pub const HOST: [&str; 6] = ["--workspace", "--exclude", "lab-web", "--exclude",
 /// command must set the same value, or Cargo recompiles the native package.
 pub const PAGE: (&str, &str) = ("KAFKA_LAB_PAGE", "target/page");
 
-/// Returns the command that builds the workspace with the `checked` Cargo profile. The command also builds an example
-/// target, because that makes Cargo enable the same dependency features as for tests. A later `cargo test` then does
-/// not have to recompile the core crates.
+/// Returns the command that builds the workspace with the `checked` profile. It also builds an example, which enables
+/// the same dependency features as tests do, so that `cargo test` need not recompile the core crates.
 pub fn build_checked(sh: &Shell) -> Cmd<'_> {
     cmd!(sh, "cargo build --profile checked {HOST...} --example schemas").envs([PAGE]).quiet()
 }

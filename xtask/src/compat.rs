@@ -55,9 +55,8 @@ pub fn check(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Collects the project's current public names, for comparison with those of earlier releases. Returns two entries: the
-/// CLI commands and flags of `binary`, and the public Rust paths. Each entry is (path of the file that lists the
-/// released names, current names).
+/// Collects the current public names in two sets: the commands and flags of `binary`, and the public Rust paths. Each
+/// set comes with the path of the file that lists the released names to compare it with.
 fn current(binary: &Path) -> Result<[(PathBuf, Names); 2]> {
     let list = |name: &str| crate::root().join("xtask/compat").join(name);
     Ok([(list("commands.txt"), commands::names(binary)?), (list("rust.txt"), rust::names()?)])

@@ -84,8 +84,8 @@ fn check_install(sh: &Shell) -> Result<()> {
     check_program(&root.join("bin/kafka-lab"))
 }
 
-/// Checks that, outside the checkout, the binary serves its page, starts a cluster that kcat can use, and contains no
-/// injectable bugs.
+/// Checks that the binary works outside the checkout: it must serve its page and start a cluster that kcat can use.
+/// Also checks that it was built without the deliberate bugs used for testing.
 fn check_program(binary: &Path) -> Result<()> {
     let sh = Shell::new()?;
     sh.change_dir(binary.parent().context("a binary has a directory")?);

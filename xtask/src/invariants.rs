@@ -11,9 +11,8 @@ use crate::{root, tidy};
 /// architecture rules.
 const CORE: &str = "core";
 
-/// An architecture rule that is checked by text search: source files under `dir` must not contain any of `words`. The
-/// field `invariant` is the description printed on a violation. The function `allowed` returns whether a file path is
-/// exempt.
+/// An architecture rule that is checked by text search: source files under `dir` must not contain any of `words`. Files
+/// for which `allowed` returns true are exempt.
 struct ForbiddenWords {
     invariant: &'static str,
     dir: &'static str,

@@ -79,7 +79,7 @@ fn build_in(sh: &Shell, build: Build, target: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Checks that the download needed to show the first screen of the already built web page is within its size budget.
+/// Checks that the download for the web page's first screen is within its size budget. The page must already be built.
 pub fn check_first_load() -> Result<()> {
     let target = crate::root().join("target");
     let build = if target.join("page.is-small").exists() { Build::Dist } else { Build::Quick };

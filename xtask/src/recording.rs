@@ -50,8 +50,8 @@ pub fn make(sh: &Shell, binary: &Path) -> Result<PathBuf> {
     Ok(path)
 }
 
-/// Runs the workload whose inputs the nodes record, after waiting for the `kafka-lab up` process (`up`) to be ready. It
-/// produces 100 records, kills and restarts the broker, produces 100 more, and checks that all 200 can be consumed.
+/// Waits until the `kafka-lab up` process is ready, then runs the workload to be recorded. The workload produces 100
+/// records, kills and restarts the broker, produces 100 more, and consumes all 200.
 fn run_workload(sh: &Shell, binary: &Path, dir: &Path, bootstrap: &str, up: &mut Child) -> Result<()> {
     let mut lines = BufReader::new(up.stdout.take().expect("piped")).lines();
     if !lines.by_ref().map_while(|line| line.ok()).any(|line| line.starts_with("ready bootstrap=")) {

@@ -21,7 +21,7 @@ use crate::{
     tools::{print_status, which},
 };
 
-/// The jars that contain the schemas that Kafka Lab implements.
+/// The Apache Kafka jars whose JSON message schemas Kafka Lab implements.
 const JARS: [&str; 5] =
     ["kafka-clients", "kafka-metadata", "kafka-raft", "kafka-group-coordinator", "kafka-transaction-coordinator"];
 

@@ -52,9 +52,8 @@ import org.springframework.kafka.support.*;
 import org.springframework.util.backoff.FixedBackOff;
 ";
 
-/// Java base classes that declare the variables and methods that the lessons' Java snippets use without declaring. Each
-/// snippet is compiled in a subclass: of `Step` for a `[code]` entry of `lesson.toml`, and of `Question` for a quiz
-/// snippet.
+/// Java base classes that declare the variables and methods that the lessons' snippets take for granted. A snippet from
+/// `lesson.toml` is compiled in a subclass of `Step`, and a quiz snippet in a subclass of `Question`.
 const SCOPES: &str = "
 abstract class Step {
     Properties props;

@@ -53,8 +53,8 @@ const BACKGROUND: &[Stage] = &[
     ("macos", stages::macos),
 ];
 
-/// The test stages that run after all others have finished. The `wasm` stage is here because it needs free ports, and
-/// also the test runner that the `web` stage installs.
+/// The test stages that run after all others have finished. The `wasm` stage must wait because it needs free ports and
+/// the test runner that the `web` stage installs.
 const LAST: &[Stage] = &[("wasm", stages::wasm), ("lab", |_| complete(lab::check_page(&Build::Checked.binary())))];
 
 /// The environment variable that `cargo xtask test --full` sets. It makes the tests cover every seed, lesson, window
@@ -138,8 +138,7 @@ impl Run<'_> {
     }
 }
 
-/// Converts the `result` of a test stage that never skips a check into the usual stage result, an empty list of skipped
-/// checks.
+/// Converts a test stage's `result` into the usual form, a list of skipped checks. The list is always empty.
 fn complete<T>(result: Result<T>) -> Result<Vec<Skip>> {
     result.map(|_| Vec::new())
 }

@@ -256,11 +256,10 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// Checks whether an injected bug is detected. It enables `bug` in the `kafka-lab` binary `program`, and runs the
-/// fuzzer with at most `seeds` seeds. Returns the seed or test that detected the bug, or `None`.
+/// Runs the fuzzer on up to `seeds` seeds, with `bug` enabled in the binary `program`. Returns the seed or test that
+/// detected the bug, if any.
 ///
-/// A bug that has a dedicated test in `BY_TEST` gets only `SEEDS_BESIDE_TEST` seeds. If the fuzzer misses the bug, that
-/// test is run.
+/// A bug listed in `BY_TEST` gets only `SEEDS_BESIDE_TEST` seeds, and then its dedicated test if those miss it.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };

@@ -45,8 +45,8 @@ pub fn java_hash(text: &str) -> i32 {
     text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }
 
-/// Returns the bucket, from 0 to 15, of the key `text` in a Java `HashMap` with at most 12 entries. Such a map iterates
-/// in bucket order, and Kafka breaks some ties by that order.
+/// Returns the bucket (0 to 15) in which a small Java `HashMap`, of up to 12 entries, puts the key `text`. Kafka breaks
+/// some ties by such a map's iteration order, which is bucket order.
 pub fn hash_map_slot(text: &str) -> i32 {
     let hash = java_hash(text);
     (hash ^ ((hash as u32) >> 16) as i32) & 15

@@ -42,8 +42,8 @@ pub enum ServerMessage {
         /// place of the feature's control.
         cannot: Vec<UnsupportedFeature>,
     },
-    /// The changes to the cluster view since the previous update. All times in the update come from the clock of the
-    /// supervisor, the process that starts and monitors the nodes.
+    /// The changes to the cluster view since the previous update. Times are from the clock of the supervisor process,
+    /// which runs the nodes.
     Update(Box<Update>),
     /// New trace events from the cluster, in the order in which the server received them. `dropped` counts earlier
     /// events that were discarded because they arrived too fast.
@@ -54,9 +54,8 @@ pub enum ServerMessage {
     /// The state and output so far of the Kafka CLI command that the user ran in the web page's terminal. The server
     /// sends it on every change, and only to the page that ran the command.
     Typed(TerminalCommand),
-    /// The response to [`LiveRequest::Frame`]. `hex` holds the bytes of the requested Kafka request or response in
-    /// hexadecimal, without the length prefix. `hex` is truncated for a long frame, and `len` is the frame's full
-    /// length in bytes.
+    /// The response to [`LiveRequest::Frame`]. `hex` is the Kafka frame in hexadecimal, without its length prefix, and
+    /// truncated if long. `len` is its full length in bytes.
     Frame { id: u64, frame: EventId, hex: String, len: u32 },
 }
 
@@ -68,7 +67,7 @@ pub struct UnsupportedFeature {
     pub why: String,
 }
 
-/// A message from the page to the server.
+/// A request that the web page sends to a running cluster over the `/api/live` WebSocket.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ClientMessage {
     /// A request id that the web page chooses. The server repeats it in the response.

@@ -44,9 +44,8 @@ pub enum Input {
     Shutdown,
     /// A command from the user or a script. Only clients receive this input, never brokers or controllers.
     Command(Command),
-    /// A broker accepted an inbound connection on the listener named `listener` (KIP-103). Only brokers get this input.
-    /// A connection that is reported through `Opened` instead has no listener name, and is treated as arriving on
-    /// `PLAINTEXT`.
+    /// A broker accepted a connection on the named `listener` (KIP-103). Only brokers get this input. In contrast,
+    /// `Opened` names no listener, so its connections are treated as arriving on `PLAINTEXT`.
     Accepted { conn: ConnId, listener: String, peer: String, principal: String },
 }
 
@@ -132,8 +131,8 @@ impl Ctx<'_> {
     }
 }
 
-/// A snapshot of the counters from which a node's [`Outbox`] allocates the ids of its events, connections and
-/// asynchronous operations. Pass it to `Outbox::resume` so that a new outbox continues counting without reusing an id.
+/// A node's id counters for events, connections and asynchronous operations, saved from its [`Outbox`]. Pass them to
+/// `Outbox::resume` so that no id is reused.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Numbering {
     event: u64,
@@ -173,9 +172,8 @@ impl Outbox {
         }
     }
 
-    /// Creates an empty output queue for `node`, with tracing off. The queue allocates event ids, connection ids and
-    /// tokens (the IDs of asynchronous operations) from the given counters, so it continues where an earlier queue
-    /// stopped.
+    /// Creates an empty output queue for `node`, with tracing off. Its ids for events, connections and asynchronous
+    /// operations continue from an earlier queue's counters.
     pub fn resume(node: NodeId, Numbering { event, conn, token }: Numbering) -> Self {
         Self { next_event: event, next_conn: conn, next_token: token, ..Self::new(node, 0, false) }
     }
@@ -184,8 +182,8 @@ impl Outbox {
         Numbering { event: self.next_event, conn: self.next_conn, token: self.next_token }
     }
 
-    /// Sets `cause` as the trace event that led to the input about to be handled. The events and frames that result
-    /// from that input are linked to `cause`. The driver calls this before each input.
+    /// Sets the trace event that caused the next input. Every event and frame that results from that input is linked to
+    /// `cause`. The driver calls this before each input.
     pub fn begin(&mut self, cause: Option<EventId>) {
         self.cause = cause;
     }
@@ -245,9 +243,9 @@ impl Outbox {
         token
     }
 
-    /// Records a trace event and returns its id. The closure `kind` builds the event and is called only if tracing is
-    /// on; an id is allocated either way. The previous event is recorded as its cause, except that the first event
-    /// while handling an input gets that input's cause.
+    /// Records a trace event and returns its id. `kind` builds the event, and is called only if tracing is on.
+    ///
+    /// The event's cause is the previous event. For the first event of an input, it is that input's cause.
     pub fn trace(&mut self, kind: impl FnOnce() -> EventKind) -> EventId {
         let cause = self.cause;
         self.trace_because(cause, kind)
@@ -293,8 +291,7 @@ impl Outbox {
         self.tracing = tracing;
     }
 
-    /// Sets whether rare events, such as elections and disk errors, are still emitted while tracing is off. These are
-    /// the events that are recorded by calling the `note` method.
+    /// Sets whether `note` still records rare events, such as elections and disk errors, while tracing is off.
     pub fn set_noting(&mut self, noting: bool) {
         self.noting = noting;
     }

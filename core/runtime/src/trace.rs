@@ -498,8 +498,8 @@ pub enum ElectionBasis {
     /// The new leader was chosen from the eligible leader replicas (ELR), because no ISR member was available. Such a
     /// replica has every committed record.
     Elr,
-    /// The replica was elected because it was the last known leader, and both the ISR and the eligible leader replicas
-    /// (ELR) are empty. Records may be lost.
+    /// The ISR and the eligible leader replicas (ELR) were both empty, so the last known leader was elected. Records
+    /// may be lost.
     LastKnown,
     /// The replica is alive but not in the ISR, so committed records may be lost. It can be elected only in an unclean
     /// leader election (`unclean.leader.election.enable`).
@@ -529,7 +529,7 @@ pub enum ElectionTrigger {
     Asked,
     /// `unclean.leader.election.enable` was turned on while the partition had no leader.
     UncleanAllowed,
-    /// The partition is being reassigned (KIP-455).
+    /// The election was caused by a reassignment of the partition (KIP-455).
     Reassigned,
     /// The partition's leader requested an ISR change with AlterPartition, and applying that change caused the election
     /// (KIP-497).

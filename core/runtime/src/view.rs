@@ -70,7 +70,7 @@ pub enum ProcessState {
     Alive,
     Down,
     Paused,
-    /// Shutting down gracefully, and still handing over leadership.
+    /// The process is shutting down gracefully, and is still handing over leadership to other nodes.
     Stopping,
 }
 

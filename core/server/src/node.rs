@@ -110,11 +110,10 @@ impl MetaProperties {
     }
 }
 
-/// Formats a node's data directory, and returns the contents of its new `meta.properties`. Before that file, it writes
-/// the bootstrap checkpoint, which holds the cluster's initial feature levels. Fails if the directory is already
-/// formatted.
+/// Formats a node's data directory: writes the bootstrap checkpoint (the initial feature levels) and then
+/// `meta.properties`, whose contents it returns. Fails if the directory is already formatted.
 ///
-/// The directory id is taken from `config`, or generated from `config.seed` if `config` has none.
+/// If `config` has no directory id, one is generated from `config.seed`.
 pub fn format(disk: &mut dyn Disk, config: &NodeConfig) -> Result<MetaProperties, StartError> {
     if let Some(there) = MetaProperties::read(disk)? {
         return Err(StartError::AlreadyFormatted { node: there.node_id, cluster_id: there.cluster_id });

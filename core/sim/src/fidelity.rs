@@ -292,9 +292,8 @@ pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)>
     MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES)).iter().map(|(apis, text)| (apis.as_str(), *text))
 }
 
-/// Parses `table`, the contents of `known_differences.txt`, which lists how API responses differ from Kafka's. Returns
-/// pairs of (comma-separated API names, description of the difference), merging adjacent rows that have the same
-/// description. A qualifier after an API name, as in `Fetch:no-id`, is dropped.
+/// Parses `known_differences.txt` into pairs of (comma-separated API names, how their responses differ from Kafka's).
+/// Merges adjacent rows with the same description, and drops qualifiers such as the `:no-id` in `Fetch:no-id`.
 fn merge_rows(table: &str) -> Vec<(String, &str)> {
     let rows = table.lines().filter(|line| !line.starts_with('#'));
     let rows: Vec<(&str, &str)> =

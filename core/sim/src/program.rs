@@ -150,8 +150,8 @@ impl Process {
         }
     }
 
-    /// Removes and returns a client's results since the last call, such as delivery reports and consumed records. The
-    /// results are empty unless this process is a producer, a consumer, or an application that does both.
+    /// Removes and returns a client's results since the last call, such as delivery reports and consumed records. Only
+    /// producers, consumers and applications have any.
     pub fn take_results(&mut self) -> Results {
         match self {
             Self::Producer(m) => m.take_results(),

@@ -11,8 +11,8 @@ pub fn run_scripts<S: FnMut(&str) -> String>(folder: &str, new_story: impl Fn() 
     files::compare(folder, |text| Ok(run_script(text, new_story())));
 }
 
-/// Runs the test script `text` and returns it with the actual output after each `----` line. `story` is the handler
-/// that executes one command and returns its output. Lines that start with `#` are comments.
+/// Runs the test script `text`, passing each command to `story`, which executes it and returns the output. Returns the
+/// script with the actual output after each `----` line. Lines that start with `#` are comments.
 fn run_script(text: &str, mut story: impl FnMut(&str) -> String) -> String {
     let mut told = String::new();
     for block in text.split("\n\n") {

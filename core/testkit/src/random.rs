@@ -77,11 +77,10 @@ impl Generator<'_> {
         self.value(field.kind, flexible, field.nullable.contains(version), null, default, out);
     }
 
-    /// Appends a random encoded value of type `kind` to `out`. `flexible` selects the compact encoding.
+    /// Appends a random encoded value of type `kind` to `out`, or a null if `null` is set. `flexible` selects the
+    /// compact encoding.
     ///
-    /// `nullable` says whether the field allows null, and `null` asks for a null to be written instead of a value.
-    /// `not` is the text form of a value that must not be generated. Pass the field's default there to get a
-    /// non-default value.
+    /// `not` is a value to avoid, as text, such as the field's default.
     fn value(&mut self, kind: &Kind, flexible: bool, nullable: bool, null: bool, not: Option<&str>, out: &mut Vec<u8>) {
         let different = not.is_some();
         match kind {
@@ -130,9 +129,8 @@ impl Generator<'_> {
         }
     }
 
-    /// Returns a random integer, biased toward small and boundary values. The parameter `not` is a value to avoid,
-    /// written in decimal or `0x` hexadecimal. The result differs from that value even when both are truncated to a
-    /// narrower integer type.
+    /// Returns a random integer, biased toward small and boundary values. The result never equals `not` (decimal or
+    /// `0x` hexadecimal), even when both are truncated to a narrower type.
     fn integer(&mut self, not: Option<&str>) -> i64 {
         let not = not.map(|not| {
             let hex = not.strip_prefix("0x").map(|digits| i64::from_str_radix(digits, 16));

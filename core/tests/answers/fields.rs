@@ -12,9 +12,8 @@ pub enum Tree {
 }
 
 impl Tree {
-    /// Parses `text`, the `{field: value, ...}` part of a test script's `ask` command, which sends a request with those
-    /// fields. A value may refer to a topic's ID or to a value from an earlier response. The test client `asker`
-    /// resolves those references.
+    /// Parses the request fields of a test script's `ask` command, written as `{field: value, ...}`. `asker` resolves
+    /// values that refer to a topic ID or to an earlier response.
     pub fn parse(text: &str, asker: &mut TestClient) -> Self {
         Parser { text: text.as_bytes(), at: 0, asker }.whole()
     }

@@ -47,8 +47,8 @@ fn lines(top: String, parts: impl IntoIterator<Item = String>) -> String {
 }
 
 impl TestClient {
-    /// Runs one command of a test script, if `verb` names a command that sends a controller request, such as `reassign`
-    /// or `elect`. Returns the command's output, or `None` for any other `verb`.
+    /// Runs a test script command that sends a controller request, such as `reassign` or `elect`, and returns its
+    /// output. Returns `None` if `verb` is not such a command.
     pub fn reassignments(&mut self, verb: &str, words: &CommandArgs<'_>) -> Option<Result<String, String>> {
         Some(match verb {
             "place" => self.place(words),

@@ -6,8 +6,8 @@ use lab_core::wire::{annotate, api::ApiKey, frame, message::Message, schema::Sch
 
 use crate::{memory::peak, messages::for_each_message, mutate::mutate, random};
 
-/// The maximum bytes of memory that decoding a message may allocate per byte of input. The value is the measured worst
-/// case for an array element, including vector growth. Kafka's Java objects are no smaller.
+/// The most memory, in bytes, that decoding may allocate per byte of input. This is the measured worst case for an
+/// array element, including vector growth. Kafka's Java objects take at least as much.
 const MAX_MEMORY_PER_WIRE_BYTE: usize = 64;
 
 fn decode_within_bounds<M: Message>(version: i16, bytes: &Bytes) {

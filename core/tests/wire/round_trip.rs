@@ -12,8 +12,9 @@ use crate::{messages::for_each_message, random};
 
 const ROUNDS: u64 = 60;
 
-/// Checks that Kafka Lab's codec decodes and identically re-encodes random messages of type `M`, in every version. Also
-/// checks that the field annotations cover each byte once. Calls `each` with the version and bytes of every message.
+/// Checks that random messages of type `M`, in every version, decode and re-encode to the same bytes. Also checks that
+/// the annotator, which maps bytes to fields, covers each byte once. Calls `each` with every message's version and
+/// bytes.
 fn ours<M: Message>(mut each: impl FnMut(i16, &Bytes)) {
     for version in M::versions() {
         for seed in 0..ROUNDS {
@@ -43,8 +44,8 @@ fn annotated_len(schema: &'static lab_core::wire::schema::Schema, version: i16, 
     at
 }
 
-/// Checks that the `kafka-protocol` crate, using its type `T`, decodes and identically re-encodes random messages of
-/// Kafka Lab's type `M`. Returns the versions of `M` that the crate does not support.
+/// Checks that the `kafka-protocol` crate decodes random messages of our type `M` as its type `T`, and re-encodes them
+/// to the same bytes. Returns the versions of `M` that the crate does not support.
 fn theirs<M: Message, T: TheirMessage + Decodable + Encodable>() -> Vec<i16> {
     ours::<M>(|version, bytes| {
         if (T::VERSIONS.min..=T::VERSIONS.max).contains(&version) {

@@ -72,11 +72,11 @@ impl Reading {
         said.into_iter().chain(why).for_each(|text| self.text(&key, text, false));
     }
 
-    /// Finds the glossary terms that `text` uses before any lesson has introduced them, and adds them to `self.early`.
-    /// `key` names the lesson section that contains the text.
+    /// Adds to `self.early` each glossary term that `text` uses before it has been introduced. `key` names the lesson
+    /// section that contains `text`.
     ///
-    /// If `introduces` is true, a term in bold counts as introduced from here on. Callers pass true only for the text
-    /// of lesson steps, because the learner may skip other text.
+    /// A term in bold is introduced only if `introduces` is true. That is the case only in lesson steps, because the
+    /// learner may skip other text.
     fn text(&mut self, key: &str, text: &str, introduces: bool) {
         // Variable names are not terms.
         for piece in inline(&Variables::default().fill(text)) {

@@ -20,9 +20,8 @@ pub(super) struct Moments<'a> {
     lesson: &'a Lesson,
     begin: &'a Progress,
     rng: fastrand::Rng,
-    /// The number of randomly sampled snapshots to keep from each run through the lesson. A snapshot is a moment at
-    /// which a quiz question could be asked. Snapshots taken when a lesson step completes are always kept, and do not
-    /// count towards this number.
+    /// How many random snapshots to keep from each run through the lesson, for testing quiz questions. The snapshots
+    /// taken when a step completes are kept in addition.
     most: usize,
     path: String,
     /// For each lesson step, by index, whether the step was complete at the last observation of the current run. Used
@@ -49,10 +48,8 @@ impl<'a> Moments<'a> {
         self.seen = 0;
     }
 
-    /// Considers the current simulation state for a snapshot. The state is always saved if a lesson step has just
-    /// completed. Other states compete for a place in a uniform random sample (reservoir sampling).
-    ///
-    /// Saves nothing if the sample size is 0.
+    /// Takes a snapshot of the simulation if a lesson step has just completed, or if this moment is drawn for the
+    /// random sample (reservoir sampling). Takes none if the sample size is 0.
     pub fn observe(&mut self, world: &World, evidence: &Evidence) {
         if self.most == 0 {
             return;

@@ -17,11 +17,10 @@ use crate::{
 };
 
 impl Check<'_> {
-    /// Checks that each quiz question of the lesson can be generated and graded on this `seed`.
+    /// Checks that each of the lesson's quiz questions can be generated and graded on this `seed`.
     ///
-    /// Most questions are checked in `begin`, the lesson's initial state. Questions marked `at_end` are checked in
-    /// `end`, the state after a correct solution. Each question is also checked in a random sample of the snapshots in
-    /// `moments`.
+    /// A question is checked in the lesson's initial state (`begin`), or in its solved state (`end`) if it is marked
+    /// `at_end`. It is also checked in a random sample of the snapshots in `moments`.
     pub(super) fn questions(&mut self, begin: &Moment, end: Option<&Moment>, moments: &[Moment], seed: u64) {
         for (i, template) in self.lesson.quizzes.iter().enumerate() {
             let Some(home) = (if template.at_end { end } else { Some(begin) }) else { continue };
@@ -33,10 +32,8 @@ impl Check<'_> {
     }
 
     /// Checks that the lesson's follow-up questions can be generated and graded with this `seed`. A follow-up repeats a
-    /// quiz question with one cluster setting changed.
-    ///
-    /// Also records which follow-ups differ from their original question. For that comparison, each original is asked
-    /// in the lesson's initial state, `first`.
+    /// quiz question with one cluster setting changed. Also notes which follow-ups differ from their original, as asked
+    /// at `first`, the start of the lesson.
     pub(super) fn follow_ups(&mut self, first: &Moment, seed: u64) {
         let lesson = self.lesson;
         let mut options: Vec<&String> = lesson.quizzes.iter().filter_map(|template| template.follow.as_ref()).collect();
@@ -66,8 +63,8 @@ impl Check<'_> {
         }
     }
 
-    /// Whether the question differs in its text, options or correct answer between two simulation states: `first`, the
-    /// original cluster, and `second`, the follow-up's cluster with one setting changed.
+    /// Whether the question has a different text, options or correct answer in its follow-up. `first` is the original
+    /// cluster, and `second` is the follow-up's, with one setting changed.
     fn follow_up_differs(&self, template: &Template, first: &Moment, second: &Moment, seed: u64) -> bool {
         let [first, second] = [first, second].map(|Moment { world, progress, .. }| {
             let facts = progress.variables(self.lesson);
@@ -79,8 +76,8 @@ impl Check<'_> {
         first != second
     }
 
-    /// Reports each question whose follow-up adds nothing. A follow-up repeats the question with one setting changed,
-    /// so its text, options or answer must differ on at least one seed.
+    /// Reports each quiz question whose follow-up has the same text, options and answer on every seed. A follow-up
+    /// repeats the question with one setting changed, so something should differ.
     pub(super) fn report_identical_follow_ups(&mut self) {
         let lesson = self.lesson;
         let again = |t: &&Template| t.follow.is_some() && !self.anew.contains(&t.name);
@@ -95,11 +92,9 @@ impl Check<'_> {
         }
     }
 
-    /// Runs `scenario` with one more `seed`, to check the quiz questions whose pinned case has not occurred yet. A
-    /// pinned case is the cluster state for which Apache Kafka's answer to a question was recorded. Only some seeds
-    /// produce that state.
-    ///
-    /// Only the cluster state at the start of the lesson is tried, so questions about the lesson's end are skipped.
+    /// Tries one more `seed` to find the cluster states for which Apache Kafka's quiz answers were recorded, since only
+    /// some seeds produce them. Checks each question whose state has not occurred yet. Runs only to the start of the
+    /// lesson, so it skips questions asked at the end.
     pub(super) fn search_pinned_cases(&mut self, scenario: Scenario, seed: u64) {
         let lesson = self.lesson;
         let mut world = World::new(scenario, seed);
@@ -116,11 +111,10 @@ impl Check<'_> {
         }
     }
 
-    /// Checks that the quiz question `template` can be asked in a practice interview, and reports a problem if not.
-    /// `home` is a snapshot of the simulation at the point where an interview would ask it.
+    /// Reports a problem if the quiz question `template` cannot be asked at `home`, the snapshot at which a practice
+    /// interview would ask it.
     ///
-    /// `i` is the question's index in the lesson. `cluster` is a description of the seed and settings, for use in error
-    /// messages.
+    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages.
     fn check_available_in_interview(&mut self, i: usize, template: &Template, home: &Moment, cluster: &str, seed: u64) {
         if let Err(why) = self.question(i, template, home, cluster, seed) {
             let problem = format!("the question is unavailable at the point where an interview asks it: {why}");
@@ -129,12 +123,11 @@ impl Check<'_> {
         }
     }
 
-    /// Generates a quiz question from `template` for the simulation snapshot `moment`, and checks its grading. Also
-    /// compares its answer with Apache Kafka's, if one was recorded for this state. Problems are added to the checker's
-    /// report; `Err` only means that the question cannot be asked in this snapshot.
+    /// Builds a quiz question from `template` at the snapshot `moment`, and checks its grading. Also compares the
+    /// answer with Apache Kafka's, if one was recorded. Problems go into the report, and `Err` only means that the
+    /// question cannot be asked at this moment.
     ///
-    /// `i` is the question's index in the lesson. `cluster` is a description of the seed and settings, for use in error
-    /// messages.
+    /// `i` is the question's index in the lesson. `cluster` describes the seed and settings for error messages.
     fn question(
         &mut self,
         i: usize,
@@ -218,9 +211,9 @@ impl Check<'_> {
         self.report(&key, when, problem, "correct [quiz.pinned], or fix the simulator if it differs from Kafka");
     }
 
-    /// Whether every quiz question with a simulator-computed answer has been compared with Apache Kafka's answer at
-    /// least once. Kafka's answer was recorded in one particular cluster state (the pinned case), so the comparison
-    /// happens only when a run reaches that state.
+    /// Whether each quiz answer that the simulator computes has been compared with Apache Kafka's at least once. A
+    /// comparison happens only when a run reaches the cluster state in which Kafka's answer was recorded (the pinned
+    /// case).
     pub(super) fn all_pinned_cases_occurred(&self) -> bool {
         let mut of = self.lesson.quizzes.iter().zip(&self.pinned);
         of.all(|(template, met)| *met > 0 || matches!(template.answered_by, AnsweredBy::Source(_)))

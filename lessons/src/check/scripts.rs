@@ -60,12 +60,11 @@ impl Check<'_> {
         self.follow_ups(&begin, seed);
     }
 
-    /// Runs one of the lesson's solution scripts on copies of `world` and `progress`, and reports a problem if the
-    /// outcome is unexpected. A correct solution must meet all goals. A deliberately wrong one names a goal, which must
-    /// be the first goal that it fails.
+    /// Runs a solution script on copies of `world` and `progress`, saving snapshots in `moments`. Returns the copies,
+    /// or `None` if the script could not run.
     ///
-    /// Collects snapshots in `moments`. Returns the final simulation and learner progress, or `None` if the script
-    /// could not run.
+    /// Reports a problem if a correct script misses a goal, or if a wrong script does not fail first at the goal that
+    /// it names.
     fn script(
         &mut self,
         script: &Script,

@@ -5,9 +5,8 @@ use lab_core::goal::Evidence;
 use super::Check;
 use crate::{Lesson, Variables, fill::sentences};
 
-/// The sentences of a lesson that the lesson checker has not yet been able to display in any run. A sentence can be
-/// displayed only when all its `{placeholders}` have values at the same time. Each entry is (key of the lesson section,
-/// sentence).
+/// The sentences of a lesson that no run of the checker has displayed yet, each with the key of its section. A sentence
+/// is displayed only when all its `{placeholders}` have values.
 #[derive(Default)]
 pub(super) struct UnshownSentences(Vec<(String, String)>);
 
@@ -21,10 +20,9 @@ impl UnshownSentences {
         Self(texts.collect())
     }
 
-    /// Removes a sentence from this list of never-shown lesson sentences once all its placeholders have values.
-    ///
-    /// The values have two sources. `facts` holds the variables fixed at the lesson's start. The lesson's `[live]`
-    /// variables are recomputed from `evidence`, the observations of the cluster.
+    /// Removes from this list each sentence that can now be shown, because all its placeholders have values. The values
+    /// come from `facts`, which are fixed at the lesson's start, and from the `[live]` variables, which are recomputed
+    /// from `evidence`.
     pub fn observe(&mut self, lesson: &Lesson, evidence: &Evidence, facts: &Variables) {
         if !self.0.is_empty() {
             let mut variables = facts.clone();

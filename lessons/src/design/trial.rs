@@ -54,7 +54,7 @@ pub struct Verdict {
     /// The value measured for this requirement of a design exercise, formatted for display. `None` if the run produced
     /// no value, for example because the event to be timed never happened.
     pub measured: Option<String>,
-    /// The explanations of the failure that apply to this design and run. Empty if the requirement held.
+    /// The explanations of why this design failed the requirement in this run. Empty if the requirement held.
     pub causes: Vec<String>,
 }
 
@@ -138,8 +138,9 @@ impl Trial {
     }
 }
 
-/// Splits the test `phase` into tasks, one per call of `Trial::advance`. The first task defines the phase's variables,
-/// and the others run its commands. Each wait is divided into waits of at most `SLICE_MS`.
+/// Splits one `phase` of a design exercise's test into small tasks, one per call of `Trial::advance`. The first task
+/// defines the phase's variables, and the others run its commands. Long waits are cut into pieces of at most
+/// `SLICE_MS`.
 fn tasks(phase: &Phase) -> Vec<Task> {
     let mut tasks = vec![Task::Define(phase.values.clone().into_iter().collect())];
     for line in &phase.lines {

@@ -31,9 +31,8 @@ impl<'a> Candidate<'a> {
         }
     }
 
-    /// Returns the name of this question's subject: the ID of an open-ended question, or the `concept` of a lesson's
-    /// quiz question. The name is looked up in `InterviewOptions::due` to find out whether the learner is due to review
-    /// the subject.
+    /// Returns the question's subject, which is its key in the review schedule (`InterviewOptions::due`). This is an
+    /// open-ended question's ID, or a quiz question's `concept`.
     fn concept(self) -> &'a str {
         match self {
             Self::Open(answer) => &answer.id,
@@ -45,11 +44,9 @@ impl<'a> Candidate<'a> {
         matches!(self, Self::Open(_))
     }
 
-    /// Returns this question's selection weight. A question with a higher weight is more likely to be asked in a
-    /// practice interview.
-    ///
-    /// Each model answer in `answers` has a weight for how common its question is in job interviews. The result is the
-    /// highest weight among the model answers on this question's subject, or 1 if there is none.
+    /// Returns how likely this question is to be picked for a practice interview, as a relative weight. It is the
+    /// highest weight among the model `answers` on the same subject, or 1 if there are none. Those weights reflect how
+    /// common a question is in job interviews.
     fn weight(self, answers: &[Answer]) -> u32 {
         let related = answers.iter().filter(|answer| self.overlaps(Candidate::Open(answer)));
         related.map(|answer| answer.weight).max().unwrap_or(1)
@@ -85,11 +82,9 @@ pub fn question_count(minutes: usize) -> usize {
     minutes * 2 / 3
 }
 
-/// Selects the questions of a practice interview, with the level, course modules and duration given in `wish`. Returns
-/// the questions in the order in which they are asked, without repeats.
-///
-/// Where possible, open-ended questions from `answers` alternate with quiz questions from `lessons`. Subjects that
-/// `wish.due` lists as due for review get priority, but only in the first half of the interview.
+/// Selects and orders the questions of a practice interview according to `wish`, without repeats. Open-ended questions
+/// from `answers` alternate with quiz questions from `lessons` where possible. In the first half, subjects due for
+/// review get priority.
 pub fn select(lessons: &[Lesson], answers: &[Answer], wish: &InterviewOptions) -> Vec<Turn> {
     let (mut rng, count) = (Rng::with_seed(wish.seed), question_count(wish.minutes));
     let mut pool = pool(lessons, answers, wish, &mut rng);
@@ -127,15 +122,13 @@ fn pool<'a>(
     pool
 }
 
-/// The number of quota units that make up one question. A course module's quota is the number of practice interview
-/// questions that should come from that module, counted in thousandths of a question.
+/// One question, expressed in thousandths. That is the unit for dividing a practice interview's questions among the
+/// course modules.
 const ONE_QUESTION: i64 = 1000;
 
-/// Divides the `count` questions of a practice interview among the course modules in `pool`. Returns a map from module
-/// name to quota, in thousandths of a question.
-///
-/// A module's quota is proportional to the summed `weight` of its model answers in `answers`. Each quota is then raised
-/// by a random fraction of one question, so that small modules are sometimes selected too.
+/// Divides the `count` questions of a practice interview among the course modules in `pool`, in proportion to the
+/// weights of each module's `answers`. Returns each module's share, in thousandths of a question. Each share gets a
+/// random bonus of less than one question, so that small modules are sometimes picked too.
 fn quotas<'a>(pool: &[Candidate<'a>], answers: &[Answer], count: usize, rng: &mut Rng) -> BTreeMap<&'a str, i64> {
     let weight = |module: &str| {
         let weights = answers.iter().filter(|answer| answer.module == module).map(|answer| answer.weight);

@@ -5,12 +5,12 @@ use lab_core::sim::Scenario;
 use super::{Lesson, Step, reader::Reader};
 use crate::raw::RawFormer;
 
-/// The data needed to resume a lesson from progress saved by release 0.2.0: the lesson's steps, scenario and seed in
-/// that release. Each field is `None` if that part is unchanged.
+/// A lesson's steps, scenario and seed in release 0.2.0, kept so that progress saved by that release can be resumed. A
+/// field is `None` if it has not changed since.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Former {
-    /// For each step index saved by release 0.2.0, the index of the current lesson step at which the learner resumes.
-    /// `None` if the lesson's steps have not changed since that release.
+    /// Maps each step index saved by release 0.2.0 to the step at which the learner now resumes. `None` if the steps
+    /// have not changed since.
     steps: Option<Vec<usize>>,
     scenario: Option<String>,
     seed: Option<u64>,
@@ -40,19 +40,17 @@ impl Reader<'_> {
 }
 
 impl Lesson {
-    /// Whether a saved session with this `scenario` and `seed` can be resumed in this lesson. Both must match those of
-    /// the current lesson, or both must match those that the lesson had in release 0.2.0.
+    /// Whether a saved session can be resumed: its `scenario` and `seed` must match this lesson, either as it is now or
+    /// as it was in release 0.2.0.
     ///
-    /// The seed is ignored if the lesson is an incident (the final challenge of a course module), because every attempt
-    /// at one uses a new seed.
+    /// The seed is ignored for a module's final challenge (an incident), which uses a new seed on every attempt.
     pub fn can_resume(&self, scenario: &str, seed: u64) -> bool {
         let former = (self.former.scenario.as_ref().unwrap_or(&self.scenario), self.former.seed.unwrap_or(self.seed));
         [(&self.scenario, self.seed), former].iter().any(|start| start.0 == scenario && (self.boss || start.1 == seed))
     }
 
-    /// Returns the index of the lesson step at which a learner resumes, given the saved step's `index` and `name`. The
-    /// step is looked up by name if possible. Progress saved by release 0.2.0 has no step name, so the saved index is
-    /// then mapped to the corresponding step of the current lesson.
+    /// Returns the index of the step at which a learner resumes, found by the saved `name` if possible. Release 0.2.0
+    /// saved only an `index`, which is translated to the lesson's current steps.
     pub fn resumed_step(&self, index: usize, name: Option<&str>) -> usize {
         let found = match name {
             Some(name) => self.steps.iter().position(|step| step.name == name),

@@ -228,9 +228,9 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Parses `raw`, a TOML table that maps a lesson's variable names to expressions. Returns (name, expression) pairs
-    /// in dependency order: each expression uses only earlier variables or the variables in `known`. A definition that
-    /// cannot be parsed is omitted, and reported as a problem in the file `source`.
+    /// Parses a lesson's variable definitions, the TOML table `raw`, into (name, expression) pairs. They are sorted so
+    /// that each expression uses only earlier variables or those in `known`. An invalid definition is omitted, and
+    /// reported as a problem in `source`.
     pub(super) fn definitions(
         &mut self,
         source: Source<'_>,

@@ -6,19 +6,16 @@ use std::collections::BTreeSet;
 use super::{Goal, Script, Step, Template, reader::Reader};
 use crate::{diagnostic::Source, fill::placeholders, interview::follow_key, quiz::when_key, raw::Text};
 
-/// The keys of the two sections in a lesson's text file, `en.md`, that are shown as notes below the lesson's summary.
+/// The keys of the two sections of `en.md` that are shown as notes below a lesson's summary. `simplified` says what the
+/// simulation simplifies, and `for-real` how to try the lesson on a real cluster.
 ///
-/// `simplified` says what the simulation simplifies, and is required except in the troubleshooting challenge that ends
-/// a module. `for-real` says how to try the lesson on a real cluster.
+/// `simplified` is required, except in a module's final troubleshooting challenge.
 const NOTES: [&str; 2] = ["simplified", "for-real"];
 const MAX_WORDS: usize = 80;
 
 impl Reader<'_> {
-    /// Validates the section `key` of the lesson's text file, `en.md`. The section must exist, stay within the word
-    /// limit, and use only the variables in `names` as placeholders.
-    ///
-    /// `of` is the TOML value that refers to the section, and `source` is the file that contains that value. If the
-    /// section is missing, the error points there.
+    /// Checks that the section `key` of the lesson's `en.md` exists, is within the word limit, and uses only the
+    /// placeholders in `names`. A missing section is reported at `of`, the TOML value in `source` that refers to it.
     pub(super) fn section(&mut self, source: Source<'_>, of: &Text, key: &str, names: &[String]) {
         if !self.words.has(key) {
             self.report(source, of, format!("en.md has no section {key}"), format!("add ## {key}: ..."));
@@ -49,14 +46,11 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports unused or missing sections in the lesson's text file, `en.md`. An unused section usually has a
-    /// misspelled key.
+    /// Reports unused or missing sections in the lesson's `en.md`. A section is used if it belongs to a step, goal or
+    /// quiz question, or is listed in `sections` or `NOTES`.
     ///
-    /// A section counts as used if it belongs to one of the `steps`, `goals` or quiz `templates`, or if its key is
-    /// listed in `sections` or `NOTES`.
-    ///
-    /// Two sections must exist: the first one listed in `sections`, and `simplified`. The latter is optional if `boss`
-    /// is true, which means that the lesson is the troubleshooting challenge at the end of a module.
+    /// The first of `sections` is required. So is `simplified`, except in a module's final troubleshooting lesson
+    /// (`boss`).
     pub(super) fn check_sections(
         &mut self,
         steps: &[Step],
@@ -95,9 +89,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Reports a problem for each kind of required content that the lesson lacks. A lesson needs a cited source, two
-    /// correct solution scripts and two deliberately wrong ones. Its duration, `minutes`, must be from 1 to 10.
-    /// `has_questions` says whether the lesson has enough quiz questions.
+    /// Reports each minimum requirement that the lesson fails. A lesson needs a cited source, two correct and two wrong
+    /// solution scripts, two quiz questions, and a duration of 1 to 10 minutes.
     pub(super) fn check_minimum_content(
         &mut self,
         sources: &[String],

@@ -13,21 +13,19 @@ use crate::{
     what_if::{Better, Figure, Run, WhatIf},
 };
 
-/// In a lesson's text file, `en.md`, the section for a step can have list items of the form `- label: text`. These are
-/// the allowed labels.
+/// The labels allowed in a lesson step's `- label: text` list items in `en.md`.
 const LABELS: [&str; 6] = ["instruction", "button", "result", "hint", "aside", "offer"];
 const SNIPPET_LINES: std::ops::RangeInclusive<usize> = 5..=15;
 const MAX_SPEED: u32 = 10;
-/// The script command that is run after each completed lesson step when a lesson is played through automatically. It
-/// imitates the web page, which waits briefly at that point so that records in flight can arrive.
+/// The script command that automatic playthroughs run after each lesson step. The web page also waits there, so that
+/// records in flight can arrive.
 const PAUSE: &str = "wait 100ms";
 
 impl Reader<'_> {
-    /// Reads and validates the presentation of each lesson step: its scene (the kind of diagram shown), its highlighted
-    /// elements and its commands. Returns one entry per step, in order.
+    /// Reads and validates each lesson step's scene (its diagram), highlights and commands. Returns one entry per step.
+    /// `names` lists the variables that placeholders may use.
     ///
-    /// A step that names no scene keeps the previous step's scene. If the first step names no scene, all entries are
-    /// `None`. `names` lists the variables that placeholders may use.
+    /// A step without a scene keeps the previous one. If the first step has none, all entries are `None`.
     pub(super) fn scene_steps(&mut self, lesson: &RawLesson, names: &[String]) -> Vec<Option<SceneStep>> {
         let steps = &lesson.steps;
         for (name, text) in &lesson.code {
@@ -151,10 +149,9 @@ impl Reader<'_> {
         SceneStep { scene, until, highlight: texts(&step.highlight), lines: texts(&step.lines), speed, code: None }
     }
 
-    /// Validates a lesson step's text in `en.md`, the lesson's English text file, and reports any problems.
-    ///
-    /// Each list item must start with a known label, such as `instruction:`, and some kinds of step require certain
-    /// labels. Each link to a part of a diagram must name a part of `scene`, the diagram that the step shows.
+    /// Reports problems in a lesson step's English text (`en.md`). List items must start with a known label, such as
+    /// `instruction:`, and the labels that the step requires must be present. Links into the step's diagram, `scene`,
+    /// must name a part that exists.
     fn step_words(&mut self, step: &RawStep, scene: Scene) {
         let key = format!("step.{}", step.name.get_ref());
         let required: &[&str] = match step.kind.get_ref().as_str() {
@@ -211,9 +208,8 @@ impl Reader<'_> {
         Some(WhatIf { runs, figures })
     }
 
-    /// Validates one of the two simulation runs that a lesson's summary compares, and converts it to a `Run`. The
-    /// commands in `shared`, which both runs execute, are appended to the run's own commands. `names` lists the
-    /// variables that the commands may use.
+    /// Validates one of the two runs that a lesson's summary compares. The returned `Run` has its own commands,
+    /// followed by the `shared` ones. `names` lists the variables that the commands may use.
     fn run(&mut self, run: &RawRun, shared: &[Text], scenario: &str, names: &[String]) -> Run {
         if let Some(setting) = &run.setting
             && let Err(error) = Scenario::parse(&format!("{scenario},{}", setting.get_ref()))
@@ -256,9 +252,8 @@ fn unknown_part(scene: Scene, text: &str) -> Option<(String, String)> {
     (!scene.parts().contains(&kind.as_str())).then(|| (problem(), format!("write one of {}", scene.parts().join(", "))))
 }
 
-/// Returns the script commands that perform the lesson step `step`, such as `kill 1`. If the step has a completion
-/// condition, the last two commands wait for that condition and then pause briefly. Returns an empty list for a lesson
-/// in the older format, whose steps name no diagram.
+/// Returns the script commands that perform a lesson step, such as `kill 1`. If the step has a completion condition,
+/// they end by waiting for it and pausing briefly. A step without a diagram (the older lesson format) has no commands.
 pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     let wait = |scene: &SceneStep| {
         scene.until.clone().into_iter().flat_map(|done| [format!("until {done}"), PAUSE.to_owned()])
@@ -266,9 +261,8 @@ pub(crate) fn step_lines(step: &Step) -> Vec<String> {
     step.scene.iter().flat_map(|scene| scene.lines.iter().cloned().chain(wait(scene))).collect()
 }
 
-/// Builds a scripted solution that performs all of a lesson's `steps` in order, and correctly answers each question
-/// that asks the learner to predict an outcome. `lesson check` runs this script to test the same commands that the web
-/// page's buttons run.
+/// Builds a script that performs a lesson's `steps` in order and answers each prediction question correctly. `lesson
+/// check` runs it to test the commands behind the page's buttons.
 pub(super) fn walk(steps: &[Step]) -> Script {
     let mut lines = Vec::new();
     for step in steps {

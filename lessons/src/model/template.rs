@@ -142,11 +142,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Reads a quiz question's `[quiz.pinned]` table, which records how real Apache Kafka behaves in one particular
-    /// cluster state. The table holds the correct answer, and a condition that identifies the state. Returns `None` if
-    /// the condition cannot be parsed.
-    ///
-    /// `names` lists the variables that the condition may use, and `options` holds the question's answer options.
+    /// Reads a quiz question's `[quiz.pinned]` table: a condition on the cluster's state, and real Apache Kafka's
+    /// answer in that state. The condition may use the variables in `names`. Returns `None` if it cannot be parsed.
     fn pinned(&mut self, raw: RawPinned, names: &[String], options: &[Choice]) -> Option<Pinned> {
         for right in &raw.right {
             let known = options.iter().any(|o| o.name == *right.get_ref()) || right.get_ref() == "answer";
@@ -187,12 +184,10 @@ impl Reader<'_> {
         kind
     }
 
-    /// Reports a problem unless this answer option in `quiz.toml` sets exactly one of the keys `at`, `holds` and
-    /// `value`, as its question requires.
+    /// Reports a problem unless this answer option in `quiz.toml` has the one key that its question needs.
     ///
-    /// An ordering question requires `at`, the time of the option's event. Other questions require `holds`, the
-    /// condition under which the option is correct. If the question computes its own correct answer (`has_answer`), an
-    /// option may set `value` instead, which is a wrong answer to offer.
+    /// That key is `at` (an event's time) for an ordering question, and otherwise `holds` (when the option is correct).
+    /// If the question computes its own answer (`has_answer`), it may instead be `value`, a wrong answer to offer.
     fn check_option_keys(&mut self, option: &RawOption, kind: Kind, has_answer: bool) {
         let given = [&option.value, &option.holds, &option.at].map(Option::is_some);
         let (wanted, cure) = match kind {

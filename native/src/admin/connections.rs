@@ -91,8 +91,8 @@ impl From<AdminError<Self>> for Failure {
     }
 }
 
-/// Returns the failure for a response that lacks the requested result. `subject` names the kind of resource, such as
-/// `topic`.
+/// Returns the error to report when a broker's response lacks the requested result. `subject` is the kind of resource,
+/// such as `topic`.
 pub(crate) fn no_result(subject: Option<&str>) -> Failure {
     let subject = subject.map(|subject| format!(" for the {subject}")).unwrap_or_default();
     Failure::new(format!("the broker's response has no result{subject}"))

@@ -89,9 +89,8 @@ fn log_ends(client: &mut Client, hosted: &[&PartitionView]) -> Outcome<BTreeMap<
     Ok(ends)
 }
 
-/// Updates the replicas in `views` by sending one Fetch request to their broker over `client`. Each replica gets its
-/// high watermark, last stable offset, log start offset and new records. A replica is skipped if its log end offset is
-/// unknown.
+/// Sends one Fetch request to update the high watermark, last stable offset, log start offset and newest records of
+/// each replica in `views`. Skips replicas whose log end offset is unknown.
 fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     let mut topics: BTreeMap<String, Vec<FetchPartition>> = BTreeMap::new();
     for (number, view) in views.iter_mut().enumerate().filter(|(_, view)| view.log_end_offset >= 0) {
@@ -144,11 +143,8 @@ fn read(client: &mut Client, views: &mut [ReplicaView]) -> Outcome {
     Ok(())
 }
 
-/// Appends the fetched records in `data` to `view.tail`, the replica's recent records, and keeps only the newest `TAIL`
-/// of them.
-///
-/// Also rebuilds the leader epoch list, `view.epochs`, from the kept records. The oldest epoch gets the start offset -1
-/// if it may have begun before those records.
+/// Appends the fetched records to `view.tail`, keeping only the newest `TAIL`, and rebuilds `view.epochs` from them.
+/// The oldest epoch gets start offset -1 if it may have begun before those records.
 fn append_records(view: &mut ReplicaView, data: &PartitionData) {
     let next = view.tail.last().map_or(0, |record| record.offset + 1);
     for batch in batch::batches(&data.records.bytes()).flatten() {

@@ -32,9 +32,8 @@ use crate::{
 const RETRY_BACKOFF: Duration = Duration::from_secs(5);
 /// A broker that takes longer than this to respond is considered unresponsive.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
-/// A KRaft voter is shown as down if its last fetch is more than this many milliseconds older than the most recent
-/// fetch of any voter. For comparison, the quorum's own timeout is `controller.quorum.fetch.timeout.ms`, 2 s by default
-/// (KIP-595).
+/// A KRaft voter is shown as down if its last fetch trails the latest fetch of any voter by more than this. For
+/// comparison, `controller.quorum.fetch.timeout.ms` defaults to 2 s (KIP-595).
 const VOTER_SILENT_MS: i64 = 5_000;
 /// The interval at which the topics' `min.insync.replicas` values are fetched again. They seldom change, so they are
 /// not fetched on every poll.
@@ -293,11 +292,8 @@ fn sole_controller(active: ActiveView) -> ControllerView {
     ControllerView { role: QuorumRole::Leader, active: Some(active), ..ControllerView::default() }
 }
 
-/// Adds a controller to `nodes` for each KRaft voter in `quorum`, a DescribeQuorum result. The quorum leader's entry
-/// also gets `active`, the cluster's broker and partition metadata.
-///
-/// If `quorum` is `None`, the controllers are unknown. Node 0 then serves as a placeholder controller that holds
-/// `active`.
+/// Adds a controller to `nodes` for each KRaft voter in `quorum`, and gives the leader the cluster metadata in
+/// `active`. If the quorum is unknown (`None`), node 0 stands in as the only controller.
 fn add_controllers(
     nodes: &mut BTreeMap<NodeId, NodeView>,
     quorum: Option<ResponsePartitionData>,

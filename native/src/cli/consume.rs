@@ -148,9 +148,9 @@ pub(super) fn run(args: &ConsumeArgs) -> Outcome {
     })
 }
 
-/// Writes the consumer's records to standard output until `--count` or `--exit` is satisfied, a termination signal
-/// arrives or the output is closed. Before returning, rewinds the consumer to the first unwritten record, so that no
-/// offset commit skips a record.
+/// Writes the consumer's records to standard output. Stops when `--count` or `--exit` is satisfied, on a termination
+/// signal, or when the output is closed. Rewinds the consumer to the first unwritten record, so that no offset commit
+/// skips one.
 async fn copy(consumer: &RunningConsumer, args: &ConsumeArgs, signals: &mut Signals) -> Outcome {
     let mut closed = std::pin::pin!(output::closed());
     let to_terminal = std::io::stdout().is_terminal();

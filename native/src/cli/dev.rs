@@ -86,10 +86,10 @@ pub(super) fn run(args: &DevArgs) -> Outcome {
     })
 }
 
-/// Waits for `child`, the command given to `kafka-lab dev`, and returns its exit status.
+/// Waits for the command given to `kafka-lab dev`, and returns its exit status.
 ///
-/// A termination signal is forwarded to the child, which is killed if it is still running after the grace period or a
-/// further signal. The cluster keeps running meanwhile, so that the child can clean up.
+/// Forwards a termination signal to the command, and keeps the cluster running while the command cleans up. Kills it
+/// after the grace period or another signal.
 async fn wait(mut child: Child, signals: &mut Signals) -> std::io::Result<ExitStatus> {
     let mut was_interrupted = false;
     let signal = loop {

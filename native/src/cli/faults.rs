@@ -14,9 +14,7 @@ use crate::{
     },
 };
 
-/// Applies an action, such as kill, pause or resume, to one node of a running cluster. The parameter `one` holds the
-/// command-line arguments that select the cluster and the node. The `action` closure builds the action from the node's
-/// ID.
+/// Applies an action, such as kill or pause, to one node of a running cluster. `one` selects the cluster and the node.
 pub(super) fn node(one: &OneNode, action: impl FnOnce(NodeId) -> Action) -> Outcome {
     let node = NodeId(one.id);
     act(&one.on, action(node), |status| json!(status.nodes.iter().find(|known| known.id == node)))

@@ -74,8 +74,8 @@ pub(super) fn check_cluster_id(id: &str) -> Outcome {
     Ok(())
 }
 
-/// Checks that a data directory belongs to this node and cluster. `stored` is the directory's `meta.properties`. Its
-/// node ID must match the one in `config`, and its cluster ID must match `cluster_id`, unless that is `None`.
+/// Checks that a data directory belongs to this node and cluster, according to its `meta.properties` (`stored`). If
+/// `cluster_id` is `None`, only the node ID is checked.
 pub(super) fn check_identity(config: &ServerConfig, cluster_id: Option<&str>, stored: &MetaProperties) -> Outcome {
     let (node_id, dir) = (config.node.node_id.to_string(), config.data_dir.display());
     let cluster_id = cluster_id.unwrap_or(&stored.cluster_id);

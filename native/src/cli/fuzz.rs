@@ -26,8 +26,8 @@ use crate::failure::{Failure, Outcome};
 /// The time limit for reducing a failing simulation to a smaller one that violates the same invariant.
 const SHRINK_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The minimum number of seeds at which `fuzz --reach` treats a coverage gap as a failure. Runs with fewer seeds only
-/// report the gaps. A gap is an expected event, error or branch of an invariant check that never occurred.
+/// With at least this many seeds, `fuzz --reach` fails if an expected event, error or branch of an invariant check
+/// never occurred. With fewer seeds, it only reports what is missing.
 const ENOUGH_SEEDS: u64 = 1000;
 
 #[derive(Debug, Args)]

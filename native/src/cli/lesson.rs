@@ -130,11 +130,10 @@ fn list(json: bool) -> Outcome {
     Ok(())
 }
 
-/// Reads and validates a lesson's `exercise.toml`, which lists commands to try on a real cluster. Returns `Ok(None)` if
-/// the lesson has no exercise and needs none. An error holds one message per problem.
+/// Reads and validates a lesson's `exercise.toml`, the commands to try on a real cluster. Returns `Ok(None)` if the
+/// lesson has none and needs none. An error holds one message per problem.
 ///
-/// `name` is the argument that the user gave to `kafka-lab lesson check`. If it is absent or names a built-in lesson,
-/// the built-in exercise is used. Otherwise it is the directory that contains the file.
+/// `name` is the directory to read from. If it is `None` or a built-in lesson's name, the built-in exercise is used.
 fn read_exercise(name: Option<&str>, lesson: &Lesson) -> Result<Option<Exercise>, Vec<String>> {
     let text = match name.filter(|name| FOLDERS.iter().all(|folder| folder.name != *name)) {
         None => exercise::text(&lesson.name).map(String::from),

@@ -250,8 +250,8 @@ pub fn main(page: Files) -> ExitCode {
     }
 }
 
-/// Prints the message of a panic, and returns the process's exit status. Most panics are reported as bugs, but not the
-/// one that `println!` raises when it cannot write. A closed pipe is not reported at all, and gives status 0.
+/// Prints a panic's message and returns the exit status. The panic is reported as a bug, unless `println!` could not
+/// write. A closed pipe prints nothing and gives status 0.
 fn report_panic(panic: &str) -> i32 {
     // The reader of a pipe, such as `head`, has read enough.
     if panic.contains("failed printing to std") && panic.contains("Broken pipe") {

@@ -47,11 +47,8 @@ impl Lines {
         Writing { written: written.clone(), task: spawn_blocking(move || self.write_all(&written)) }
     }
 
-    /// Writes all lines to standard output, and keeps the counter `written` up to date with the number of complete
-    /// lines written.
-    ///
-    /// Each write ends at a line boundary. Exiting during a blocked write therefore does not leave a partial line in a
-    /// pipe.
+    /// Writes all lines to standard output, and counts the completed ones in `written`. Each write ends at a line
+    /// boundary, so that exiting during a blocked write leaves no partial line in a pipe.
     fn write_all(&self, written: &AtomicUsize) -> io::Result<()> {
         let lines_before = |position: usize| self.ends.partition_point(|end| *end <= position);
         let mut position = 0;

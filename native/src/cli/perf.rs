@@ -130,8 +130,7 @@ struct Meter {
     began: Instant,
     records: u64,
     bytes: u64,
-    /// A histogram of the record latencies of the whole benchmark run, in microseconds. The field `recent` holds only
-    /// those since the last progress line.
+    /// A histogram of the record latencies of the whole benchmark run, in microseconds.
     latency: Histogram<u64>,
     recent: Histogram<u64>,
     told_at: Instant,

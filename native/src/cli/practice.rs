@@ -113,11 +113,10 @@ fn status(dir: &Path) -> Outcome<Status> {
     faults::status_of(dir).map_err(|failure| failure.next("Start the practice cluster with `kafka-lab practice up`."))
 }
 
-/// Adapts `words`, a `kafka-lab` subcommand and its arguments, to run against the practice cluster in `dir`, and
-/// returns the new command line.
+/// Returns the `kafka-lab` subcommand `words`, adapted to run against the practice cluster in `dir`.
 ///
-/// Client subcommands get `--bootstrap`; if `broker` is set, that option lists only this broker. Most other subcommands
-/// get `--dir`. For the `log` subcommand, this function instead changes the process's working directory to `dir`.
+/// Client subcommands get `--bootstrap`, with only `broker` if that is set. Most others get `--dir`. For `log`, this
+/// process changes its working directory to `dir` instead.
 fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<Vec<OsString>> {
     let name = words[0].to_string_lossy();
     let mut line = words.to_vec();

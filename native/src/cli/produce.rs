@@ -112,9 +112,8 @@ struct Session<'a> {
     lines: u64,
     /// The 1-based numbers of the invalid input lines that were skipped in interactive mode, in ascending order.
     skipped: Vec<u64>,
-    /// The line number of the first blank input line. A blank line is invalid because it lacks the `--key-separator`.
-    /// The error is reported only when a non-blank line follows, so that blank lines at the end of the input are
-    /// ignored.
+    /// The number of the first blank input line, which is invalid because it has no key separator. It is reported only
+    /// if a non-blank line follows, so trailing blank lines are ignored.
     blank_line: Option<u64>,
     stored: u64,
     failed: u64,
@@ -216,9 +215,8 @@ impl<'a> Session<'a> {
         }
     }
 
-    /// Builds the failure that reports the invalid input line `number` with the message `error`. If an earlier line was
-    /// blank, and invalid because it had no key separator, that line is reported instead. A blank line's error is held
-    /// back in case only blank lines follow it.
+    /// Builds the failure for the invalid input line `number`. If an earlier blank line lacked the key separator, that
+    /// line is reported instead. Its error was deferred, because blank lines are allowed at the end of the input.
     fn bad_line(&self, number: u64, error: impl std::fmt::Display) -> Failure {
         let cause = match self.blank_line {
             Some(blank) => format!("line {blank}: {BLANK_LINE}"),

@@ -72,11 +72,10 @@ fn recording(bytes: Vec<u8>, as_json: bool) -> Outcome<String> {
     Ok(hash)
 }
 
-/// Converts an `error` from replaying a node's `recording` into a CLI failure.
+/// Converts a replay `error` into a CLI failure.
 ///
-/// If the replay produced a different result than the recorded run, the message also gives the total number of recorded
-/// inputs. If the file is too damaged to count them, the message describes the damage instead. If `as_json` is true,
-/// the point of divergence is also printed as JSON.
+/// If the replay diverged from the `recording`, the message adds the number of recorded inputs, or the file damage that
+/// prevents counting them. With `as_json`, the point of divergence is also printed as JSON.
 fn stopped(recording: &Recording, error: &ReplayError, as_json: bool) -> Failure {
     let ReplayError::Differs { input, inputs, made_by, .. } = error else { return Failure::new(error.to_string()) };
     let recorded = recording.count_inputs();

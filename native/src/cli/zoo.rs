@@ -11,9 +11,8 @@ use lab_core::{
 
 use crate::failure::{Failure, Outcome};
 
-/// The simulator scenarios that mutation testing tries, in order, until one detects the injected bug. The first
-/// generates random clusters, and detects most bugs. The others are the default sandbox cluster and a cluster with a
-/// consumer group.
+/// The scenarios that mutation testing tries, in order, until one detects the injected bug: random clusters (which
+/// detect most bugs), the default cluster, and a cluster with a consumer group.
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 

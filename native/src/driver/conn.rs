@@ -119,11 +119,10 @@ impl Conn {
         }
     }
 
-    /// Builds a `TappedFrame`, which describes one frame on this connection to the callback that observes network
-    /// traffic.
+    /// Describes one frame on this connection for the callback that observes network traffic.
     ///
-    /// `sent` is true for an outgoing frame, and `at` is the time of sending or receipt. `len` is the frame's full
-    /// length, and `head` is its first in-memory buffer. `bytes(n)` returns at most the first `n` bytes of the frame.
+    /// `sent` is true for an outgoing frame. `len` is the frame's full length, `head` is its first buffer, and
+    /// `bytes(n)` returns up to its first `n` bytes.
     pub(super) fn passing<'a>(
         &'a self,
         sent: bool,
@@ -242,8 +241,7 @@ impl Conn {
     /// Writes as much queued output to the socket as possible without blocking. The result says whether the queue is
     /// now empty, or why writing stopped.
     ///
-    /// Fails on a socket error, or if a queued file range belongs to a file that has since been truncated. The
-    /// parameter `files` is the disk that holds those files.
+    /// Fails on a socket error, or if a file that is being sent has been truncated.
     pub(super) fn flush(&self, files: &impl Files) -> io::Result<Flushed> {
         let Some(stream) = self.stream.get() else { return Ok(Flushed::Later) };
         let mut queue = self.queue.borrow_mut();

@@ -22,8 +22,8 @@ pub trait Files: Disk {
     fn durability(&self, target: &SyncTarget) -> Box<dyn FnOnce() -> DiskResult<()> + Send>;
 }
 
-/// Returns the beginning of an outgoing frame as one buffer, whose size is limited by the parameter `most`. The frame
-/// consists of `parts`, and any file ranges among them are read from `disk`. The result is cut short at a read error.
+/// Copies up to `most` bytes from the start of an outgoing frame's `parts` into one buffer. File ranges are read from
+/// `disk`, and a read error cuts the result short.
 pub(super) fn gather(disk: &impl Disk, parts: &[Part], most: usize) -> Bytes {
     let mut all = BytesMut::new();
     for part in parts {

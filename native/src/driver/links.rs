@@ -8,8 +8,8 @@ use std::{collections::BTreeMap, time::Duration};
 use lab_core::id::{Endpoint, NodeId};
 use serde::{Deserialize, Serialize};
 
-/// The injected network faults (cut or delayed links) that a node must apply. Faults refer to node IDs, so `endpoints`
-/// maps each address to its node ID. A node uses that map to find the faults for its outbound connections.
+/// The injected network faults (cut or delayed links) that a node must apply. Faults name nodes by ID, but outbound
+/// connections go to addresses, so `endpoints` maps one to the other.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkTable {
     pub faults: Vec<LinkFault>,

@@ -201,9 +201,8 @@ impl<M, D> Clone for Driver<M, D> {
 }
 
 impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
-    /// Creates the state machine by calling the `start` closure, performs its initial outputs, and returns the driver
-    /// that runs it. The parameter `me` is its node ID, and `run_job` executes its background jobs. Must be called
-    /// inside a tokio `LocalSet`.
+    /// Creates the state machine for node `me` by calling `start`, performs its initial outputs, and returns its
+    /// driver. Must be called inside a tokio `LocalSet`.
     pub fn start<E>(
         me: NodeId,
         mut disk: D,

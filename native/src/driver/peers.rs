@@ -15,13 +15,12 @@ use super::{
     throttle::{self, Category},
 };
 
-/// The length of a node's startup period, during which the nodes that it connects to may still be starting too. In this
-/// period, the node logs a refused connection only after the other node has been unreachable for [`STARTUP_GRACE`].
+/// How long after startup a node assumes that its peers may still be starting. During this time, it logs a refused
+/// connection only if the peer has been unreachable for [`STARTUP_GRACE`].
 const STARTUP: Duration = Duration::from_secs(10);
 const STARTUP_GRACE: Duration = Duration::from_secs(2);
-/// The shortest wait that counts as a timeout on an outbound connection. If a node closes a connection after waiting
-/// this long for it to open or for a response, the peer is considered unreachable. Closing it sooner may only mean that
-/// the connection is no longer needed.
+/// How long a node must have waited on an outbound connection before closing it counts as a timeout, which marks the
+/// peer unreachable. An earlier close may only mean that the connection is no longer needed.
 const TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
@@ -79,9 +78,8 @@ impl Peers {
         }
     }
 
-    /// Handles the loss of the outbound connection `conn`. The parameter `why` describes the cause. Marks the peer as
-    /// unreachable only if the connection was still waiting for its first response. Otherwise the next connection
-    /// attempt will show whether the peer is down.
+    /// Handles the loss of the outbound connection `conn`, caused by `why`. Marks the peer unreachable only if the
+    /// connection was still awaiting its first response. Otherwise the next connection attempt decides.
     pub(super) fn lost(&mut self, conn: &Conn, why: &str) {
         if !conn.responded.get() && conn.waiting_since.get().is_some() {
             self.failed(conn, &format!("the connection ended before the first response: {why}"), true);

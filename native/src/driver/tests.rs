@@ -83,9 +83,9 @@ impl Machine for Echo {
     }
 }
 
-/// Runs a test against an echo server with the connection `limits`, and returns the server's I/O counters. The `client`
-/// closure runs on another thread, and receives the server's address and a handle for injecting network faults. If the
-/// parameter `call` holds an address, the server also opens a connection to it.
+/// Runs `client` on another thread against an echo server, and returns the server's I/O counters. `client` gets the
+/// server's address and a handle for injecting network faults. If `call` is set, the server also connects to that
+/// address.
 fn with_echo(
     limits: Limits,
     call: Option<Endpoint>,

@@ -44,9 +44,8 @@ pub(super) fn resolved(category: Category, prefix: &str) {
     }
 }
 
-/// Logs a rate-limited warning that the connection from the address `remote` is being closed. The parameter `why` is
-/// the reason. Warnings with the same host and reason count as repeats, because each new connection has a different
-/// port.
+/// Logs a rate-limited warning that the connection from `remote` is being closed, and why. The port is ignored when
+/// detecting repeats, because every new connection has a different one.
 pub(crate) fn warn_rejected(remote: &str, why: &str) {
     let host = remote.rsplit_once(':').map_or(remote, |(host, _)| host);
     warn(Category::Client, &format!("{host} {why}"), &format!("closing the connection from {remote}: {why}"));
@@ -62,10 +61,9 @@ fn throttle() -> MutexGuard<'static, Throttle> {
     THROTTLE.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The state of the rate limiter for warnings. For each category, it maps a key that identifies a warning to that
-/// warning's repeat count in the current time window.
+/// The rate limiter for warnings. Counts each warning's repeats in the current time window, by category and key.
 ///
-/// A category tracks at most [`PROBLEMS_MAX`] keys. Any further warnings are counted together under the key `None`.
+/// Once a category has [`PROBLEMS_MAX`] keys, further warnings are counted together under `None`.
 #[derive(Debug, Default)]
 struct Throttle(BTreeMap<Category, BTreeMap<Option<String>, Repeats>>);
 
@@ -91,8 +89,8 @@ impl Throttle {
         is_first
     }
 
-    /// Returns one summary line, with a repeat count, for each warning whose 10-second window has elapsed. Each such
-    /// warning then starts a new window. A warning that did not repeat gets no line and is no longer tracked.
+    /// Returns a summary line for each warning whose repeats have been counted for 10 seconds, and restarts its count.
+    /// A warning that did not repeat in that time is forgotten instead.
     fn summaries(&mut self, now: Instant) -> Vec<String> {
         let mut lines = Vec::new();
         for problems in self.0.values_mut() {

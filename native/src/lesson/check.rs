@@ -143,8 +143,7 @@ struct ScriptRunner<'a> {
     handle: Handle,
     progress: Progress,
     events: mpsc::UnboundedReceiver<Vec<Event>>,
-    /// The cluster events that have not been applied to the lesson's progress yet, because an earlier event from
-    /// another process may still arrive.
+    /// Events held back from the lesson's progress, because an earlier event from another process may still arrive.
     late: Vec<Event>,
 }
 

@@ -17,8 +17,8 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use super::check::ScratchDir;
 use crate::failure::{Outcome, While};
 
-/// The time limit for one shell command of an exercise. It is longer than the 90-second limit of the `--until` option
-/// of `kafka-lab practice`, so that such a command times out first and prints its own error.
+/// The time limit for one shell command of an exercise. It exceeds the 90-second timeout of `kafka-lab practice
+/// --until`, so that this command can report its own timeout.
 const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
 /// The text that marks the end of a command's output. The shell prints it after each command, followed by that

@@ -53,9 +53,8 @@ fn read_with(path: &Path, variables: &[(String, String)]) -> Outcome<ServerConfi
 
 /// Parses and validates `bytes`, the content of the `server.properties` at `path`.
 ///
-/// A relative `log.dirs` is resolved against `node_dir`. For a node that `kafka-lab up` created, set `node_dir` to the
-/// directory that contains the file. If `node_dir` is `None`, `log.dirs` stays relative to the working directory, as in
-/// Kafka.
+/// A relative `log.dirs` is resolved against `node_dir`, which for a `kafka-lab up` node is the file's directory. With
+/// `None`, it is relative to the working directory, as in Kafka.
 pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -> Outcome<ServerConfig> {
     parse_with(path, bytes, node_dir, &[])
 }
@@ -91,11 +90,10 @@ pub(crate) fn is_made_by_up(bytes: &[u8]) -> bool {
     String::from_utf8_lossy(bytes).lines().next().is_some_and(|line| line.contains(MADE_BY_UP))
 }
 
-/// Returns the content of a `server.properties` with `log.dirs` changed to the relative path `data`, so that the
-/// cluster directory can be moved. Releases up to 0.2.0 wrote an absolute path there.
+/// Returns a `server.properties` with `log.dirs` changed to the relative path `data`, so that the cluster directory can
+/// be moved. Releases up to 0.2.0 wrote an absolute path.
 ///
-/// The content is changed only if `log.dirs` is the `data` directory inside `recorded`, the node's directory according
-/// to `cluster.json`.
+/// Only the path `recorded/data` is replaced. `recorded` is the node's directory according to `cluster.json`.
 pub(crate) fn with_relative_log_dirs(bytes: Vec<u8>, recorded: &Path) -> Vec<u8> {
     let old = recorded.join(DATA).display().to_string();
     // Those releases did not escape the path, so it is compared both as it is written and as Java reads it.

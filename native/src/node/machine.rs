@@ -55,7 +55,7 @@ pub(super) enum Detail {
     Bare,
     /// A report that lists partitions, replicas and consumer groups, but not records or connected clients.
     Brief,
-    /// A complete report for the web page, which also includes records and connected clients.
+    /// A complete report, including records and connected clients, for display on the web page.
     Full,
 }
 

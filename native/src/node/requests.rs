@@ -17,8 +17,8 @@ use crate::driver::TappedFrame;
 /// The length of one time window for request latency metrics. The reported percentiles cover the current window and the
 /// previous one.
 const WINDOW: Duration = Duration::from_secs(30);
-/// The maximum number of connections on which pending requests are timed for the latency metrics. At this limit, all
-/// pending timings are discarded.
+/// The maximum number of connections whose requests are being timed for the latency metrics. When it is reached, all
+/// unfinished measurements are discarded.
 const MAX_CONNS: usize = 20_000;
 /// The maximum number of unanswered requests per connection whose latency is being measured. Without a limit, Produce
 /// requests with `acks=0` would accumulate, because they get no response.
@@ -39,9 +39,8 @@ pub struct RequestMetrics {
 }
 
 impl RequestMetrics {
-    /// Merges two lists of per-API metrics, to combine those of a node's broker and controller. The list `more` is
-    /// merged into the list `all`. For an API in both lists, counts and total times are summed, and the higher value of
-    /// each percentile is kept.
+    /// Merges the per-API metrics in `more` into `all`, to combine a node's broker and controller. Counts and total
+    /// times are summed, and the higher value of each percentile is kept.
     pub fn merge(all: &mut Vec<Self>, more: Vec<Self>) {
         for other in more {
             match all.iter_mut().find(|known| known.request == other.request) {

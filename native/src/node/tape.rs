@@ -45,11 +45,11 @@ impl Sink for Tape {
     }
 }
 
-/// Starts recording the inputs of a broker or controller for `kafka-lab replay`, and returns the recorder. The file is
-/// `path` or, if that exists, `path.2`, `path.3` and so on.
+/// Starts recording a broker's or controller's inputs for `kafka-lab replay`. The file is `path` or, if that exists,
+/// `path.2`, `path.3` and so on.
 ///
-/// The recording begins with the node's role and configuration (`program`), the number that it mixes into generated IDs
-/// (`salt`), and a copy of the files on `disk`. Fails if those files are too large to copy.
+/// The recording begins with a copy of the files on `disk`, so this fails if they are too large. `salt` is the number
+/// that the node mixes into the IDs it generates.
 pub(super) fn begin(path: &Path, program: Program, salt: u8, disk: &FileDisk) -> Outcome<Recorder<Tape>> {
     let files = disk.image().doing(|| format!("cannot read {}", disk.root().display()))?;
     let size: usize = files.iter().map(|(_, content)| content.len()).sum();

@@ -24,9 +24,8 @@ use crate::driver::TappedFrame;
 /// The maximum number of requests per second that a broker or controller samples for display on the web page. It is
 /// also the burst size.
 const RATE: u64 = 20;
-/// The number of tokens that the request sampler's rate limiter withholds from background traffic, such as heartbeats
-/// and empty fetches. Each request sampled for the web page costs one token, so the reserve keeps background traffic
-/// from crowding out other requests.
+/// The number of rate limiter tokens that background traffic, such as heartbeats and empty fetches, may not use.
+/// Sampling a request for the web page costs one token, so this reserve leaves room for other requests.
 const FOREGROUND_RESERVE: u64 = 10;
 /// The maximum number of bytes of one sampled request or response that are kept for display on the web page.
 const MAX_FRAME_BYTES: usize = 64 << 10;
@@ -47,8 +46,8 @@ pub(super) struct Watch {
     pub(super) names: TopicNames,
     kept: VecDeque<(EventId, Bytes, u32)>,
     kept_bytes: usize,
-    /// The balance of the token bucket that limits how many requests the node captures for display on the web page. It
-    /// is counted in thousandths of a token, and capturing one request costs one token.
+    /// The tokens left in the rate limiter for capturing requests for the web page, in thousandths of a token.
+    /// Capturing one request costs one token.
     allowance: u64,
     allowed_at: Time,
     tell: mpsc::Sender<Vec<Event>>,
@@ -127,9 +126,9 @@ impl Watch {
         self.report_frame(passing, response, correlation_id, cause);
     }
 
-    /// Returns whether the rate limit allows this request to be reported to the web page, and if so takes one token
-    /// from the token bucket. Set `quiet` if the request is probably background traffic, such as a heartbeat. Such a
-    /// request cannot use the bucket's last `FOREGROUND_RESERVE` tokens.
+    /// Applies the rate limit for reporting requests to the web page: takes a token from the bucket, or returns `false`
+    /// if it cannot. Set `quiet` for background traffic such as heartbeats, which may not use the last
+    /// `FOREGROUND_RESERVE` tokens.
     fn allows(&mut self, now: Time, quiet: bool) -> bool {
         let earned = now.0.saturating_sub(self.allowed_at.0).saturating_mul(RATE) / 1000;
         self.allowance = self.allowance.saturating_add(earned).min(1000 * RATE);
@@ -180,11 +179,8 @@ impl Watch {
     }
 }
 
-/// Returns the ID under which the web page shows the Kafka client on this frame's connection, or `None` if it is
-/// unknown.
-///
-/// For a request, the ID is derived from the remote address and the `client.id` in `bytes`. It is cached in `followed`,
-/// the state kept for the connection. For a response, the cached ID is returned.
+/// Returns the web page's ID for the client on this connection, if known. A request determines the ID, from its remote
+/// address and `client.id`. A response reuses the ID, which is saved in `followed`.
 fn client(followed: &mut Followed, passing: &TappedFrame<'_>, response: bool, bytes: &Bytes) -> Option<NodeId> {
     if !response {
         let (head, _) = frame::parse_request(bytes).ok()?;

@@ -75,12 +75,10 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     pairs
 }
 
-/// Returns the default settings for a single-node cluster: [`SINGLE_NODE`], plus default listeners if `has_listeners`
-/// is false.
+/// Returns [`SINGLE_NODE`], plus default listeners unless `has_listeners` is set.
 ///
-/// With the default listeners, the controller binds `localhost:9093`, and the broker binds its advertised ports on all
-/// interfaces. Those ports come from `advertised`, the user's `advertised.listeners`, or else from
-/// `PLAINTEXT://localhost:9092`.
+/// By default, the controller binds `localhost:9093`, and the broker binds its advertised ports on all interfaces.
+/// `advertised` is the user's `advertised.listeners`, and defaults to `PLAINTEXT://localhost:9092`.
 fn single_node(has_listeners: bool, advertised: Option<&String>) -> Pairs {
     let mut pairs = super::parse(SINGLE_NODE);
     if !has_listeners {

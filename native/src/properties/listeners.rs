@@ -174,9 +174,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Checks that `inter.broker.listener.name`, if set, names a PLAINTEXT listener that is not a controller listener.
-    /// On a broker, also checks that the inter-broker listener is advertised. `advertised` holds the broker's
-    /// advertised listeners, and is `None` on a controller-only node.
+    /// Checks that `inter.broker.listener.name`, if set, names a PLAINTEXT listener that is not for controllers. A
+    /// broker must also advertise its inter-broker listener. `advertised` is `None` on a controller-only node.
     fn check_inter_broker(&self, protocols: &Protocols, advertised: Option<&[Listener]>) -> Result<(), BadValue> {
         let configured = self.get(INTER_BROKER_NAME).map(str::to_uppercase);
         let fail = |why: String| Err(self.bad(INTER_BROKER_NAME, why));

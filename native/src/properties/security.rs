@@ -21,9 +21,8 @@ const ENFORCING_CLASSES: [(&str, &str); 5] = [
     ("client.quota.callback.class", "custom quota callbacks"),
 ];
 
-/// The config keys that belong to Kafka's `StandardAuthorizer` and are not defined in `KafkaConfig`. They are listed so
-/// that they are not reported as unknown keys. Setting one instead gives a warning that it has no effect without an
-/// authorizer.
+/// The keys of Kafka's `StandardAuthorizer`, which `KafkaConfig` does not define. Setting one gives a warning that it
+/// has no effect without an authorizer, instead of an "unknown key" report.
 pub(super) const AUTHORIZER_KEYS: [&str; 2] = ["super.users", "allow.everyone.if.no.acl.found"];
 
 /// Rejects the setting `key` with the value `text` if it enables an access restriction that Kafka Lab cannot enforce,

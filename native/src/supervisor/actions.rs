@@ -147,8 +147,8 @@ impl Supervisor {
         self.waiting.push(PendingAction { node, for_end, until: Instant::now() + ACTION_TIMEOUT, reply });
     }
 
-    /// Completes the pending user requests for node `id` by sending them `result`. Completes kill and stop requests if
-    /// `ended` is true, and start requests if it is false.
+    /// Sends `result` to the users who are waiting for node `id` to exit (if `ended` is true) or to start (if it is
+    /// false).
     pub(super) fn complete_waiting(&mut self, id: NodeId, ended: bool, result: Result<(), String>) {
         for waiting in self.waiting.extract_if(.., |waiting| waiting.node == id && waiting.for_end == ended) {
             let _ = waiting.reply.send(result.clone());

@@ -81,9 +81,8 @@ pub(super) fn check_links(node_dir: &Path, cluster_id: &str) -> Outcome {
     Ok(())
 }
 
-/// If the `data` directory of the node in `node_dir` is a symbolic link, writes a file into the link's target that
-/// marks this node as the owner. That keeps a copy of the cluster, which has the same link, from using the data too.
-/// Call this after [`check_links`].
+/// If the node's `data` directory is a symbolic link, marks the link's target as owned by this node. This stops a copy
+/// of the cluster from using the same data. Call this after [`check_links`].
 pub(super) fn claim_linked_data(node_dir: &Path) -> Outcome {
     let data = node_dir.join(DATA);
     if data.is_symlink() && owner(&data).as_deref() != Some(node_dir) {

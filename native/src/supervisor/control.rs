@@ -37,9 +37,8 @@ pub struct Reply {
     pub status: Option<Status>,
 }
 
-/// A request to a cluster's supervisor process, together with the identity of the cluster directory that the request is
-/// meant for. The supervisor ignores requests meant for other directories. They can reach it because a copy of its
-/// cluster directory may contain a link to the original control socket.
+/// A request to a cluster's supervisor process, tagged with the cluster directory that it is meant for. A copied
+/// directory may still link to the original's control socket, so the supervisor ignores requests for other directories.
 #[derive(Debug, Serialize, Deserialize)]
 struct Addressed {
     #[serde(flatten)]

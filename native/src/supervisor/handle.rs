@@ -76,8 +76,8 @@ impl Handle {
         answer.await.ok().flatten()
     }
 
-    /// Starts a lesson on this cluster. Stops the previous lesson's clients, creates the topics of `scenario`, deletes
-    /// its consumer groups from earlier runs, and starts its clients.
+    /// Starts a lesson on this cluster, after stopping the previous lesson's clients. Creates the topics of `scenario`,
+    /// deletes consumer groups left from its earlier runs, and starts its clients.
     pub async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
         let (bootstrap, topics) = (self.bootstrap.clone(), scenario.clone());
         let gone = || "the cluster is being stopped".to_owned();
@@ -128,8 +128,8 @@ impl Drop for Watching {
     }
 }
 
-/// Returns the web page's features that work only in the simulator and not on a local cluster, each with a reason to
-/// show to the user.
+/// Returns the features of the web page that need the simulator and so do not work on a real local cluster. Each comes
+/// with a reason to show to the user.
 pub(super) fn unsupported_features() -> Vec<UnsupportedFeature> {
     let cannot = |what: &str, why: &str| UnsupportedFeature { what: what.into(), why: why.into() };
     vec![

@@ -229,9 +229,8 @@ pub(super) fn replace_file(path: &Path, bytes: &[u8]) -> Outcome {
 }
 
 impl Layout {
-    /// Locks and opens the cluster directory `dir`. The parameter `wish` is the requested cluster specification. If the
-    /// directory holds no cluster, one is created from that specification. An existing cluster must have the same
-    /// nodes, roles and ports as the specification.
+    /// Locks and opens the cluster directory `dir`. If it holds no cluster, creates the one that `wish` specifies. An
+    /// existing cluster must match `wish` in nodes, roles and ports.
     ///
     /// Also writes each node's `server.properties`, but only if all of them are valid.
     pub fn open(dir: &Path, wish: &ClusterSpec) -> Outcome<Self> {
@@ -290,11 +289,11 @@ impl Layout {
         file.nodes.iter().map(check).collect()
     }
 
-    /// Checks that a node cannot write outside its own directory, either through `log.dirs` or through a symbolic or
-    /// hard link. Call it before starting the node.
+    /// Checks, before a node starts, that neither `log.dirs` nor a symbolic or hard link lets it write outside its own
+    /// directory.
     ///
-    /// As an exception, the node's data directory may be a symbolic link. The link's target is then marked as owned by
-    /// this node, so that a copy of the cluster cannot use the same data.
+    /// The data directory itself may be a symbolic link. Its target is then marked as this node's, so that a copy of
+    /// the cluster cannot use the same data.
     pub(super) fn check_node(&self, entry: &NodeEntry) -> Outcome {
         confine::check_links(&entry.dir, &self.file.cluster_id)?;
         confine::check_log_dirs(&entry.dir, &node::read_config(&entry.dir.join(CONFIG_FILE))?)?;
@@ -457,8 +456,7 @@ fn voters(wish: &ClusterSpec) -> String {
     voters.collect::<Vec<_>>().join(",")
 }
 
-/// Builds the content of `cluster.json` for a new cluster in `dir`, without writing it. The parameter `wish` is the
-/// requested cluster specification. The result has a random cluster ID, and each node's ID, address and directory.
+/// Builds the `cluster.json` for a new cluster as specified by `wish`, with a random cluster ID. Nothing is written.
 /// Fails if the node counts or the port are out of range.
 fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
     if wish.brokers == 0 || wish.controllers == 0 {

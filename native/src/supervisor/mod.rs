@@ -465,8 +465,8 @@ impl Supervisor {
     }
 }
 
-/// Returns the metrics port of `node`. The parameter `first` is the port of node 1, and node N gets `first + N - 1`,
-/// the same pattern as for the listener ports. Fails if the port would exceed 65535.
+/// Returns the metrics port of `node`. Node 1 gets `first`, and later nodes count up from it, as listener ports do.
+/// Fails if the port would exceed 65535.
 pub fn metrics_port(first: u16, node: NodeId) -> Outcome<u16> {
     let port = i32::from(first) + node.0 - 1;
     u16::try_from(port).map_err(|_| {

@@ -93,11 +93,10 @@ impl NodeProcess {
         command
     }
 
-    /// Starts the node as a child process. The node's reports and its exit are delivered as messages on the channel
-    /// `tell`.
+    /// Starts the node as a child process, and sends its reports and its exit to `tell`.
     ///
-    /// `origin_us` is the monotonic clock reading that all nodes use as time zero. If `record` is true, the node
-    /// records its inputs for replay. If `metrics` is given, the node serves its metrics at that address.
+    /// `origin_us` is the time zero that all nodes share, on the monotonic clock. `record` saves the node's inputs for
+    /// replay, and `metrics` is the address for serving metrics.
     pub(super) fn spawn(
         &mut self,
         cluster_id: &str,

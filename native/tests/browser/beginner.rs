@@ -3,8 +3,8 @@
 use crate::{page::Page, server::Server};
 
 const DONE: &str = ".lesson .foot [role=status]";
-/// JavaScript that counts the page's main buttons that have the same colour as the first one. Tests use it to check
-/// that only one button looks like the primary action.
+/// JavaScript that counts the `.btn.main` buttons whose colour matches the first one's, including that one. A result of
+/// 1 means that only one button looks like the primary action.
 const PRIMARY: &str = "(all => all.filter(colour => colour === all[0]).length)\
     ([...document.querySelectorAll('.btn.main')].map(e => getComputedStyle(e).backgroundColor))";
 

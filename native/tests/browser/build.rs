@@ -63,8 +63,8 @@ async fn a_cluster_is_built_and_has_an_address() {
     page.close().await;
 }
 
-/// Tests comparing two clusters from the cluster builder, for example to see the effect of another rack. The same
-/// actions are applied to both clusters.
+/// Tests that a cluster edited in the page's cluster builder can be compared with the current cluster. The page must
+/// list the changed settings, and refuse to compare if there are none.
 #[tokio::test]
 async fn two_built_clusters_are_compared() {
     let Some(server) = Server::serve() else { return };

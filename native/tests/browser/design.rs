@@ -8,7 +8,8 @@ const NONE: Vec<String> = Vec::new();
 const SELECTED: &str = "[...document.querySelectorAll('form label:has(:checked)')].map(label => label.textContent)";
 const FOCUSED: &str = "document.activeElement.textContent";
 
-/// The title of each choice of the exercise `notifications`, and the label of its reference option.
+/// The recommended design for the exercise `notifications`, as (title of a design decision, label of the option to
+/// pick).
 const REFERENCE: [(&str, &str); 7] = [
     ("Record key of the campaign", "Recipient"),
     ("Partitions", "6"),
@@ -19,7 +20,8 @@ const REFERENCE: [(&str, &str); 7] = [
     ("Login codes", "Have their own topic and sender"),
 ];
 
-/// Runs the selected design, and waits until the focus is on a result with this `heading`.
+/// Presses "Run the design" in a system-design exercise, and waits until the keyboard focus is on the result with this
+/// `heading`.
 async fn run(page: &Page, heading: &str) {
     page.press_button("Run the design").await;
     page.until("the result", FOCUSED, |text| text == heading).await;

@@ -90,9 +90,8 @@ impl<'a> Learner<'a> {
         progress
     }
 
-    /// Performs the actions that a lesson `step` asks the learner to take. If one button performs them all, presses
-    /// that button. Otherwise checks that the first action has a button, then presses "Hint" and "Do it for me", which
-    /// performs all of the actions.
+    /// Performs the actions that a lesson `step` asks of the learner. Presses a single button if that performs them
+    /// all. Otherwise checks that the first action has a button, then presses "Hint" and "Do it for me".
     async fn act(&self, step: &Step) {
         let (page, lines) = (self.page, &step.scene.as_ref().expect("a scene").lines);
         let button = self.button_for(step, lines).await;

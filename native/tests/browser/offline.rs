@@ -61,9 +61,9 @@ async fn a_reload_without_a_network_works() {
     page.close().await;
 }
 
-/// JavaScript that lists the WebAssembly functions that were called before the file containing them had loaded, forcing
-/// a synchronous download. That file is the page's second WebAssembly file, which normally loads in the background.
-/// Functions are given by their numbers in `target/wasm-bindgen/later.txt`.
+/// JavaScript that lists the functions whose call had to wait for a download. The page loads its second WebAssembly
+/// file in the background, so calling into that file too early blocks. Functions are given by their numbers in
+/// `target/wasm-bindgen/later.txt`.
 const WAITS: &str = "performance.getEntriesByName('waits').map(e => e.detail)";
 /// JavaScript that delays the loading of the page's second, deferred WebAssembly file until the test calls `release()`.
 const HOLD_BACK: &str = "{ const compile = WebAssembly.compileStreaming, released = new Promise(go => (window.release = go)); \

@@ -14,8 +14,8 @@ struct Candidate<'a> {
 }
 
 impl<'a> Candidate<'a> {
-    /// Opens the quiz question at `path`, given as `LESSON/NAME`, in the browser. Returns a scripted interview
-    /// candidate that knows the correct answer, because the same question is also computed outside the browser.
+    /// Opens the quiz question `LESSON/NAME` in the browser, and returns a test helper for answering it. The helper
+    /// learns the correct answer by computing the same question outside the browser.
     async fn ask(page: &'a Page, server: &Server, path: &str) -> Self {
         page.goto(&server.url("/#course")).await;
         page.goto(&server.url(&format!("/#question={path}"))).await;

@@ -19,9 +19,9 @@ const LEADER: &str = "+document.querySelector('[role=group][aria-label=\"Partiti
 const LESSONS: [&str; 6] =
     ["keys", "kill-the-leader", "stop-the-world", "kill-the-controller", "last-value", "paid-twice"];
 
-/// Returns the names of the lessons to test at one of two window widths; `parity` (0 or 1) says which. By default, each
-/// width gets half of `LESSONS`, plus one other lesson chosen by a hash of all lesson texts. Setting the environment
-/// variable `LESSON`, or running the full test suite, overrides this selection.
+/// Returns the lessons to test at the first or second window width (`parity` 0 or 1). By default, that is half of
+/// `LESSONS` plus one other lesson, picked by hashing the lesson texts. The environment variable `LESSON` or a full
+/// test run overrides this.
 fn lessons(parity: usize) -> Vec<String> {
     let mut all: Vec<&str> = LIST.iter().filter(|entry| !entry.boss).map(|entry| entry.name).collect();
     match std::env::var("LESSON") {

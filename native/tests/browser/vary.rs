@@ -59,8 +59,8 @@ async fn the_same_seed_runs_with_another_setting() {
     page.close().await;
 }
 
-/// Tests the page's "Why" tab, which explains causes, on a partition that is leaderless because unclean leader election
-/// is disabled. The tab must name the command that disabled that setting.
+/// Tests that the "Why" tab names the command that disabled unclean leader election, when a partition is leaderless as
+/// a result.
 #[tokio::test]
 async fn why_names_who_changed_the_setting() {
     let Some(server) = Server::serve() else { return };

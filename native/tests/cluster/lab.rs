@@ -14,7 +14,7 @@ mod ports;
 
 pub use ports::free_ports;
 
-/// The number that is added to a test cluster's first broker port to get the port of its web page.
+/// A test cluster serves its web page on its first broker's port plus this number.
 const HTTP_AFTER: u16 = 4;
 
 pub const DEADLINE: Duration = Duration::from_secs(90);

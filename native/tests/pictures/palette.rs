@@ -10,8 +10,8 @@ pub type Colour = [u8; 3];
 
 /// The palette index of a transparent pixel, through which the animation's previous frame stays visible.
 pub const TRANSPARENT: u8 = 0;
-/// The number of colours that are added to the palette unchanged before any are approximated. Once the palette has this
-/// many, a new colour is replaced by the nearest existing one if that is within `TOLERANCE`.
+/// The first this many colours enter the palette unchanged. After that, a new colour is replaced by the nearest
+/// existing one, if that is within `TOLERANCE`.
 const EXACT: usize = 32;
 const TOLERANCE: u8 = 12;
 

@@ -62,15 +62,14 @@ fn terms() -> Vec<Term> {
     terms
 }
 
-/// Removes and returns the entry of `terms` that documents `word` in the given `section`. `word` is a name from the
-/// expression language in which lesson goals are written. Panics if there is no such entry.
+/// Removes and returns the entry of `terms` that documents `word` in `section`. Panics if there is none.
 fn take(terms: &mut Vec<Term>, section: &str, word: &str) -> Term {
     let index = terms.iter().position(|term| term.section == section && name(term.usage) == name(word));
     terms.remove(index.unwrap_or_else(|| panic!("describe {word} under \"{section}:\" in goal_terms.txt")))
 }
 
-/// Returns the name of a term in the language for lesson goals, given `usage`, an example of that term. Arguments and
-/// fields are removed. An opening `(` is kept, because `lag` and `lag(...)` are different properties.
+/// Returns the name in `usage`, an example of a term that lesson goals can use. Cuts off any arguments or fields, but
+/// keeps the `(`, because `lag` and `lag(...)` are different terms.
 fn name(usage: &str) -> &str {
     usage.split_inclusive('(').next().and_then(|name| name.split('{').next()).unwrap_or(usage)
 }

@@ -49,9 +49,8 @@ fn settings<'a>(kind: &str, choices: impl Iterator<Item = &'a Choice>) -> String
     table(["Setting", "Description", "Values", "Default"], choices.into_iter().map(row))
 }
 
-/// Returns the default value that the reference page shows for the setting `choice`. `kind` is the type of scenario
-/// statement that has the setting, such as `topic`. The default is the value in the example scenario [`MINIMAL`], or a
-/// description if that value would mislead.
+/// Returns the default to show for the setting `choice` in a statement of this `kind`, such as `topic`. It is the value
+/// in the example scenario [`MINIMAL`], or a description if that value would mislead.
 fn default(kind: &str, choice: &Choice) -> String {
     match (kind, choice.key) {
         ("topic", "partitions") => "`num.partitions`".into(),

@@ -57,8 +57,7 @@ pub enum Ability {
     Faults,
 }
 
-/// A note shown with a quiz question on a real cluster. It explains that the answer was computed on a simulated cluster
-/// instead.
+/// A note that tells a learner who uses a real cluster that a quiz answer was computed in the simulator instead.
 #[derive(Clone, Debug, PartialEq)]
 pub struct StandInNote {
     /// The note's text. It describes the simulated cluster on which the quiz answer was computed, and how that cluster
@@ -87,9 +86,8 @@ pub struct Branch {
     /// The index of the simulation branch that this branch split from, and the simulated time of the split. `None` for
     /// the first run.
     pub parent: Option<(usize, Time)>,
-    /// The number of events that this branch of the simulation shares with its parent branch, up to the point where
-    /// they split. It is `u64::MAX` for a rerun with a changed setting, which starts from the beginning instead of
-    /// splitting off.
+    /// The number of events before this branch split from its parent. A rerun with a changed setting starts over
+    /// instead of splitting, and has `u64::MAX`.
     pub seen: u64,
     pub head: Time,
 }
@@ -145,8 +143,8 @@ impl Backend {
         }
     }
 
-    /// Returns the cluster's events, oldest first, skipping the first `index` that it emitted. Old events that have
-    /// been discarded are omitted.
+    /// Returns the cluster's events from number `index` onwards, oldest first. Events are numbered from 0 as they are
+    /// emitted. Those that have since been discarded are omitted.
     pub fn events_since(&self, index: usize) -> Vec<Event> {
         match self {
             Self::Sim(sim) => sim.events_since(index),
@@ -169,12 +167,10 @@ impl Backend {
         }
     }
 
-    /// Generates a quiz question from `template`, and computes its answer on a copy of the simulation. `facts` holds
-    /// the lesson's variables, `before` is the cluster history observed so far, and `seed` determines the question's
-    /// random choices.
+    /// Generates a quiz question from `template` and `seed`, and computes its answer on a copy of the simulation.
+    /// `facts` holds the lesson's variables, and `before` the cluster's history so far.
     ///
-    /// A real cluster cannot be copied, so a similar simulated cluster is used instead. In that case the result
-    /// includes a note that describes it.
+    /// A real cluster cannot be copied, so a similar simulated one is used, and a note that says so is returned too.
     pub fn compute_question(
         &self,
         lesson: &Lesson,
@@ -290,10 +286,8 @@ impl Backend {
         }
     }
 
-    /// Sets up a rerun of the simulation with the same seed and one changed `setting`, such as `rf=2` for a replication
-    /// factor of 2. The page switches to the start of the rerun, and the original run is kept for comparison.
-    ///
-    /// Returns the time to which the caller should play the rerun. Fails on a real cluster.
+    /// Starts a rerun of the simulation with the same seed and one changed `setting`, such as `rf=2`. The original run
+    /// is kept for comparison. Returns the time to which the caller should play the rerun, or fails on a real cluster.
     pub fn vary(&mut self, setting: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.vary(setting),
@@ -301,10 +295,8 @@ impl Backend {
         }
     }
 
-    /// Sets up a rerun of the simulation with the same seed and user actions, but on the cluster that the scenario
-    /// `text` describes. The page switches to the rerun, and the original run is kept for comparison.
-    ///
-    /// Returns the time to which the caller should play the rerun. Fails on a real cluster.
+    /// Switches to a rerun with the same seed and user actions, but with the scenario `text`. Keeps the original run
+    /// for comparison. Returns the time up to which to play the rerun, or fails on a real cluster.
     pub fn rebuild(&mut self, text: &str) -> Result<Time, String> {
         match self {
             Self::Sim(sim) => sim.rebuild(text),
@@ -312,9 +304,8 @@ impl Backend {
         }
     }
 
-    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` (replication factor 2). If
-    /// so, returns the current run's scenario, seed and actions, without the change, encoded as in a share link.
-    /// Otherwise returns the reason why not.
+    /// Checks that the simulation can be rerun with one changed `setting`, such as `rf=2` (replication factor 2).
+    /// Returns the current, unchanged run encoded as in a share link, or the reason why it cannot be rerun.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         match self {
             Self::Sim(sim) => sim.can_vary(setting),
@@ -331,9 +322,8 @@ impl Backend {
         }
     }
 
-    /// Identifies the original simulation run while the page shows a rerun with changed settings, or a branch of such a
-    /// rerun. Returns (the original's index among the timeline's branches, the number of user actions in the original).
-    /// Returns `None` if the page shows anything else.
+    /// If the page shows a rerun with changed settings, or a branch of one, returns the original run's (branch index in
+    /// the timeline, number of user actions).
     pub fn original(&self) -> Option<(usize, usize)> {
         match self {
             Self::Sim(sim) => sim.original(),
@@ -341,9 +331,8 @@ impl Backend {
         }
     }
 
-    /// Simulates the original run up to `until`, for comparison with a rerun that has changed settings. Returns the
-    /// original's cluster state, and its events since the previous call, excluding routine ones such as heartbeats.
-    /// Returns `None` if no rerun is being shown.
+    /// Advances the original run to `until`, to compare it with a rerun that has changed settings. Returns its cluster
+    /// state and its new events, without routine ones such as heartbeats. Returns `None` if no rerun is being shown.
     pub fn play_original(&mut self, until: Time) -> Option<(ClusterView, Vec<Event>)> {
         match self {
             Self::Sim(sim) => sim.play_original(until),

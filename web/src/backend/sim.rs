@@ -24,25 +24,25 @@ const LOOK_AHEAD_MS: u64 = 30_000;
 /// The maximum number of simulator steps that one call to `run_until` executes. The remaining steps run in the next
 /// animation frame, so that a busy simulation cannot freeze the page.
 const MAX_STEPS_PER_CALL: usize = 20_000;
-/// The maximum number of simulator steps to replay before the page first shows a simulation, such as one from a share
-/// link. This many steps take a few seconds. The rest of a longer run is replayed while the page is interactive.
+/// The maximum number of simulator steps (a few seconds of work) to replay before showing a simulation, such as one
+/// from a share link. Any remaining steps are replayed after the page becomes interactive.
 const OPENING_STEPS: usize = 200_000;
 /// The step limit for replays that must complete before the page can continue, such as restoring a saved lesson. A
 /// replay that needs more simulator steps fails.
 const MAX_REPLAY_STEPS: usize = 2_000_000;
-/// The number of recent events that are searched for in-flight network messages when their cache is rebuilt. Older
-/// messages have either arrived or been stalled for a long time.
+/// How many recent events are searched to rebuild the cache of messages in flight. An older message has either arrived
+/// or been stalled for a long time.
 const LOOK_BACK_EVENTS: usize = 600;
-/// The maximum number of characters of an action's text, such as `kill 1`, that go into the name of a timeline branch.
-/// A branch is an alternative history of the simulation, and is named after its first action.
+/// The maximum length, in characters, of the action text (such as `kill 1`) in a branch's name. A branch is an
+/// alternative history of the simulation, named after its first action.
 const MAX_ACTION_CHARS: usize = 60;
 
 pub struct Sim {
     timeline: Timeline,
     original: Option<Original>,
     flying: InFlightCache,
-    /// The saved playback position of a just-opened simulation, if the replay hit its step limit before getting there.
-    /// The page must then play on to this simulated time.
+    /// The saved playback position, if opening the simulation hit the step limit before reaching it. The page must then
+    /// play on to this time.
     unreached: Option<Time>,
 }
 
@@ -50,8 +50,8 @@ pub struct Sim {
 /// only once. The page queries it hundreds of times per animation frame.
 #[derive(Default)]
 struct InFlightCache {
-    /// The point at which the next scan for in-flight messages resumes, as (index of the timeline branch that was
-    /// scanned, number of events scanned, simulated time of the last scan).
+    /// Where the last scan for in-flight messages stopped, as (timeline branch index, number of events scanned,
+    /// simulated time).
     seen: (usize, usize, Time),
     /// The network messages that have been sent but have not arrived, each with its send time.
     frames: Vec<(Time, FrameFacts)>,
@@ -60,12 +60,12 @@ struct InFlightCache {
 /// A separate copy of the original run, which is played alongside a rerun with changed settings so that the two can be
 /// compared.
 struct Original {
-    /// Identifies the simulation run that this is a copy of, as (index of its timeline branch, number of user actions
-    /// in it). If either value changes, the copy is rebuilt.
+    /// Identifies the simulation run that was copied: the index of its branch, and its number of user actions. If
+    /// either changes, the copy is rebuilt.
     run: (usize, usize),
     timeline: Timeline,
-    /// The number of events of the original run (the one that a rerun is compared with) that `play_original` has
-    /// already returned. The next call returns only later events.
+    /// How many of the original run's events `play_original` has already returned. The next call returns only later
+    /// ones.
     told: usize,
 }
 
@@ -89,9 +89,10 @@ impl Sim {
         Self::session(&Session { cursor: lesson.begins_at, ..Session::new(&lesson.scenario, seed) })
     }
 
-    /// Restores a lesson's simulation from `link`, a saved session in the encoding of a share link. Returns the
-    /// simulation at the saved playback position, together with the cluster's state at the start of the lesson. Returns
-    /// `None` if the link is invalid or the lesson has changed since it was saved.
+    /// Restores a lesson's saved simulation from `link`, which is encoded like a share link. Returns the simulation at
+    /// its saved position, and the cluster's state when the lesson began.
+    ///
+    /// Returns `None` if the link is invalid or the lesson has changed since the save.
     pub fn resume(lesson: &Lesson, link: &str) -> Option<(Self, ClusterView)> {
         let session = Session::from_link(link).ok()?;
         if !lesson.can_resume(&session.scenario, session.seed) || session.cursor < lesson.begins_at {
@@ -113,26 +114,24 @@ impl Sim {
         }
     }
 
-    /// Creates a simulation by replaying `session` (a scenario, seed and actions) up to its saved playback position.
-    /// The replay stops early after `max_steps` simulator steps. In that case, the `unreached` method reports the saved
-    /// position, so that the caller can play on to it.
+    /// Creates a simulation by replaying `session` up to its saved playback position. If that takes more than
+    /// `max_steps` steps, stops early and stores the position in `unreached`, so that the caller can finish the replay.
     fn open(session: &Session, max_steps: usize) -> Result<Self, String> {
         let (mut timeline, cursor) = Timeline::at_start(session)?;
         let unreached = (!timeline.play(cursor, max_steps)).then_some(cursor);
         Ok(Self { timeline, original: None, flying: InFlightCache::default(), unreached })
     }
 
-    /// Returns the saved playback position of a newly opened session, if the initial replay hit its step limit before
-    /// reaching it. The caller should then play the simulation to that time. Returns `None` if the replay finished.
+    /// Returns the saved playback position if opening the session ran out of steps before getting there. The caller
+    /// should then play on to that time.
     pub fn unreached(&self) -> Option<Time> {
         self.unreached
     }
 
-    /// Restores the part of a saved simulation that lies after the current playback position. This is needed if the
-    /// user had rewound before saving. It simulates up to `head`, the latest time that the saved run had reached, then
-    /// rewinds to the current position.
+    /// Restores the future of a simulation that was saved after a rewind. Simulates up to `head`, the furthest time
+    /// that the run had reached, and then returns to the current position.
     ///
-    /// Runs at most `OPENING_STEPS` steps. Does nothing if the replay up to the saved position has not finished yet.
+    /// Runs at most `OPENING_STEPS` steps, and does nothing while the saved position is still being replayed.
     pub fn restore_head(&mut self, head: Time) {
         let now = self.now();
         if head > now && self.unreached.is_none() {
@@ -175,8 +174,8 @@ impl Sim {
         self.timeline.session().to_link()
     }
 
-    /// Returns the simulation's scenario, seed and actions, encoded for a share link. Fails if they exceed the limits
-    /// that are checked when a link is opened.
+    /// Returns the simulation's scenario, seed and actions, encoded for a share link. Fails if the link could not be
+    /// opened again, for example because it exceeds a limit.
     pub fn shareable_link(&self) -> Result<String, String> {
         let link = self.link();
         Session::from_link(&link).map_err(|error| format!("This session cannot be shared: {error}."))?;
@@ -290,8 +289,8 @@ impl Sim {
         self.timeline.branches().iter().enumerate().map(branch).collect()
     }
 
-    /// Returns the settings, such as `acks=0`, that were changed between the simulation's first run and a rerun, oldest
-    /// change first. `branch` is the rerun's index among the timeline's branches.
+    /// Returns the settings, such as `acks=0`, in which a rerun differs from the simulation's first run, oldest change
+    /// first. `branch` is the rerun's index in the timeline.
     fn settings(&self, branch: usize) -> Vec<&str> {
         let branch = &self.timeline.branches()[branch];
         let mut settings = branch.parent.map_or_else(Vec::new, |(parent, _)| self.settings(parent));
@@ -352,8 +351,8 @@ impl Sim {
     }
 }
 
-/// Returns a short label for a user's action, such as `kill 1`, or `produce key you` for a record with the key `you`.
-/// When the action starts an alternative history of the simulation, the label is used in that history's name.
+/// Returns a short label for a user's action, such as `kill 1`. It is used to name the timeline branch that the action
+/// starts.
 fn action_label(action: &Action) -> String {
     match action {
         Action::Produce { key: Some(key), .. } => format!("produce key {key}"),

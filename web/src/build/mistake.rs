@@ -11,9 +11,8 @@ fn line_number(draft: &Draft) -> Option<usize> {
     draft.wrong()?.strip_prefix("line ")?.split_once(':')?.0.parse().ok()
 }
 
-/// Returns which item of the cluster builder's form, such as a topic or an application, contains the scenario's error.
-/// The result is an index into [`Draft::lines`]. Returns `None` if the scenario is valid or the error cannot be matched
-/// to an item.
+/// Returns the index in [`Draft::lines`] of the form item, such as a topic, that contains the scenario's error. Returns
+/// `None` if the scenario is valid or the error matches no item.
 pub(super) fn component(draft: &Draft) -> Option<usize> {
     let statement = draft.text().lines().nth(line_number(draft)?.checked_sub(1)?)?;
     draft.lines().iter().position(|line| !draft.is_behind() && line.text() == statement)

@@ -20,9 +20,9 @@ use crate::{
     ui::{Dialog, Dock, UiAction},
 };
 
-/// The sections of the form for building a cluster, each as (item kinds shown, title, item kinds that get an Add
-/// button). An item is one line of the scenario, and has a kind such as `topic`. The kind `""` stands for the line of
-/// cluster-wide settings.
+/// The sections of the cluster builder's form, as (kinds shown, title, kinds with an Add button).
+///
+/// A kind is a type of scenario line, such as `topic`. The empty kind is the line of cluster-wide settings.
 const SECTIONS: [(&[&str], &str, &[&str]); 8] = [
     (&["", "broker"], "Cluster", &[]),
     (&["topic"], "Topics", &["topic"]),
@@ -105,8 +105,8 @@ pub fn Builder(props: &BuilderProps) -> Html {
     }
 }
 
-/// Returns the scenario text that the cluster builder opens with. This is the text that the user last edited in the
-/// builder, if any. Otherwise it is the running scenario or, if there is none, the preset named `sandbox`.
+/// Returns the scenario text that the cluster builder opens with: the user's last draft, or else the running scenario,
+/// or else the `sandbox` preset.
 fn opening_text(lab: &Lab) -> String {
     let edits = lab.workspace().draft.clone();
     edits.or_else(|| lab.scenario()).unwrap_or_else(|| "sandbox".into())

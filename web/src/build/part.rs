@@ -98,9 +98,8 @@ pub fn Part(props: &PartProps) -> Html {
     }
 }
 
-/// Renders the name of the item that a scenario line defines, such as a topic's name or a producer's ID. Clients and
-/// brokers get plain text; other items get an input field, whose edits go to the `put` callback. Renders nothing for
-/// the line of cluster-wide settings.
+/// Renders the name in a scenario line, such as a topic's name. It is plain text for clients and brokers, and otherwise
+/// an input field that sends edits to `put`. The line of cluster-wide settings has no name.
 fn name_field(line: &Line, put: &Callback<LineEdit>) -> Html {
     let label = match line.kind {
         "" => return Html::default(),

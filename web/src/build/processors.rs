@@ -2,8 +2,8 @@
 
 use yew::prelude::*;
 
-/// The cluster builder's help entries for processors, the steps that a simulated application applies to each record.
-/// Each entry is (usage examples separated by ` · `, description of their effect).
+/// The cluster builder's help for processors, the steps that an application applies to each record. Each entry is
+/// (examples, what they do). Examples are separated by ` · `.
 const PROCESSORS: [(&str, &str); 12] = [
     ("filter value>0", "Keeps the records that match. The operators are =, !=, <, <=, >, >=, ~ (contains) and !~."),
     ("map paid {value} · select-key {word1} · replace old new", "Changes the value or the key."),

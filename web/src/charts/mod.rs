@@ -41,8 +41,7 @@ pub fn Metrics(props: &MetricsProps) -> Html {
     }
 }
 
-/// Renders a small chart of the log end offset and high watermark of a partition's leader. It appears in the inspector,
-/// the panel with details of the selected item.
+/// Renders a small chart of a partition leader's log end offset and high watermark, for the details panel.
 #[component]
 pub fn Spark(props: &MetricsProps) -> Html {
     let s = &props.snapshot;

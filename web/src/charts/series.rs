@@ -73,9 +73,8 @@ pub struct ChartWindow<'a> {
     pub from: Time,
     pub now: Time,
     pub view: &'a ClusterView,
-    /// The events after the end of the chart's time range, if any are known. The ISR chart uses them if no earlier
-    /// event gives the ISR size. A partition change reports both the old and the new ISR, so the chart takes the old
-    /// ISR from the first such event here.
+    /// The known events after the chart's time range. If no earlier event gives the ISR size, the chart uses the old
+    /// ISR from the first partition change among these.
     pub after: &'a [Event],
 }
 
@@ -93,8 +92,8 @@ impl ChartWindow<'_> {
     }
 }
 
-/// Returns a list with one chart, which shows the log end offset and high watermark of the partition's leader. `past`
-/// is the time range to show, and `events` must not extend beyond it.
+/// Returns a single chart of the partition leader's log end offset and high watermark. `past` is the time range to
+/// show, and `events` must not extend beyond it.
 pub(super) fn log(events: &[Event], partition: &TopicPartition, past: &ChartWindow<'_>) -> Vec<Chart> {
     let Readings { end, high, .. } = Readings::of(events, partition);
     let lines =
@@ -232,8 +231,8 @@ impl Line {
 }
 
 impl Chart {
-    /// Returns this chart with the lines of the baseline run (the same seed before a setting was changed) added for
-    /// comparison. `before` holds that run's charts, and the lines are taken from the one with the same title.
+    /// Adds the baseline run's lines to this chart for comparison. The baseline is the same simulation before a setting
+    /// was changed. The lines come from the chart in `before` that has the same title.
     pub fn with_baseline(mut self, before: &[Self]) -> Self {
         let same = before.iter().find(|chart| chart.title == self.title);
         self.before = same.map_or_else(Vec::new, |chart| chart.lines.clone());

@@ -118,8 +118,7 @@ fn played_on(name: &str, side: &Side) -> String {
     }
 }
 
-/// Renders the list of events that occurred in one of two compared simulation runs but not in the other. `name` is that
-/// run's name, and `side` holds its events.
+/// Renders the events that occurred only in the run called `name`, one of two runs being compared.
 fn only(name: &str, side: &Side) -> Html {
     let line = |(event, words): (&Happened, &String)| {
         html! { <li key={event.id.0}><span class="mono dim">{ pace::seconds(event.at) }</span>{ " " }{ words }</li> }

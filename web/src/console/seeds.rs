@@ -13,9 +13,8 @@ use crate::{
 pub const SEEDS: u64 = 50;
 const WIDTH: f64 = 560.0;
 const DOT: f64 = 8.0;
-/// The right margin, in pixels, of the plot that draws one dot per random seed. Dots with the same value are stacked,
-/// and when a stack is full, another starts to its right. The margin leaves room for those extra stacks even if every
-/// seed has the largest value.
+/// The right margin of the dot plot, in pixels. Dots with equal values form stacks that spill over to the right, and
+/// the margin leaves room for them at the largest value.
 const RIGHT_MARGIN: f64 = 9.0 * DOT;
 /// The maximum number of dots in one stack of a dot plot, where each dot is the result of one random seed. Further dots
 /// with the same value start a new stack to the right.
@@ -107,9 +106,8 @@ pub fn Seeds(props: &SeedsProps) -> Html {
     }
 }
 
-/// Chooses the metric to plot by default, and returns its index in `MEASURES`. `ended` holds a pair of simulation
-/// outcomes for each random seed: one without a changed setting and one with it. The chosen metric is the one that
-/// differs in the most pairs.
+/// Returns the index in `MEASURES` of the metric to plot by default: the one that the changed setting affected for the
+/// most seeds. `ended` holds each seed's outcome without and with the change.
 fn most_changed(ended: &[SeedResult]) -> usize {
     let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
     // Reversed so that the first wins a tie, because `max_by_key` returns the last.
@@ -140,9 +138,8 @@ fn summary(ended: &[SeedResult], measure: &Measure, setting: &str) -> String {
     )
 }
 
-/// Renders a dot plot of the metric `measure`, with one dot per simulation run in `ended`. Each random seed was run
-/// twice, so the plot has two rows: one for the original settings and one for the changed setting. Each dot is a link
-/// that opens its run.
+/// Renders a dot plot of the metric `measure`, with one dot for each finished simulation run. One row shows the runs
+/// with the original settings, and the other those with the changed setting. Each dot links to its run.
 fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
     let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
     let most = all.max().unwrap_or(0).max(1);

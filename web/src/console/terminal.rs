@@ -224,8 +224,8 @@ fn print(key: usize, line: &Line) -> Html {
     }
 }
 
-/// Returns the callback that handles a line entered in the console. `runs` says whether a Kafka tool is running. If so,
-/// the line is sent to it as input; otherwise the line is executed as a new command.
+/// Returns the callback for a line entered in the console. If a Kafka tool is running (`runs`), the line becomes that
+/// tool's input. Otherwise it is executed as a new command.
 fn sender(lab: &Lab, screen: &UseReducerHandle<Screen>, runs: bool) -> Callback<String> {
     let (lab, screen) = (lab.clone(), screen.dispatcher());
     Callback::from(move |text: String| {

@@ -169,9 +169,8 @@ pub(super) fn ActionBar(props: &ActionProps) -> Html {
     }
 }
 
-/// A hook that moves the keyboard focus to `button` when no element is focused, for example because the focused element
-/// disappeared. The check runs whenever `place` changes, which holds the lesson step's index and phase (ready, started
-/// or done).
+/// A hook that focuses `button` if no element has the keyboard focus, for example because the focused element
+/// disappeared. It checks whenever the lesson step or its phase (`place`) changes.
 #[hook]
 fn use_focus_when_lost(button: &NodeRef, place: (usize, StepPhase)) {
     let (button, is_first) = (button.clone(), use_mut_ref(|| true));

@@ -77,9 +77,8 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     }
 }
 
-/// Returns the part of the lesson's diagram, such as a broker, on which a DOM event occurred. The event may also be on
-/// a term in the lesson's text that links to that part. In both cases, the closest enclosing `data-part` attribute
-/// names the part.
+/// Returns the diagram part, such as a broker, named by the `data-part` attribute closest to the event's target. Both
+/// the diagram and linked terms in the lesson's text have this attribute.
 fn part_at(event: &Event) -> Option<Part> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-part]").ok()??;
     Some(Part::parse(&element.get_attribute("data-part")?))

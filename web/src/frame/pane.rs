@@ -62,8 +62,8 @@ pub(super) fn Pane(props: &PaneProps) -> Html {
     }
 }
 
-/// Returns the label for the learner's position in the lesson, such as "Step 2 of 6". For an incident, a lesson in
-/// which the learner troubleshoots a cluster, it is just "Incident".
+/// Returns the label for the learner's position in the lesson, such as "Step 2 of 6". In a troubleshooting lesson, it
+/// is just "Incident".
 pub(super) fn place(course: &CourseView) -> String {
     if course.boss { "Incident".to_owned() } else { format!("Step {} of {}", course.step + 1, course.steps) }
 }

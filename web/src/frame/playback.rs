@@ -21,8 +21,8 @@ const MAX_MARKS: usize = 12;
 #[derive(Properties, PartialEq)]
 pub(super) struct PlaybackProps {
     pub snapshot: Rc<Snapshot>,
-    /// Whether the bar of playback controls is covered by the overlay that the Inspect button opens. A covered bar is
-    /// rendered empty, but keeps its space so that the diagram above it does not move.
+    /// Whether the Inspect overlay covers the playback bar. A covered bar is empty but keeps its space, so that the
+    /// diagram above it does not move.
     pub is_covered: bool,
 }
 

@@ -70,8 +70,8 @@ pub(super) fn Summary(props: &SummaryProps) -> Html {
     }
 }
 
-/// Returns the result message for a troubleshooting lesson that the learner solved in `moves` actions. The message says
-/// whether the learner needed few enough actions to be allowed to skip the other lessons of the same course module.
+/// Returns the message for a troubleshooting lesson that was solved in `moves` actions. It says whether that was few
+/// enough for the learner to skip the rest of the course module.
 fn credit(lesson: &lab_lessons::Lesson, moves: usize) -> String {
     let (solved, most) = (format!("Solved in {}", crate::model::health::count(moves, "move")), lesson.max_actions());
     match moves {

@@ -7,9 +7,8 @@ use yew::prelude::*;
 use super::why::{Clause, causes};
 use crate::lab::{Lab, Snapshot};
 
-/// A config change that explains a later event, shown among that event's causes in the inspector's Why tab. `key` is
-/// the config key that changed. `told` holds the `ConfigChanged` event, followed by the user action that made the
-/// change, if known.
+/// A change to the config `key` that explains a later event, shown in the inspector's Why tab. `told` holds the
+/// `ConfigChanged` event, then the user action behind it, if known.
 pub(super) struct SettingChange {
     key: &'static str,
     told: Vec<Event>,
@@ -28,9 +27,8 @@ impl SettingChange {
     }
 }
 
-/// Returns the config changes that help explain the events in `chain`. For each config key that affects one of the
-/// events, the result has the key's last change up to that event. Each key appears at most once, and keys that never
-/// changed are omitted.
+/// Returns the config changes that help explain the events in `chain`. There is at most one per key: the last change up
+/// to an event that the key affects.
 pub(super) fn setting_changes(lab: &Lab, chain: &[Event]) -> Vec<SettingChange> {
     let mut setters: Vec<SettingChange> = Vec::new();
     for event in chain {

@@ -78,8 +78,8 @@ pub struct ClauseProps {
     pub event: Event,
     pub text: String,
     pub first: bool,
-    /// A short label such as `appended`, if this event is shown in the history of one record. Clicking such an event
-    /// keeps the record selected in the inspector. `None` if the event is shown anywhere else.
+    /// The event's label in the history of one record, such as `appended`, or `None` outside such a history. Clicking a
+    /// labelled event keeps the record selected.
     #[prop_or_default]
     pub what: Option<&'static str>,
     /// Whether the event is later than the current playback position.

@@ -10,8 +10,8 @@ const INTERVAL_MS: u64 = 1000;
 
 pub(super) struct Autosave {
     address: String,
-    /// The Sandbox page's simulation (scenario, seed and actions) as it was last saved, encoded as in a share link. It
-    /// is kept to avoid saving again when nothing has changed.
+    /// The most recently saved simulation (scenario, seed and actions), encoded like a share link. Used to skip a save
+    /// when nothing has changed.
     session: String,
     checked_at: Time,
 }
@@ -21,9 +21,8 @@ impl Autosave {
         Self { address: address.into(), session, checked_at: Time::ZERO }
     }
 
-    /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. Does nothing if
-    /// `is_sandbox` is false, as it is during a lesson, an interview or the "Find the fault" exercise. During playback,
-    /// saves at most once per `INTERVAL_MS`.
+    /// Saves the Sandbox's scenario, seed and actions to session storage if they have changed. During playback, saves
+    /// at most once per `INTERVAL_MS`. Does nothing outside the Sandbox, for example in a lesson.
     pub fn save(&mut self, backend: &Backend, playback: &Playback, is_sandbox: bool) {
         let now = backend.now();
         if playback.is_playing() && now.ms_since(self.checked_at) <= INTERVAL_MS {

@@ -16,17 +16,16 @@ pub(super) const MAX_BLOCKING_MS: f64 = 300.0;
 /// against which a rerun with a changed setting is compared.
 const STRETCH_US: u64 = 1_000_000;
 
-/// The original simulation run that the user has rerun with a changed setting. While the rerun is on screen, the charts
-/// and the timeline also draw this original for comparison.
+/// The original run, after the user has rerun the simulation with a changed setting. The charts and the timeline draw
+/// it behind the rerun for comparison.
 pub struct Baseline {
-    /// Identifies the baseline run, with which the current run is compared. It holds the index of the baseline's branch
-    /// in the simulation's history, and the number of actions on that branch. If either number changes, this cached
-    /// `Baseline` is discarded.
+    /// The baseline run's branch of the timeline, as (branch index, number of actions on it). If either changes, this
+    /// cached `Baseline` is discarded.
     run: (usize, usize),
     until: Time,
     pub view: ClusterView,
-    /// The events simulated so far in the original run, against which a rerun with a changed setting is compared. All
-    /// `Baseline` values for that run share this list, so simulating further only appends to it.
+    /// The original run's events so far. Every `Baseline` of that run shares this list, which grows as the run is
+    /// simulated further.
     events: Rc<RefCell<Vec<Event>>>,
 }
 
@@ -37,24 +36,21 @@ impl PartialEq for Baseline {
 }
 
 impl Baseline {
-    /// Returns the events of the original run, with which the rerun on screen is compared. They are oldest first, and
-    /// extend slightly beyond the current time. Background events such as heartbeats are omitted.
+    /// Returns the original run's events, oldest first, for comparison with the rerun on screen. They extend slightly
+    /// past the current time, and omit background events such as heartbeats.
     pub fn events(&self) -> Ref<'_, Vec<Event>> {
         self.events.borrow()
     }
 }
 
-/// A cache of the part of the baseline run that has been simulated so far. When the user reruns a simulation with a
-/// changed setting, the baseline is the original run.
+/// Caches the original run (the baseline), as far as it has been simulated, for comparison with a rerun that changes a
+/// setting.
 #[derive(Default)]
 pub(super) struct BaselineCache(Option<Rc<Baseline>>);
 
 impl BaselineCache {
-    /// Returns the original simulation run (the baseline), for comparison with a rerun that has one setting changed.
-    /// Returns `None` if no rerun is being shown.
-    ///
-    /// The baseline is first simulated to slightly beyond the current time. If `is_fast_forwarding` is true, this step
-    /// is skipped and the cached baseline is returned.
+    /// Returns the original run, for comparison with a rerun that changes one setting, or `None` if no rerun is shown.
+    /// Unless `is_fast_forwarding` is true, the original is first simulated to just past the current time.
     pub fn get(&mut self, backend: &mut Backend, is_fast_forwarding: bool) -> Option<Rc<Baseline>> {
         let now = backend.now();
         let run = backend.original()?;

@@ -37,9 +37,8 @@ impl Lab {
         }
     }
 
-    /// Sets the lesson diagram that determines the playback speed: playback slows down while that diagram shows a
-    /// network message in flight. Pass `None` when no lesson diagram is on screen. Playback then runs at the same
-    /// speeds as in the Sandbox, the page's free-play mode.
+    /// Sets the lesson diagram that is on screen, so that playback slows down while it shows a message in flight. With
+    /// `None`, playback uses the speeds of the Sandbox, the page's free-play mode.
     pub(crate) fn pace_for(&self, scene: Option<Subject>) {
         self.0.state.borrow_mut().playback.set_scene(scene);
     }
@@ -159,8 +158,8 @@ impl Lab {
         self.run_beside(|backend| backend.rebuild(text))
     }
 
-    /// Returns the display name of the simulation run on screen, as the branch selector lists it. For a rerun with
-    /// changed settings, the name lists how it differs from the first run.
+    /// Returns the name of the simulation run on screen, as shown in the menu of runs. The name of a rerun lists the
+    /// settings that differ from the first run.
     pub fn shown_run(&self) -> String {
         let branches = self.0.state.borrow().backend.branches();
         branches.into_iter().find(|branch| branch.current).map(|branch| branch.name).unwrap_or_default()
@@ -178,9 +177,8 @@ impl Lab {
         Ok(())
     }
 
-    /// Checks whether the simulation can be rerun with a changed setting, which `setting` gives as `KEY=VALUE`. If so,
-    /// returns the original run's scenario, seed and actions, encoded as in a share link. Otherwise returns the reason
-    /// as an error.
+    /// Checks whether the simulation can be rerun with a changed `setting`, given as `KEY=VALUE`. Returns the original
+    /// run, encoded as in a share link, or the reason why it cannot be rerun.
     pub fn can_vary(&self, setting: &str) -> Result<String, String> {
         check_setting(setting)?;
         self.0.state.borrow().backend.can_vary(setting)
@@ -278,8 +276,8 @@ impl Lab {
         }
     }
 
-    /// Restores the learner's own cluster if the page is showing one of the two runs that the lesson's summary
-    /// compares.
+    /// A lesson's summary compares two simulated runs, which the learner can watch. If one is on screen, this switches
+    /// back to the learner's own cluster.
     fn stop_watching(&self) {
         let what_if = self.0.state.borrow_mut().what_if.take();
         if let Some(what_if) = what_if {
@@ -334,8 +332,8 @@ impl Lab {
         });
     }
 
-    /// Shows the learner what happens in the current quiz question ("Show me"). Performs the actions that the question
-    /// asks about on a copy of the learner's run, and starts playback.
+    /// Handles "Show me" in a quiz: copies the simulation, performs the actions that the current question asks about on
+    /// the copy, and starts playback.
     pub fn show_me(&self) {
         self.try_change(|state| {
             if let Some(course) = &mut state.course
@@ -349,8 +347,8 @@ impl Lab {
         });
     }
 
-    /// Returns to the learner's own simulation run. This has an effect only while the page is playing out a quiz answer
-    /// ("Show me"), or showing one of the two runs that the lesson's summary compares.
+    /// Returns to the learner's own run from a "Show me" demonstration, or from a run that the lesson's summary
+    /// compares. Does nothing at other times.
     pub fn back_to_my_run(&self) {
         self.stop_watching();
         let back = self.0.state.borrow_mut().course.as_mut().and_then(Course::end_demonstration);
@@ -446,8 +444,8 @@ impl Lab {
         });
     }
 
-    /// Submits the user's guess in the exercise of diagnosing a hidden fault: that `broker` has `fault`. A correct
-    /// guess or a second wrong one reveals the actual fault, and pauses playback.
+    /// Submits the user's guess that `broker` has `fault`, in the "Find the fault" exercise. A correct guess, or a
+    /// second wrong one, reveals the answer and pauses playback.
     pub fn name_fault(&self, broker: NodeId, fault: Fault) {
         self.change(|state| {
             if state.mystery.as_mut().is_none_or(|mystery| mystery.guess(broker, fault)) {

@@ -31,13 +31,11 @@ pub struct Course {
     /// lesson began.
     from: u64,
     branch: usize,
-    /// The point in the learner's own simulation run to return to after a demonstration, as (branch index, simulated
-    /// time). The "Show me" button demonstrates a quiz answer on a separate branch of the simulation's history. `None`
-    /// when no demonstration is in progress.
+    /// The branch index and simulated time to return to after "Show me" has demonstrated a quiz answer on a separate
+    /// timeline branch. `None` when no demonstration is in progress.
     pub(super) back_to: Option<(usize, Time)>,
-    /// The (timeline branch index, observed cluster history) of the demonstration that the "Show me" button plays for a
-    /// quiz answer. This history is kept apart from `progress`, so that the demonstration does not count towards the
-    /// lesson's goals.
+    /// The timeline branch on which "Show me" demonstrates a quiz answer, and what has been observed on it. It is kept
+    /// apart from `progress`, so that the demonstration does not count towards the lesson's goals.
     aside: Option<(usize, Evidence)>,
     /// The number of quiz questions asked so far. It is mixed into the random seed, so that each question is generated
     /// from a different seed.
@@ -152,8 +150,8 @@ impl Course {
         }
     }
 
-    /// Creates a `Course` for a practice job interview. It only asks the question named `quiz` from `lesson`, and never
-    /// saves lesson progress to storage.
+    /// Creates a `Course` that asks a single question, `quiz`, from `lesson`, and saves no progress. Used for job
+    /// interview practice.
     pub fn asking(lesson: Rc<Lesson>, progress: Progress, backend: &Backend, quiz: &str) -> Self {
         let mut course = Self::about(lesson, progress, backend.view(), backend);
         course.ask_by_name(backend, quiz);
@@ -182,8 +180,8 @@ impl Course {
         self.progress.evidence.learner.stepped += 1;
     }
 
-    /// Marks the playback of a quiz answer ("Show me") as ended. Returns the position in the learner's own run to which
-    /// the caller should return, as (branch index, simulated time). Returns `None` if no answer was being played.
+    /// Ends the "Show me" playback of a quiz answer. Returns the (branch index, simulated time) at which the learner's
+    /// own run resumes, or `None` if no answer was playing.
     pub fn end_demonstration(&mut self) -> Option<(usize, Time)> {
         self.back_to.take()
     }
@@ -224,9 +222,8 @@ impl Course {
         self.revalidate_question(backend, playing);
     }
 
-    /// Records the cluster's new events while "Show me" plays out a quiz answer. These events are used only to
-    /// highlight records that a consumer group skipped or processed twice. They do not count towards the lesson's
-    /// goals.
+    /// Collects the cluster's new events while "Show me" demonstrates a quiz answer, in order to highlight records that
+    /// were skipped or processed twice. These events do not count towards the lesson's goals.
     fn observe_demonstration(&mut self, backend: &Backend, view: &ClusterView) {
         let branch = current(backend);
         self.aside.take_if(|(of, _)| *of != branch);
@@ -324,9 +321,10 @@ impl PendingLesson {
     }
 }
 
-/// Returns the number of initial events that the simulation branch on screen shares with the original branch. Returns
-/// `u64::MAX` if the original branch itself is on screen. The two can diverge before the lesson's start, if the learner
-/// rewound that far and then acted.
+/// Returns how many events the simulation branch on screen shares with the original branch, or `u64::MAX` if it is the
+/// original.
+///
+/// A branch forks when the learner rewinds and then acts, which can be even before the lesson's start.
 fn events_before_first_fork(backend: &Backend) -> u64 {
     let branches = backend.branches();
     let mut branch = branches.get(current(backend));

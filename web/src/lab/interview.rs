@@ -68,8 +68,8 @@ pub enum Place {
 }
 
 impl Interview {
-    /// Creates an interview. Downloads the questions of the course modules that the options in `wish` select, and picks
-    /// some of them. If `has_clock` is true, starts a countdown timer. Returns `None` if no questions are available.
+    /// Creates a practice interview with questions from the course modules listed in `wish`, which are downloaded
+    /// first. Starts a countdown if `has_clock` is true. Returns `None` if there are no questions.
     pub async fn select(wish: InterviewOptions, has_clock: bool) -> Option<Self> {
         let wanted = LIST.iter().filter(|entry| wish.modules.contains(entry.module));
         library::fetch(wanted.map(|entry| entry.name)).await;
@@ -109,9 +109,9 @@ impl Interview {
         Ok(Self { sitting, ..Self::default() })
     }
 
-    /// Saves the learner's practice interview and prepares its current question. If the question is computed from a
-    /// simulation, returns the simulated cluster and the lesson state that holds the question. Returns `None` for an
-    /// open-ended question, after the last question, or on failure.
+    /// Saves the practice interview and prepares its current question. Returns the simulated cluster that the question
+    /// is about, and the lesson state that holds the question. Returns `None` for an open-ended question, after the
+    /// last question, or on failure.
     pub fn open_turn(&mut self) -> Option<(Backend, Course)> {
         (self.sure, self.trouble) = (None, None);
         self.save();
@@ -126,8 +126,8 @@ impl Interview {
         opened.map_err(|why| self.trouble = Some(why)).ok()
     }
 
-    /// Moves to the current question's follow-up if it has one and `wants_follow_up` is true, and otherwise to the next
-    /// question. If the current question comes from a lesson's quiz, `course` is that lesson's state.
+    /// Moves to the next question, or to the current one's follow-up if it has one and `wants_follow_up` is true.
+    /// `course` is the state of the lesson that the current question comes from, if any.
     ///
     /// An unanswered question is recorded as skipped and scores zero. An unanswered follow-up is not recorded.
     pub fn advance(&mut self, course: Option<&Course>, wants_follow_up: bool) {
@@ -261,9 +261,8 @@ impl Interview {
     }
 }
 
-/// Creates the record of how the learner did on an open-ended interview question, with no key point marked as covered
-/// yet. `model` supplies the question and its model answer. If `is_follow_up` is set, uses the follow-up question in
-/// `model` instead.
+/// Creates a blank score sheet for the open-ended interview question in `model`, or for its follow-up if `is_follow_up`
+/// is set. No key point of the model answer is marked as covered yet.
 fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     let (question, expected, points) = match is_follow_up {
         true => (&model.follow_up.question, &model.follow_up.answer, vec![String::new()]),
@@ -279,9 +278,8 @@ fn open_outcome(model: &ModelAnswer, is_follow_up: bool) -> Outcome {
     }
 }
 
-/// Creates the unscored result for a practice interview's current question, which must be a quiz question of the lesson
-/// in `course`. The result holds the question's text, and the correct options with their explanations. Returns `None`
-/// if no such question is on screen.
+/// Returns the practice interview's result for the quiz question on screen, or `None` if there is no such question. The
+/// result holds the question and its explained correct options, but no score yet.
 fn computed_outcome(sitting: &Sitting, course: &Course) -> Option<Outcome> {
     let question = course.asked.as_ref()?.question.as_ref().ok()?;
     let mut right: Vec<_> = question.options.iter().filter(|option| option.right).collect();

@@ -58,16 +58,14 @@ impl Listeners {
         }
     }
 
-    /// Ensures that the user is told only once when the simulation exceeds a limit and halts. `halt` is the message
-    /// about the halt, or `None` if the simulation has not halted. Returns that message, or `None` if the previous call
-    /// was also given one.
+    /// Returns `halt`, the message that the simulation has halted, unless it was already halted at the previous call.
+    /// This way the user is told only once.
     pub fn new_halt(&self, halt: Option<String>) -> Option<String> {
         let was_halted = self.was_halted.replace(halt.is_some());
         halt.filter(|_| !was_halted)
     }
 
-    /// Forgets that the user has been told that the simulation halted, so that the next call to `new_halt` returns the
-    /// halt message again.
+    /// Makes the next call to `new_halt` report a halted simulation again, even if the user has already been told.
     pub fn reset_halt(&self) {
         self.was_halted.set(false);
     }

@@ -71,17 +71,16 @@ pub struct Snapshot {
     /// The simulated time at the left end of the page's timeline bar. It is shortly before the cluster finished
     /// starting up, or earlier if the user has stepped back further.
     pub from: Time,
-    /// The earliest simulated time for which the page shows actions on the cluster, such as killing a broker. It is
-    /// normally zero. A troubleshooting lesson sets it to the lesson's start, to hide the earlier actions that injected
-    /// the fault.
+    /// The page hides actions, such as killing a broker, from before this simulated time. It is normally zero. A
+    /// troubleshooting lesson sets it to the lesson's start, so that the learner cannot see which fault was injected.
     pub acts_from: Time,
     pub playing: bool,
     pub speed: f64,
-    /// The playback speed while no network message is in flight in the lesson's diagram, as simulated time divided by
-    /// real time. Playback slows down whenever a message is in flight.
+    /// The playback speed between messages, as simulated time divided by real time. Playback is slower while a message
+    /// is in flight in the lesson's diagram.
     pub waiting_speed: f64,
-    /// Which run the learner is watching (0 or 1), when the summary at the end of a lesson compares two simulated runs.
-    /// `None` while the learner's own cluster is shown.
+    /// The run (0 or 1) that the learner is watching, of the two that a lesson's summary compares. `None` while the
+    /// learner's own cluster is shown.
     pub watching: Option<usize>,
     pub background: bool,
     /// The version number of the list of cluster events that the page shows. It changes whenever that list does, so
@@ -91,14 +90,14 @@ pub struct Snapshot {
     /// not counted.
     pub position: (usize, usize),
     pub branches: Rc<Vec<Branch>>,
-    /// The earlier run that the run on screen repeats with one setting changed. The charts and the timeline draw that
-    /// earlier run for comparison. `None` if the run on screen is not such a repeat.
+    /// If the run on screen is a rerun with one setting changed, holds the original run. The charts and the timeline
+    /// draw it for comparison.
     pub ghost: Option<Rc<Baseline>>,
     pub seed: Option<u64>,
     pub live: Option<LiveState>,
     /// The reason why the cluster cannot be rewound, if it cannot.
     pub no_rewind: Option<String>,
-    /// The reason why the cluster's processes cannot be stopped or killed, if they cannot.
+    /// Why the cluster's processes cannot be stopped or killed, or `None` if they can.
     pub no_faults: Option<String>,
     /// The number of times that the displayed time has jumped, for example because the user stepped to the next event
     /// or rewound. Components use it to distinguish such a jump from normal playback.
@@ -131,8 +130,8 @@ struct State {
     course: Option<Course>,
     pending_lesson: PendingLesson,
     what_if: Option<WhatIf>,
-    /// The current practice interview, if any. If its current question comes from a lesson's quiz, the `course` field
-    /// holds that lesson and the question's state.
+    /// The practice interview in progress, if any. While it asks a question from a lesson's quiz, that lesson and
+    /// question are stored in `course`.
     interview: Option<Interview>,
     mystery: Option<Mystery>,
     autosave: Option<Autosave>,
@@ -213,11 +212,8 @@ impl State {
         }
     }
 
-    /// Returns the simulation's branches for display. A branch is an alternative history, created for example by
-    /// rewinding and then acting differently.
-    ///
-    /// A branch's name describes the action that started it, with client names in place of ids. That action is left out
-    /// while it could reveal the hidden fault of the "Find the fault" exercise.
+    /// Returns the timeline's branches for display, each named after the action that started it. Client ids are
+    /// replaced with names. The action is hidden while it could give away the answer to "Find the fault".
     fn branches(&self, view: &ClusterView) -> Vec<Branch> {
         let mut branches = self.backend.branches();
         let is_secret = self.mystery.as_ref().is_some_and(Mystery::is_secret);
@@ -244,9 +240,8 @@ impl State {
         Ok(())
     }
 
-    /// Performs the current lesson step's predefined actions that are due, then advances playback by one animation
-    /// frame. `elapsed_ms` is the wall-clock time since the previous frame. Returns an error if one of those actions
-    /// failed; playback advances even then.
+    /// Runs the lesson step's actions that are due, then advances playback by one animation frame, `elapsed_ms` of real
+    /// time. If an action fails, still advances and then returns the error.
     fn play_frame(&mut self, elapsed_ms: f64) -> Result<(), String> {
         let (before, was_at) = (self.backend.event_count(), self.backend.now());
         let result = self.run_due_actions();
@@ -266,9 +261,8 @@ impl State {
         f64::from(step.map_or(1, |step| step.speed))
     }
 
-    /// Runs the current lesson step's queued commands, such as `kill 1`, until it reaches a `wait` or `until` command
-    /// that is still waiting. Stops and returns the error if a command is invalid or fails. A command that is marked
-    /// `try` is allowed to fail.
+    /// Runs the lesson step's queued commands, such as `kill 1`, until a `wait` or `until` blocks. Stops with an error
+    /// if a command is invalid, or if it fails and is not marked `try`.
     fn run_due_actions(&mut self) -> Result<(), String> {
         let now = self.backend.now();
         while let Some(next) =

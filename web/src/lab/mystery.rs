@@ -111,8 +111,8 @@ impl Mystery {
         self.named.is_none() && event.at == self.at && event.kind.is_action()
     }
 
-    /// Edits `view` so that it does not give away the hidden fault: removes the cuts and delays on the faulty broker's
-    /// network links, and shows a paused broker as alive. Does nothing once the fault is revealed.
+    /// Edits `view` to hide the injected fault that the user must guess. The faulty broker appears alive if it is
+    /// paused, and its network links appear healthy. Does nothing once the fault is revealed.
     pub(super) fn mask(&self, view: &mut ClusterView) {
         if self.named.is_some() {
             return;

@@ -23,8 +23,8 @@ pub struct ActiveQuestion {
     pub question: Result<Question, QuestionDelay>,
     pub draft: Draft,
     pub locked: bool,
-    /// The follow-up question after a correct answer, which asks which event decided the outcome. `None` until it has
-    /// been computed, or if there is none.
+    /// The follow-up to a correct answer: "which event decided the outcome?" `None` if there is no follow-up, or it has
+    /// not been computed yet.
     pub cause: Option<Question>,
     /// The note shown when the lesson runs on a live (real) cluster. It tells the learner that the question's answer
     /// was computed on a simulated cluster instead. `None` if the lesson itself runs on a simulation.
@@ -39,23 +39,21 @@ pub struct ActiveQuestion {
     pub has_premise: bool,
 }
 
-/// The reason why a quiz question cannot be shown now: its precondition is unmet, it has no clear answer, playback is
-/// running, or the cluster has changed since it was asked.
+/// The reason why a quiz question is postponed. For example, playback is running, or the cluster has changed since the
+/// question was asked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct QuestionDelay {
     pub why: String,
     /// Whether the postponed quiz question can now be asked. If so, the "Ask me now" button is enabled.
     pub over: bool,
-    /// The learner's unfinished answer, as (question text, texts of the chosen options, answer). It is kept here while
-    /// the simulation plays, because the question is hidden then. It is restored at the next pause if the question's
-    /// text is unchanged.
+    /// The learner's unfinished answer, saved while the simulation plays and the question is hidden. It is restored at
+    /// the next pause if the question's text is unchanged. Holds (question text, texts of the chosen options, answer).
     again: Option<(String, Vec<String>, Draft)>,
 }
 
 impl QuestionDelay {
-    /// Whether to suggest that the learner let the simulation run, because the cluster may meet the question's
-    /// precondition later. False if the question is already available, or if it is merely hidden while the simulation
-    /// plays.
+    /// Whether to suggest letting the simulation run until the question can be asked. False if the question is already
+    /// available, or is only hidden during playback.
     pub fn may_only_take_time(&self) -> bool {
         !self.over && self.again.is_none()
     }
@@ -130,8 +128,8 @@ impl Course {
         });
     }
 
-    /// Advances the cluster to the situation that the current question's text assumes (its premise), by running the
-    /// actions that set it up. Does nothing if the question has no premise.
+    /// Runs the actions that put the cluster into the situation that the current question assumes (its premise). Does
+    /// nothing if there is no premise.
     pub(super) fn play_premise(&mut self, backend: &mut Backend) -> Result<(), String> {
         let Some(asked) = &mut self.asked else { return Ok(()) };
         if let Some(premise) = asked.question.as_mut().ok().and_then(|question| question.reveal.take_premise()) {
@@ -142,9 +140,8 @@ impl Course {
         Ok(())
     }
 
-    /// Keeps the unanswered quiz question consistent with the cluster. The question is hidden during playback
-    /// (`playing`), and recomputed when playback pauses. If the cluster changes during a pause, a notice replaces the
-    /// question until the learner asks for it again.
+    /// Hides the unanswered quiz question while the simulation is playing, and recomputes it at the next pause. If the
+    /// cluster changes while paused, shows a notice until the learner requests the question again.
     pub(super) fn revalidate_question(&mut self, backend: &Backend, playing: bool) {
         let Some(asked) = self.asked.as_mut().filter(|asked| !asked.locked && asked.instead.is_none()) else { return };
         match &mut asked.question {
@@ -238,9 +235,8 @@ impl Course {
         Some((text, right))
     }
 
-    /// After a correct answer to a quiz question, prepares a bonus question: which cluster event decided the outcome?
-    /// Stores the bonus question in `ActiveQuestion::cause`. Does nothing if the cluster has changed since the quiz
-    /// question was asked.
+    /// Prepares the bonus question that follows a correct quiz answer: which event decided the outcome? Stores it in
+    /// `ActiveQuestion::cause`. Does nothing if the cluster has changed since the quiz question was asked.
     pub(super) fn find_cause(&mut self, backend: &Backend) {
         let seed = self.seed(backend);
         let facts = self.progress.variables(&self.lesson);
@@ -254,9 +250,8 @@ impl Course {
         }
     }
 
-    /// Plays out the current quiz question's answer ("Show me"). Starts a new branch of the simulation's history at the
-    /// point where the question was asked, and performs the actions that the question asks about. Returns `false` if
-    /// there is no question.
+    /// Demonstrates the answer to the current quiz question ("Show me"). Forks the simulation where the question was
+    /// asked, and performs the actions in question. Returns `false` if there is no question.
     pub(super) fn demonstrate(&mut self, backend: &mut Backend) -> Result<bool, String> {
         let Some(ActiveQuestion { question: Ok(question), of, .. }) = &self.asked else { return Ok(false) };
         let here = (current(backend), backend.now());

@@ -12,12 +12,12 @@ use crate::{backend::Backend, model};
 #[derive(Default)]
 pub(super) struct Requests {
     has_produced: bool,
-    /// Descriptions of the user's requests, such as producing a record, that have not taken effect because simulated
-    /// time has not advanced. The list is valid only at the time `pending_at`.
+    /// Descriptions of the user's requests, such as producing a record, that take effect once simulated time advances.
+    /// Valid only while the time is still `pending_at`.
     pending: Vec<String>,
     pending_at: Time,
-    /// The latest Kafka CLI tool command typed in the page's console, with its output. It is kept here so that the page
-    /// can reuse the same `Rc` on each render until the command or its output changes.
+    /// The latest Kafka CLI command typed in the page's console, with its output. Cached so that every render gets the
+    /// same `Rc` until the command or its output changes.
     command: Option<Rc<TerminalCommand>>,
 }
 
@@ -42,13 +42,14 @@ impl Requests {
         self.has_produced
     }
 
-    /// Returns descriptions of the user's requests that have not taken effect because simulated time has not advanced
-    /// since they were made. The list is empty if `now` differs from the time at which they were made.
+    /// Describes the user's requests that are waiting for simulated time to advance before they take effect. The list
+    /// is empty unless they were made at exactly `now`.
     pub fn pending(&self, now: Time) -> Vec<String> {
         if self.pending_at == now { self.pending.clone() } else { Vec::new() }
     }
 
-    /// Returns the latest Kafka CLI tool command typed in the page's console, with its output so far.
+    /// Returns the command most recently typed in the page's console, which runs Kafka's command-line tools. Includes
+    /// the output so far.
     pub fn command(&mut self, backend: &Backend) -> Option<Rc<TerminalCommand>> {
         let command = backend.typed();
         if self.command.as_deref() != command.as_ref() {

@@ -21,8 +21,8 @@ const MAX_WAIT_MS: u64 = 120_000;
 /// The wall-clock time that a fast-forward may spend simulating per animation frame. It is longer than a normal frame,
 /// because smooth animation does not matter during a fast-forward.
 pub(super) const FRAME_MS: f64 = 30.0;
-/// The wall-clock time spent simulating per animation frame while a long saved or shared run is being replayed to its
-/// saved position. It is much larger than `FRAME_MS`, because frequent rendering would otherwise take most of the time.
+/// The wall-clock time spent simulating per animation frame when replaying a long saved run. It is much larger than
+/// `FRAME_MS`, so that rendering does not take most of the time.
 pub(super) const REPLAY_FRAME_MS: f64 = 400.0;
 
 /// The point at which a fast-forward stops: either a fixed time, or a condition to wait for with a deadline.
@@ -48,9 +48,8 @@ impl RunTarget {
         Self { condition: None, variables: Variables::default(), evidence: Evidence::default(), last: time }
     }
 
-    /// Parses the console command `line`, such as `until EXPRESSION` or `wait 5s`, into the point at which a
-    /// fast-forward stops. If a lesson is open (`course`), the expression can use its variables. Returns `None` if the
-    /// condition already holds.
+    /// Parses a console command, `until CONDITION` or `wait 5s`, into the point at which to stop the simulation. The
+    /// condition may use the variables of the open lesson, `course`. Returns `None` if the condition already holds.
     pub fn parse(line: &str, backend: &Backend, course: Option<&Course>) -> Result<Option<Self>, String> {
         let (variables, mut evidence) = match course {
             Some(course) => course.goal_context(),
@@ -72,8 +71,8 @@ impl RunTarget {
         Ok((!target.holds(backend)).then_some(target))
     }
 
-    /// Runs the simulation at full speed towards this target time or condition, for at most `most_ms` of wall-clock
-    /// time. Returns whether the fast-forward has finished, and if so whether it succeeded.
+    /// Fast-forwards the simulation towards this target, spending at most `most_ms` of wall-clock time. Returns
+    /// `Unfinished` if there is more to run. Otherwise the result says whether the target was reached.
     pub fn run(&mut self, backend: &mut Backend, most_ms: f64) -> RunOutcome {
         let clock = web_sys::window().and_then(|window| window.performance());
         let time = || clock.as_ref().map_or(0.0, web_sys::Performance::now);

@@ -23,11 +23,11 @@ thread_local! {
 /// the cluster, so it is not lost when the panels that show it are closed.
 #[derive(Default)]
 pub(crate) struct Workspace {
-    /// The URL fragment with which this Sandbox run started, such as `scenario=groups`; the run is saved under it.
-    /// `None` for lessons, interviews and live clusters.
+    /// The key under which this run of the free-play Sandbox is saved: its starting URL fragment, such as
+    /// `scenario=groups`. `None` for lessons, practice interviews and live clusters.
     pub address: Option<String>,
-    /// The simulated time at which playback started, if this run was opened from a share link. `None` if there was no
-    /// link, or if the link was created in this same browser tab.
+    /// The simulated time at which a share link opened this run. `None` if no link was used, or if the link was created
+    /// in this browser tab.
     pub shared_at: Option<Time>,
     pub panels: Option<(Layout, Option<Dock>)>,
     pub is_guide_open: Option<bool>,
@@ -81,11 +81,8 @@ impl Lab {
         (lab, message)
     }
 
-    /// Resumes a simulation in the Sandbox, the page for free experiments. `address` is the URL fragment from which the
-    /// simulation was started. Looks for the simulation in memory, then in session storage, and restarts it if neither
-    /// has it.
-    ///
-    /// Returns the cluster and an optional warning for the user.
+    /// Resumes the Sandbox simulation that was started from the URL fragment `address`. Looks in memory, then in
+    /// session storage, and otherwise starts it afresh. Also returns a warning for the user, if there is one.
     fn resume_run(address: &str) -> Result<(Self, Option<String>), String> {
         let in_memory = CURRENT.with_borrow(Clone::clone);
         let in_memory = in_memory.filter(|lab| lab.workspace().address.as_deref() == Some(address));
@@ -115,8 +112,8 @@ impl Lab {
         Ok((Self::of_run(sim, address), warning))
     }
 
-    /// Creates a `Lab`, the page's handle to a cluster, for the simulation `sim` on the Sandbox page, where users
-    /// experiment freely. The simulation is saved automatically under the URL fragment `address`.
+    /// Creates the page's handle to `sim`, a free-play (Sandbox) simulation. The simulation is saved automatically
+    /// under the URL fragment `address`.
     fn of_run(sim: Sim, address: &str) -> Self {
         let (session, unreached) = (sim.link(), sim.unreached());
         let lab = Self::new(Backend::Sim(Box::new(sim)));

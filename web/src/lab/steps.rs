@@ -8,8 +8,8 @@ use lab_lessons::{Line, Part, SCENE_VERBS, Scene, SceneStep, StepKind, Variables
 use super::course::Course;
 use crate::backend::Backend;
 
-/// How long playback continues after a lesson step's goal is met, in milliseconds of simulated time. The first value
-/// normally applies. The second applies while the diagram shows a network message in flight.
+/// How long playback continues after a lesson step's goal is met, in simulated milliseconds: (normally, while the
+/// diagram shows a message in flight).
 const SETTLE_MS: (u64, u64) = (30, 200);
 
 /// The learner's progress through a lesson's steps, and the progress of the commands, such as `kill 1`, that the
@@ -32,10 +32,8 @@ pub(super) struct Stepper {
 }
 
 impl Stepper {
-    /// Creates the state that tracks a lesson's steps, for a lesson that resumes at the step with index `step`.
-    ///
-    /// Set `is_fresh` if the learner has not done anything yet; `now` then becomes the step's start time. Otherwise the
-    /// start time is unknown, and the step cannot be replayed.
+    /// Resumes a lesson at the step with index `step`. Set `is_fresh` if the learner has done nothing yet, so that the
+    /// step starts at `now`. Otherwise its start time is unknown, and it cannot be replayed.
     pub(super) fn resume(step: usize, now: Time, is_fresh: bool) -> Self {
         let starts = is_fresh.then_some((step, now)).into_iter().collect();
         Self { completed: step, starts, ..Self::default() }
@@ -67,8 +65,8 @@ pub(crate) struct StepView {
     pub highlights: Vec<Part>,
     /// The commands, such as `kill` and `start`, that get a button in the lesson's diagram.
     pub verbs: Vec<&'static str>,
-    /// The nodes that the lesson step's commands act on, such as broker 1 for `kill 1`. They determine which kinds of
-    /// node get buttons in the diagram. For example, if one of them is a broker, every broker gets buttons.
+    /// The nodes that the lesson step's commands act on, such as broker 1 for `kill 1`. Every node of the same kind
+    /// gets buttons in the diagram.
     pub targets: Vec<NodeId>,
     /// The action buttons in the lesson's text pane, each as (label, commands that it runs). The commands are separated
     /// by semicolons.
@@ -133,11 +131,11 @@ impl Course {
         known.map(|(label, lines)| (variables.fill(label), lines.clone())).collect()
     }
 
-    /// Marks the current lesson step as completed if its goal is met and its queued commands have all run. Returns
-    /// whether this call completed the step.
+    /// Completes the current lesson step if its goal is met and its queued commands have run. Returns whether this call
+    /// completed it.
     ///
-    /// While the simulation is playing (`is_playing`), completion waits for one of the two delays in `SETTLE_MS`. The
-    /// longer one is used if the diagram shows a network message in flight (`is_flying`).
+    /// During playback, completion is delayed briefly (`SETTLE_MS`), and for longer if the diagram shows a message in
+    /// flight (`is_flying`).
     pub(super) fn complete_step(&mut self, now: Time, is_playing: bool, is_flying: bool) -> bool {
         let step = self.progress.step;
         let is_open = step >= self.stepper.completed && self.back_to.is_none() && self.stepper.queue.is_empty();
@@ -152,9 +150,10 @@ impl Course {
         has_settled
     }
 
-    /// Takes the next action from the lesson step's queue of commands. Returns the action, and whether its failure
-    /// should be ignored (a `try` command). Returns an error for an invalid command. Returns `None` if the queue is
-    /// empty, or if a `wait` or `until` command has not ended by `now`.
+    /// Takes the next queued action of the lesson step, with a flag that is true if it may fail (a `try` command). An
+    /// invalid command gives an error.
+    ///
+    /// Returns `None` if the queue is empty, or is still held up by a `wait` or `until` command.
     pub(super) fn next_action(&mut self, now: Time) -> Option<Result<(Action, bool), String>> {
         loop {
             let line = self.progress.read_line(&self.lesson, self.stepper.queue.front()?)?;
@@ -185,9 +184,8 @@ impl Course {
         self.stepper.has_started |= self.kind() == Some(&StepKind::Act);
     }
 
-    /// Marks the current lesson step as started. If `performs` returns true for the step's kind, also queues the step's
-    /// commands, such as `kill 1`. If the step had already started, its commands are queued only if it is a
-    /// `StepKind::Act` step.
+    /// Marks the current lesson step as started. If `performs` accepts the step's kind, also queues its commands, such
+    /// as `kill 1`. Only a `StepKind::Act` step can queue them again once started.
     pub(super) fn start_step(&mut self, performs: impl Fn(&StepKind) -> bool) {
         if self.kind().is_some_and(|kind| performs(kind) && (*kind == StepKind::Act || !self.stepper.has_started)) {
             self.stepper.queue = self.scene_step().lines.clone().into();

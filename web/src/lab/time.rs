@@ -13,8 +13,7 @@ use crate::{
     scene::Subject,
 };
 
-/// When the user runs a Kafka CLI tool while playback is paused, the simulation immediately advances by up to this much
-/// simulated time, so that the tool can finish.
+/// The most simulated time that passes to let a Kafka CLI tool finish, when the user runs one while playback is paused.
 const TOOL_WAIT_MS: u64 = 1000;
 const TOOL_WAIT_PLAYING_MS: u64 = 100;
 
@@ -25,9 +24,8 @@ pub(super) struct Playback {
     /// The simulated time until which playback stays in slow motion, so that the user can follow the effects of an
     /// action or of a notable event such as an election.
     attention_until: Time,
-    /// The time of the latest activity. Activity includes a press of Play and any event that is not background traffic,
-    /// such as heartbeats. Playback pauses itself if the cluster has no pending work and more than `IDLE_MS` has passed
-    /// since this time.
+    /// The time of the last press of Play or the last event, ignoring background traffic such as heartbeats. Playback
+    /// pauses itself `IDLE_MS` after this, unless the cluster has pending work.
     busy_at: Time,
     idle_at: Option<Time>,
     /// Whether playback is running only to let a CLI tool finish. Set when a tool is started while playback is paused.
@@ -58,8 +56,7 @@ impl Playback {
         self.playing
     }
 
-    /// Whether playback is paused because the cluster was idle. True only if the simulated time `now` is still the time
-    /// at which playback paused itself.
+    /// Whether playback paused itself at the simulated time `now`, because the cluster was idle, and has not resumed.
     pub fn is_idle(&self, now: Time) -> bool {
         !self.playing && self.idle_at == Some(now)
     }
@@ -153,9 +150,8 @@ impl Playback {
         self.attention_until = at.plus_ms(pace::ATTENTION_MS);
     }
 
-    /// Returns the playback speed to use while a lesson's diagram shows no message in flight. The speed is the ratio of
-    /// simulated time to real time. For a simulation, it is the user's speed setting multiplied by the current lesson
-    /// step's factor, `step_speed`. For a live cluster, it is 1.
+    /// Returns the playback speed while no message is in flight, as a multiple of real time. This is the user's speed
+    /// setting times the lesson step's `step_speed`, or 1 for a live cluster.
     pub fn waiting_speed(&self, backend: &Backend, step_speed: f64) -> f64 {
         if backend.seed().is_some() { self.speed * step_speed } else { 1.0 }
     }
@@ -207,8 +203,8 @@ impl Playback {
         self.target.is_some()
     }
 
-    /// Whether the page is still fast-forwarding a saved or shared run to its saved playback position. This happens
-    /// when the run is too long to replay while it is being opened.
+    /// Whether the page is still fast-forwarding a saved or shared run to where it was left. A long run does not get
+    /// there while it is being opened.
     pub fn is_replaying(&self, backend: &Backend) -> bool {
         let Backend::Sim(sim) = backend else { return false };
         self.is_fast_forwarding() && sim.unreached().is_some_and(|cursor| sim.now() < cursor)
@@ -219,8 +215,8 @@ impl Playback {
         (self.playing, self.target) = (true, Some(target));
     }
 
-    /// Continues the fast-forward, if there is one, for at most `most_ms` of wall-clock time. Pauses playback when the
-    /// fast-forward ends. Returns an error if it was waiting for an `until` condition that was not met in time.
+    /// Continues any fast-forward for at most `most_ms` of wall-clock time, and pauses playback if it finishes. Returns
+    /// an error if the fast-forward gave up waiting for its `until` condition.
     pub fn fast_forward(&mut self, backend: &mut Backend, most_ms: f64) -> Result<(), String> {
         let Some(mut target) = self.target.take() else { return Ok(()) };
         match target.run(backend, most_ms) {

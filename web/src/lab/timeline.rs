@@ -14,8 +14,8 @@ const BEFORE_US: u64 = 1_000_000;
 /// The "next event" and "previous event" buttons skip events that do not change the diagram. This is the maximum number
 /// of distinct event times that one press passes over.
 const MAX_SKIPPED_INSTANTS: usize = 100;
-/// The maximum number of simultaneous events that the "next event" and "previous event" buttons examine. After moving
-/// to an event's time, a button looks through the events at that time to see whether any changes the diagram.
+/// The "next event" and "previous event" buttons look for an event that changes the diagram. This is the most events
+/// that they examine at any one simulated time.
 const MAX_EVENTS_PER_INSTANT: usize = 200;
 
 /// The data behind the page's timeline: a cache of the cluster events that the user can see, and the simulated time at
@@ -78,9 +78,8 @@ impl Timeline {
         self.jumps += 1;
     }
 
-    /// Call this when the page switches to another run of the same cluster, such as a rerun with a changed setting. It
-    /// discards the cached events. It also counts the switch as a jump in time, so that the UI does not treat it as
-    /// normal playback.
+    /// Discards the cached events when the page switches to another run, such as a rerun with a changed setting. The
+    /// switch counts as a jump in time, not as normal playback.
     pub fn note_other_run(&mut self) {
         self.note_jump();
         self.invalidate();

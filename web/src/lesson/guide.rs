@@ -15,17 +15,16 @@ use crate::{
     ui::{Dialog, UiAction},
 };
 
-/// Whether the guided tour of the Sandbox (the page's free-play mode) is available. On a real cluster it always is. On
-/// a simulated cluster, it is available only for the default scenario with three brokers, and only if the run was not
-/// opened from a shared link.
+/// Whether the page's free-play mode, the Sandbox, offers its guided tour. It always does on a real cluster. A
+/// simulation must use the default three-broker scenario, and must not come from a shared link.
 pub(super) fn has_tour(lab: &Lab, snapshot: &Snapshot) -> bool {
     let is_default = || lab.is_default_scenario() && model::brokers(&snapshot.view).count() == 3;
     snapshot.live.is_some() || lab.workspace().shared_at.is_none() && is_default()
 }
 
-/// A hook that tracks whether the left column of the Sandbox page is open. The column holds the guided tour or an
-/// overview. Returns whether it is open and a callback to open or close it, or `None` while it shows the "Find the
-/// fault" form and so cannot be closed.
+/// A hook for the Sandbox's left column, which holds the guided tour or an overview. Returns whether the column is
+/// open, and a callback to open or close it. Returns `None` while the column shows the "Find the fault" form, which
+/// cannot be closed.
 #[hook]
 pub(crate) fn use_guide(snapshot: &Snapshot, settings: &Settings) -> Option<(bool, Callback<bool>)> {
     let (lab, choose) = (use_lab(), use_choose());

@@ -64,9 +64,8 @@ pub const STEPS: [TourStep; 6] = [
 ];
 
 impl TourStep {
-    /// Returns the text of this tour step for the cluster in `snapshot`. The placeholder `{partition}` becomes the
-    /// first partition whose preferred leader is broker 1. Using the preferred leader instead of the current one keeps
-    /// the text the same after broker 1 is killed.
+    /// Returns this tour step's text, with `{partition}` replaced by the first partition whose preferred leader is
+    /// broker 1. The preferred leader is used so that the text stays the same after broker 1 is killed.
     pub fn words(&self, snapshot: &Snapshot) -> String {
         if snapshot.live.is_some() {
             return self.live.into();
@@ -90,8 +89,8 @@ pub fn missing_topic(snapshot: &Snapshot) -> Option<String> {
     Some(format!("kafka-lab topics create orders --partitions 3 --replication-factor {}{bootstrap}", brokers.min(3)))
 }
 
-/// Whether the tour step with index `step` is complete, judging by the cluster's events and state. `tab` is the open
-/// tab of the inspector panel; the "Ask why" step is complete once that is the Why tab.
+/// Whether tour step number `step` is complete, judging by the cluster's events and state. `tab` is the inspector's
+/// open tab, which decides the "Ask why" step.
 pub fn done(step: usize, lab: &Lab, snapshot: &Snapshot, tab: Tab) -> bool {
     let any = |wanted: &dyn Fn(&Event) -> bool| lab.story(|story| story.all().iter().any(wanted));
     match step {
@@ -120,9 +119,8 @@ fn killed(event: &Event, view: &ClusterView) -> bool {
     matches!(event.kind, EventKind::Killed) && view.node(event.node).is_some_and(|node| node.broker.is_some())
 }
 
-/// Performs the action of tour step number `step` on the user's behalf. `live` is true for a real cluster and false for
-/// a simulated one. `back` is true if the user has already rewound, in which case the "Rewind" step shuts down broker 1
-/// instead of rewinding again.
+/// Performs tour step number `step` for the user. `live` means that the cluster is real. `back` means that the user has
+/// already rewound, so the "Rewind" step shuts down broker 1 instead.
 pub fn perform(step: usize, lab: &Lab, choose: &UiDispatcher, live: bool, back: bool) {
     match step {
         0 | 2 if !live => lab.play(true),

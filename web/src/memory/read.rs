@@ -7,11 +7,11 @@ use serde::de::DeserializeOwned;
 use super::{Answer, LessonProgress, Memory, SavedPosition, Sitting, Unreadable};
 use crate::lenient::{Object, Raw, parse, salvage};
 
-/// The latest timestamp accepted in stored progress: the start of the year 2200, in milliseconds since the Unix epoch.
-/// Later ones could make review scheduling panic, because it adds up to a century to them.
+/// The latest timestamp accepted in stored progress: the start of the year 2200, in Unix milliseconds. Scheduling a
+/// review adds up to a century, which could panic with a later timestamp.
 const LATEST_MS: f64 = 7_258_118_400_000.0;
-/// The largest count or index accepted in stored progress. It limits the number of lessons and saved positions, a
-/// lesson's step index, and an interview's questions and answers. An entry that exceeds it is treated as unreadable.
+/// The largest count or index accepted when the learner's saved progress is loaded, such as a number of lessons or a
+/// step index. An entry that exceeds it is treated as unreadable.
 const MAX_COUNT: usize = 1000;
 const MAX_ANSWERS: usize = 100_000;
 /// The largest value accepted for `SavedPosition::stepped` when progress is loaded. That field counts how often the
@@ -72,9 +72,9 @@ impl Reader {
         value
     }
 
-    /// Parses the JSON object in `text`, and uses the default for each field that is unparsable or fails `is_valid`.
-    /// Returns `None` if `text` is not a JSON object. On any error, also notes the whole text as an unreadable entry of
-    /// the saved progress, with `path` as its location.
+    /// Parses a JSON object from the saved progress, using the default for each field that is unparsable or fails
+    /// `is_valid`. Returns `None` if `text` is not an object. On any error, `text` is also recorded as an unreadable
+    /// entry at `path`.
     fn fields<T: DeserializeOwned>(&mut self, path: &str, text: &str, is_valid: fn(&T) -> bool) -> Option<T> {
         self.whole(path, text, is_valid).or_else(|| salvage(text, is_valid))
     }

@@ -15,16 +15,15 @@ use crate::{
 /// value is that simulation's URL fragment.
 const CURRENT: &str = "kafka-lab.current-run";
 
-/// Saves a simulation from the Sandbox (the page's free-play mode) to the browser's session storage, keyed by the URL
-/// fragment `address`. `session` describes the simulation, in the same encoding as a share link. `head` is the furthest
-/// simulated time that it has reached.
+/// Saves a free-play (Sandbox) simulation in the browser's session storage, under the URL fragment `address`.
+///
+/// `session` is the simulation, encoded like a share link. `head` is the furthest time that the simulation has reached.
 pub fn save(address: &str, session: &str, head: Time) {
     Storage::Session.set(&key(address), to_json(&format!("{} {session}", head.0)));
 }
 
-/// Loads the simulation that the Sandbox (the page's free-play mode) saved under the URL fragment `address`. Returns
-/// its description, in the same encoding as a share link, and the furthest simulated time that it had reached. Returns
-/// `None` if nothing valid is saved there.
+/// Loads the simulation that the free-play Sandbox saved under the URL fragment `address`, if there is a valid one.
+/// Returns it encoded as for a share link, with the furthest simulated time that it reached.
 pub fn load(address: &str) -> Option<(String, Time)> {
     let kept: String = parse(&Storage::Session.get(&key(address))?)?;
     let (head, session) = kept.split_once(' ')?;
@@ -35,11 +34,11 @@ pub fn remove(address: &str) {
     Storage::Session.remove(&key(address));
 }
 
-/// Returns the URL fragment of the saved simulation run to resume when the page opens at `fragment`, or `None` to start
-/// a new run. Only runs in the Sandbox, the page for free experiments, are saved.
+/// Chooses which saved free-play (Sandbox) run to resume when the page opens at `fragment`. Returns that run's URL
+/// fragment, or `None` to start a new run.
 ///
-/// A reload or the Back button resumes the run recorded in the browser's history entry. A link to `#sandbox` resumes
-/// the run that was shown last.
+/// A reload or the Back button resumes the run in the browser's history entry. A link to `#sandbox` resumes the run
+/// shown last.
 pub(crate) fn to_resume(fragment: &str) -> Option<String> {
     let entry = gloo::utils::history().state().unwrap_or(JsValue::NULL);
     // Releases up to 0.3 marked a visited entry with `true`.
@@ -57,15 +56,14 @@ pub(crate) fn set_current(address: &str) {
     Storage::Session.set(CURRENT, address.into());
 }
 
-/// Stores `address` in the browser's current history entry, so that a reload or the Back button resumes the user's
-/// simulation in the Sandbox (the page's free-play mode). `address` is the URL fragment under which that simulation is
-/// saved.
+/// Makes a reload or the Back button resume the user's free-play (Sandbox) simulation. Stores `address`, the URL
+/// fragment under which the simulation is saved, in the browser's current history entry.
 pub(crate) fn mark_history(address: &str) {
     let _ = gloo::utils::history().replace_state(&address.into(), "");
 }
 
-/// Marks the share link `address` (a URL fragment such as `s=...`) as created in this browser tab. Opening it here then
-/// shows an ordinary Sandbox run, without the introduction for shared runs.
+/// Remembers that this browser tab created the share link `address`, a URL fragment such as `s=...`. When this tab
+/// opens the link, it skips the introduction for shared simulations.
 pub(crate) fn mark_own(address: &str) {
     Storage::Session.set(&own_key(address), "true".into());
 }

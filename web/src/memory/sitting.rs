@@ -15,12 +15,11 @@ pub struct Sitting {
     /// `rounds.len()` once the interview has ended.
     pub at: usize,
     pub second: bool,
-    /// The learner's answers to those practice interview questions that were computed from a simulated cluster. An
-    /// interview saved by release 0.2.0 has this list but no `outcomes` field, so `upgrade` fills that field from this
-    /// list.
+    /// The learner's answers to the questions computed from a simulated cluster. `upgrade` uses them to fill in
+    /// `outcomes`, which interviews saved by release 0.2.0 lack.
     pub answers: Vec<Answer>,
-    /// The interview's difficulty: `B` (beginner), `I` (intermediate) or `A` (advanced). Empty in an interview stored
-    /// by release 0.2.0.
+    /// The difficulty of the practice job interview: `B` (beginner), `I` (intermediate) or `A` (advanced). Empty if the
+    /// interview was stored by release 0.2.0.
     pub(crate) level: String,
     pub(crate) outcomes: Vec<Outcome>,
     pub(crate) clock: Option<Clock>,
@@ -41,14 +40,12 @@ pub(crate) struct Outcome {
     /// The expected answer. For an open-ended question, this is the model answer. For a question computed from a
     /// simulation, it is each correct option with its explanation.
     pub expected: Vec<String>,
-    /// The key points on which the learner's answer is scored, each as (text, whether the answer covered it). Follow-up
-    /// questions and questions answered by the simulator are simply right or wrong, so they have a single point with
-    /// empty text.
+    /// The key points on which the answer is scored, each with whether the learner covered it. A follow-up or a
+    /// question that the simulator answers is simply right or wrong, so it has one point with empty text.
     pub points: Vec<(String, bool)>,
     pub is_skipped: bool,
     pub was_sure: bool,
-    /// The name of the lesson that teaches the question's topic, to which the results page links. The `step` field
-    /// names the step within that lesson, if there is one.
+    /// The name of the lesson that teaches the question's subject. The results page links to this lesson.
     pub lesson: String,
     pub step: Option<String>,
 }
@@ -68,7 +65,7 @@ impl Outcome {
 pub(crate) enum Clock {
     /// The interview's countdown is running. Holds its deadline, in milliseconds since the Unix epoch.
     EndsAt(f64),
-    /// The interview's countdown is paused. Holds the remaining milliseconds.
+    /// The countdown of the practice interview is paused, with this many milliseconds left.
     Paused(f64),
 }
 

@@ -20,9 +20,8 @@ fn running(view: &ClusterView) -> impl Iterator<Item = (&ApplicationView, &Topol
     topologies(view).filter(|(application, _)| application.consumer.process == ProcessState::Alive)
 }
 
-/// Returns the failed record that the application is retrying while the records after it wait. Returns `None` if there
-/// is none. A record that is retried through a retry topic or a queue does not count, because it does not hold up other
-/// input.
+/// Returns the failed record that is blocking the application's later input while it is retried, if any. Retries
+/// through a retry topic or a queue block nothing, so they do not count.
 fn blocking_record(application: &ApplicationView) -> Option<&RecordInProgress> {
     let (topology, consumer) = (application.topology.as_deref()?, &application.consumer);
     let record = topology.record.as_ref()?;
@@ -54,8 +53,7 @@ pub(crate) fn state(application: &ApplicationView) -> (&'static str, bool) {
     }
 }
 
-/// Returns a process's state as a lowercase word, such as `running`, and whether that state indicates a problem. Only
-/// paused and down do.
+/// Returns the state as a lowercase word, such as `running`, and a flag that is true if the process is paused or down.
 pub(crate) fn process_state(process: ProcessState) -> (&'static str, bool) {
     match process {
         ProcessState::Alive => ("running", false),
@@ -91,8 +89,8 @@ pub(crate) fn failed_attempts(topology: &TopologyView) -> usize {
     topology.attempts.iter().map(|it| it.failed as usize).sum()
 }
 
-/// Returns text lines that summarize the contents of a simulated external system: one line for each database table, one
-/// for each queue, or a single line for a schema registry.
+/// Summarizes the contents of a simulated external system. Returns one line per database table or queue, or a single
+/// line for a schema registry.
 pub(crate) fn contents(external: &ExternalView) -> Vec<String> {
     let tables = external.tables.iter().map(|table| {
         let rows = format!("{}: {}", table.name, count(table.rows, "row"));
@@ -175,9 +173,8 @@ fn restoring(view: &ClusterView) -> Option<Health> {
     Some(Health::new(Level::Outage, format!("Application {} is not processing yet", application.consumer.name), cause))
 }
 
-/// Returns the capitalized name with which a health message about `application` begins. If the application's consumer
-/// group is named differently from the application, the group is used, as in `Group billing`. Otherwise the application
-/// is used, as in `Application T1`.
+/// Returns the name that begins a health message about `application`. This is its consumer group, as in `Group
+/// billing`, if the group has a different name. Otherwise it is the application, as in `Application T1`.
 fn subject(application: &ApplicationView) -> String {
     match &application.consumer.group_id {
         Some(group) if *group != application.consumer.name => format!("Group {group}"),

@@ -89,8 +89,8 @@ pub fn groups(view: &ClusterView, events: &[Event]) -> Vec<Group> {
     ids.into_iter().map(of).collect()
 }
 
-/// Returns the key by which the page sorts the consumer group `id`: (index of the group's first consumer among all
-/// clients that consume, group id). With this order, adding a group does not move the others.
+/// Returns the sort key of the consumer group `id`. Groups are ordered by where their first consumer appears among all
+/// consumers, so that adding a group does not move the others.
 fn sort_key<'a>(view: &ClusterView, id: &'a str) -> (usize, &'a str) {
     let first = view.consumers().position(|c| c.group_id.as_deref() == Some(id));
     (first.unwrap_or(usize::MAX), id)

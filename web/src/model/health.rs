@@ -33,10 +33,9 @@ pub(crate) struct Health {
 }
 
 impl Health {
-    /// Returns the cluster's most serious problem, or a healthy status if it has none.
-    ///
-    /// `focus` is the partition on screen. An outage of that partition takes precedence over other problems. If a
-    /// problem affects several partitions, its description names that partition first.
+    /// Returns the cluster's most serious problem, or a healthy status if it has none. The partition on screen,
+    /// `focus`, has priority: its outage outranks other problems, and it is named first when several partitions are
+    /// affected.
     pub(crate) fn of(view: &ClusterView, focus: Option<&TopicPartition>) -> Self {
         if view.nodes.is_empty() {
             return Self::new(Level::Outage, "Not connected", "no node has reported its state");

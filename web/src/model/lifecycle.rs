@@ -22,11 +22,9 @@ pub struct LifecycleStage {
 /// it.
 const MAX_CAUSE_DEPTH: usize = 4;
 
-/// Returns the lifecycle stages that the record `id` has passed, such as `sent`, `appended` and `read`, oldest first.
-/// The stages are found in `story`, a list of cluster events. The result is empty if `story` lacks the leader's append
-/// of the record.
-///
-/// If a needed event is not in `story`, the `event` callback looks it up by ID.
+/// Returns the stages that record `id` has passed, such as `sent`, `appended` and `read`, oldest first. They are
+/// derived from the events in `story`, and `event` looks up any others by ID. The result is empty unless `story`
+/// includes the leader's append of the record.
 pub fn lifecycle(id: &RecordId, story: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Vec<LifecycleStage> {
     let Some(appended) = story.iter().position(|event| is_append(id, &event.kind)) else { return Vec::new() };
     let origin = &story[appended];
@@ -44,11 +42,11 @@ fn is_append(id: &RecordId, kind: &EventKind) -> bool {
         if *partition == id.partition && *leader_epoch == id.epoch && (*base_offset..=*last_offset).contains(&id.offset))
 }
 
-/// Returns the two producer-side stages in the life of the record `id`: `buffered` (added to a batch) and `sent`. A
-/// stage is omitted if its event is not found.
+/// Returns the producer's two stages for the record `id`: `buffered` and `sent`. A stage is omitted if its event is not
+/// found.
 ///
-/// `story` is the list of cluster events to search, and `story[appended]` is the event in which the leader appended the
-/// record. The `event` callback takes an event ID and finds an event that is missing from `story`.
+/// `story` holds the events to search, and `appended` is the index of the leader's append among them. `event` looks up
+/// events that are not in `story`.
 fn sent(
     id: &RecordId,
     story: &[Event],
@@ -82,9 +80,9 @@ fn sent(
     handed_over.into_iter().chain([LifecycleStage { what: "sent", event: batch.clone() }]).collect()
 }
 
-/// Finds the Produce request that caused the leader's append event, `appended`, by following each event's `cause` link.
-/// Returns (producer's node ID, request's event ID), or `None` if the request is not found. Each linked event is looked
-/// up first in `before`, the events preceding the append, and then through the `event` callback.
+/// Traces the leader's append event back to the Produce request that caused it. Returns the producer's node ID and the
+/// request's event ID, or `None` if no request is found. The `event` callback looks up any cause that is not among the
+/// events in `before`.
 fn producer(appended: &Event, before: &[Event], event: impl Fn(EventId) -> Option<Event>) -> Option<(NodeId, EventId)> {
     let mut cause = appended.cause;
     for _ in 0..MAX_CAUSE_DEPTH {
@@ -108,9 +106,8 @@ struct RecordTracker<'a> {
     /// Whether a later leader wrote a different record at the tracked record's offset. If so, further events for that
     /// offset are about the new record, not the tracked one.
     replaced: bool,
-    /// Remembers which commits have already been reported in this record's lifecycle, so that none is reported twice.
-    /// The empty string means that the high watermark has passed the record. Any other entry is the id of a consumer
-    /// group that has committed an offset past the record.
+    /// The commits of this record that have already been reported. Each entry is the id of a consumer group that
+    /// committed past the record, or the empty string if the high watermark passed it.
     seen: BTreeSet<String>,
 }
 

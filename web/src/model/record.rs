@@ -7,7 +7,8 @@ use lab_core::{
 
 use super::brokers;
 
-/// Identifies a record. The epoch is needed because an offset can be reused after a truncation.
+/// Identifies a record by partition, offset and leader epoch. The epoch is needed because an offset can be reused after
+/// a truncation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordId {
     pub partition: TopicPartition,

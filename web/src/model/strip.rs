@@ -43,8 +43,8 @@ pub struct Strip {
     pub segments: Vec<i64>,
     /// The (first, last) offsets, inclusive, of the records that were recently truncated from this log, if any.
     pub cut: Option<(i64, i64)>,
-    /// Whether the log truncation may have removed records beyond the offset range in `cut`. That range can be
-    /// incomplete, because the cluster view reports only a limited number of truncated records.
+    /// Whether truncation may have removed more records than the range in `cut` shows. The cluster view reports only a
+    /// limited number of truncated records.
     pub cut_more: bool,
     /// The log's newest records, each with its tooltip. Empty if the log is drawn too small for the user to hover over
     /// single records.
@@ -77,13 +77,12 @@ pub struct Pin {
     /// The marker's label: the initials of the consumers at this position, such as `AB` for consumers A and B.
     pub names: String,
     pub position: i64,
-    /// The committed offset of the consumers whose position this marker shows on the drawing of the log, or -1 if they
-    /// have none.
+    /// The committed offset of the consumers that this marker stands for, or -1 if they have none.
     pub committed: i64,
 }
 
-/// Returns the view model of `broker`'s log for the partition in `headline`, or `None` if the broker has no such
-/// replica. `records` is the number of newest records to include with tooltips.
+/// Returns the data for drawing `broker`'s log of the partition that `headline` describes, or `None` if the broker has
+/// no such replica. It includes the newest `records` records.
 pub fn strip(view: &ClusterView, headline: &Headline, broker: NodeId, records: usize) -> Option<Strip> {
     let partition = headline.partition.name.clone();
     let node = view.node(broker)?;

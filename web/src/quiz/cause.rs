@@ -12,8 +12,8 @@ pub(super) struct CauseProps {
     pub question: Question,
 }
 
-/// Renders the unscored bonus question that follows a correct quiz answer, and asks which cluster event decided the
-/// outcome. Each option is an event. Selecting one submits it, and reveals the time of every option's event.
+/// Renders the unscored bonus question after a correct quiz answer: which cluster event decided the outcome? Selecting
+/// an event submits it and reveals when each event happened.
 #[component]
 pub(super) fn Cause(props: &CauseProps) -> Html {
     let chosen = use_state(|| None::<usize>);

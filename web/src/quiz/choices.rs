@@ -37,9 +37,8 @@ pub(super) fn Choices(props: &AnswerProps) -> Html {
     }
 }
 
-/// Returns the label shown on an answer option after submission, such as "Your answer". It is empty for a wrong option
-/// that was not selected. `right` is whether the option is correct, and `chosen` is whether the learner selected it.
-/// `is_computed` is whether the correct answer came from a simulation.
+/// Returns the label for an option once the answer is submitted, such as "Your answer". It is empty if the option is
+/// neither `right` nor `chosen`. `is_computed` means that the correct answer came from a simulation.
 fn verdict_label(kind: Kind, right: bool, chosen: bool, is_computed: bool) -> &'static str {
     match (right, chosen) {
         (true, false) if kind.takes_several() => "Correct, but you did not select it",

@@ -128,9 +128,8 @@ fn use_scroll_to_lock_in(asked: &ActiveQuestion) -> NodeRef {
     button
 }
 
-/// A hook that moves the keyboard focus to the element `next`, and scrolls it into view, once the learner submits a
-/// quiz answer (`locked` becomes true). Without it the focus would be lost, because submitting removes the "Lock in"
-/// button that had the focus.
+/// A hook that focuses `next` and scrolls it into view once the learner submits an answer (`locked`). Submitting
+/// removes the "Lock in" button, so the keyboard focus would otherwise be lost.
 #[hook]
 fn use_focus_after(locked: bool, next: &NodeRef) {
     let next = next.clone();
@@ -153,11 +152,10 @@ fn use_subject(asked: &ActiveQuestion) {
     });
 }
 
-/// Renders the result of a submitted quiz answer: whether it was correct, and the source of the correct answer. If the
-/// outcome can be watched in the simulation, also renders a button for that.
+/// Renders whether a submitted quiz answer was correct, and where the correct answer comes from. Adds a button to watch
+/// the outcome, if it can be simulated.
 ///
-/// The caller uses `next` to move the keyboard focus. It is attached to the button, or to the result text if there is
-/// no button.
+/// `next` marks where the keyboard focus goes: the button, or else the result text.
 fn verdict(answer: &AnswerProps, next: NodeRef) -> Html {
     let AnswerProps { asked, question } = answer;
     let nothing_done = asked.instead.is_none() && question.reveal.actions.is_empty() && question.reveal.then_ms == 0;

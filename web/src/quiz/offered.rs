@@ -46,9 +46,8 @@ pub struct QuestionsProps {
     pub asked: Option<String>,
 }
 
-/// Renders a button for each Kafka concept on which the lesson has optional quiz questions. Pressing one asks the next
-/// question on that concept, about the cluster's current state. Questions that cannot be asked in this state get no
-/// button; their concepts are listed with the condition that must hold first.
+/// Renders one button per concept that the lesson's optional quiz questions cover. Each press asks the next question on
+/// that concept. Questions that cannot be asked yet are listed by concept, with the reason.
 #[component]
 pub fn Questions(props: &QuestionsProps) -> Html {
     let lab = use_lab();

@@ -54,9 +54,8 @@ pub(super) fn Order(props: &AnswerProps) -> Html {
     }
 }
 
-/// Renders a button that moves `option` up or down in a quiz question that asks the learner to put events in order. It
-/// moves the option down if `later` is true. `can` is whether the option can move that way. If not, the button is
-/// marked `aria-disabled` rather than `disabled`, so that it does not lose the keyboard focus.
+/// Renders the button that moves `option` in an ordering question: down if `later` is true, otherwise up. If `can` is
+/// false, the button is `aria-disabled` rather than `disabled`, so that it keeps the keyboard focus.
 fn arrow(option: &AnswerOption, later: bool, can: bool, onclick: Callback<MouseEvent>) -> Html {
     let way = way(later);
     html! {

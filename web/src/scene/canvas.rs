@@ -26,8 +26,8 @@ pub(super) struct Canvas {
     /// A sentence for the status line that describes what the diagram is animating, such as "A record is on the way to
     /// orders-0."
     pub note: Option<String>,
-    /// The diagram's width in CSS pixels. It is set only by a diagram that can be wider than the available space.
-    /// `None` means that the diagram takes the available width.
+    /// The diagram's width in CSS pixels, or `None` to fill the available width. Only diagrams that may need more room
+    /// set it.
     pub width: Option<f64>,
 }
 
@@ -122,10 +122,9 @@ impl Canvas {
         self.fly_via(cx, flight, wire, &[], None, content);
     }
 
-    /// Draws the connecting line `wire`, and a message that travels along it. The message is drawn as `content`, at the
-    /// position given by the progress of `flight`. If animation is off, only the line is drawn.
-    ///
-    /// The message's route leads through the points in `before`, then along the line, and finally to `end`, if given.
+    /// Draws the line `wire` and, unless animation is off, the message `content` travelling along it. The message
+    /// passes through the points `before`, follows the line, and goes on to `end`, if given. `flight` says how far it
+    /// has got.
     pub(super) fn fly_via(
         &mut self,
         cx: &Cx<'_>,
@@ -183,9 +182,8 @@ fn eased(flight: &Flight) -> f64 {
     t * t * (3.0 - 2.0 * t)
 }
 
-/// Renders the records that an animated message carries. `count` is the number of records, and `chips` holds a tile (a
-/// small box with key and value) for each record whose contents are known. A single record is drawn at the size
-/// (`width`, `height`), and a batch as several small tiles.
+/// Renders the `count` records that an animated message carries, as tiles. `chips` has a tile for each record whose
+/// contents are known. A single record is drawn `width` by `height` pixels, and a batch as several small tiles.
 pub(super) fn cargo(chips: &[Chip], count: u32, (width, height): (f64, f64)) -> Html {
     if let ([chip], ..=1) = (chips, count) {
         let style = format!("width:{}px;height:{}px", width as i32, height as i32);

@@ -37,8 +37,8 @@ pub(super) struct Cx<'a> {
     pub pointed: Option<&'a Part>,
     /// The names of the actions, such as `kill` and `start`, that the learner can trigger with buttons in the diagram.
     pub verbs: &'a [&'static str],
-    /// The nodes that the lesson step asks the learner to act on. If this list is not empty, only nodes of a listed
-    /// node's kind (broker, consumer and so on) get buttons such as Kill.
+    /// The nodes that the lesson step asks the learner to act on. If there are any, buttons such as Kill appear only on
+    /// nodes of the same kind (broker, consumer and so on).
     pub targets: &'a [NodeId],
     pub picked: Option<&'a RecordId>,
     /// The records that a consumer group skipped or processed twice. The consumer group diagram labels them `lost` or
@@ -71,9 +71,8 @@ impl<'a> Cx<'a> {
         self.highlights.iter().chain(self.pointed).any(|lit| lit.matches(&part))
     }
 
-    /// Returns the first diagram element of the given `kind`, such as `group`, that the lesson step highlights, or
-    /// `None`. An element that is highlighted only by mouse hover does not count. Callers use the result to decide what
-    /// to draw, and hovering should not change that.
+    /// Returns the first diagram element of this `kind`, such as `group`, that the lesson step highlights. Mouse hover
+    /// does not count, because hovering should not change what is drawn.
     pub(super) fn highlight(&self, kind: &str) -> Option<&'a Part> {
         self.highlights.iter().find(|part| part.kind == kind)
     }
@@ -84,9 +83,8 @@ impl<'a> Cx<'a> {
         self.is_lit(part).then_some("is-lit")
     }
 
-    /// Returns `chip`, the small box that represents a record, styled according to the record's key. The box is
-    /// emphasized while the user hovers over that key anywhere. It is faded if the lesson step highlights only other
-    /// keys.
+    /// Styles `chip`, the box that represents a record, according to its key. The box is emphasized while the user
+    /// hovers over that key, and faded if the lesson step highlights only other keys.
     pub(super) fn styled(&self, chip: Chip) -> Chip {
         let key = chip.key.as_deref().map(|key| split_window(key).0);
         let is_its = |part: &Part| part.kind == "key" && key.is_some() && part.name.as_deref() == key;
@@ -159,8 +157,8 @@ impl<'a> Cx<'a> {
         if chips.is_empty() { vec![Chip::opaque(payload.count)] } else { chips }
     }
 
-    /// Returns the offset that the first record of the in-flight Produce request `flight` gets in the broker's log. If
-    /// the broker has already appended the record, this is its actual offset. Otherwise it is the log end offset.
+    /// Returns the offset at which the first record of the Produce request `flight` lands in the broker's log. Until
+    /// the record has been appended, this is the log end offset.
     pub(super) fn destination(&self, flight: &Flight) -> i64 {
         let Some(log) = self.view.replica(flight.frame.to, &flight.payload.name) else { return 0 };
         let first = flight.payload.records.first().filter(|_| flight.is_past);

@@ -20,8 +20,8 @@ const METADATA_TOPIC: &str = "__cluster_metadata";
 const MAX_FLIGHTS: usize = 24;
 /// The fraction of its path that an animated message travels before it stops, if the network link is cut.
 const BEFORE_CUT: f64 = 0.35;
-/// The age at which a sent message is no longer considered for animation, as a multiple of one message's animation
-/// time. It allows for three animations in a row, such as produce, replicate and acknowledge.
+/// How long a sent message stays eligible for animation, in multiples of one animation's duration. This leaves time for
+/// three in a row, such as produce, replicate and acknowledge.
 const MAX_HOPS: f64 = 3.0;
 
 /// The kind of a protocol message that a lesson diagram animates, such as a Produce request or a Fetch response to a
@@ -84,9 +84,8 @@ impl Subject {
         }
     }
 
-    /// Classifies the message `frame` for animation, or returns `None` if this diagram does not animate it. Returns the
-    /// kind of message, and the position of that kind in the animation order given by `hops`. `brokers` holds the
-    /// broker ids, which distinguish follower fetches from consumer fetches.
+    /// Returns the kind of message in `frame` and its place in the animation order, `hops`, or `None` if this diagram
+    /// does not animate it. `brokers` is needed to tell follower fetches from consumer fetches.
     fn drawn(&self, frame: &FrameFacts, brokers: &[NodeId]) -> Option<(Hop, usize)> {
         let hop = Hop::of(frame, brokers)?;
         let stage = self.hops().iter().position(|hops| hops.contains(&hop))?;
@@ -125,8 +124,8 @@ pub(super) struct Flight {
     /// The message's data for the one partition that this animation shows, such as its records. Empty if the message
     /// has no partition data.
     pub payload: Payload,
-    /// The fraction of its path that the message has travelled, from 0 to 1. The value is negative while the message
-    /// waits for an earlier animation, as an acknowledgement waits for replication.
+    /// The fraction of its path that the message has travelled, from 0 to 1. Negative while it waits for an earlier
+    /// animation: an acknowledgement, for example, waits for the replication to be shown.
     pub progress: f64,
     /// Whether this animation replays a message that has already been delivered. If so, the cluster view already shows
     /// the message's effect.
@@ -139,12 +138,11 @@ impl Flight {
     }
 }
 
-/// Returns the messages to animate now in the diagram that `subject` specifies, each with its progress. `events` is the
-/// event history so far. `speed` is the normal playback speed (cluster time per wall-clock time), before any slowdown
-/// to show a message in flight.
+/// Returns the messages to animate now in the diagram `subject`, each with its progress. `speed` is the normal playback
+/// speed, in cluster time per wall-clock time.
 ///
-/// Set `is_live` for a real cluster. A real cluster cannot be slowed down, so its messages are animated after they
-/// arrive.
+/// A simulation slows down to show a message in flight. A real cluster (`is_live`) cannot, so its messages are animated
+/// after they arrive.
 pub(super) fn flights(
     subject: &Subject,
     view: &ClusterView,

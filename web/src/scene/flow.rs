@@ -23,9 +23,8 @@ use crate::{
     model::health::{count, runs},
 };
 
-/// The number of earlier records that are searched to detect a duplicate delivery. A record in a consumer's box is
-/// labelled `again` if it also occurs among the other records in the box, or among this many records received before
-/// them.
+/// How many records further back to look for a duplicate delivery, beyond those shown in a consumer's box. A duplicate
+/// is labelled `again`.
 const REPEATS_WITHIN: usize = 200;
 
 /// The layout of one partition in the diagram that shows records going from producer to consumer. It holds the
@@ -36,8 +35,7 @@ struct Lane {
     axis: Axis,
     /// The point at which this partition's connecting line leaves the partitioner's box.
     port: Point,
-    /// The point at which the connecting line from the partitioner turns towards the partition. Used only in the wide
-    /// layout.
+    /// The corner of the line that is drawn from the partitioner to this partition. Used only in the wide layout.
     turn: Point,
 }
 

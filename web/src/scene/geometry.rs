@@ -51,8 +51,8 @@ impl Rect {
         Self { y: self.y + index as f64 * (h + gap), h, ..self }
     }
 
-    /// Returns the inline CSS that places an element at this rectangle. The position is a translation, so that a change
-    /// can be animated without layout.
+    /// Returns inline CSS that gives an element this rectangle's position and size. It uses `translate`, so that the
+    /// browser can animate a move without recomputing the page layout.
     pub(super) fn style(self) -> String {
         let [x, y, w, h] = self.pixels();
         format!("translate:{x}px {y}px;width:{w}px;height:{h}px")

@@ -26,8 +26,7 @@ const ABOVE: f64 = 30.0;
 const BESIDE: f64 = 8.0;
 const BELOW: f64 = 22.0;
 const GAP: f64 = 5.0;
-/// The number of a consumer's most recently received records from which the diagram builds that consumer's table of the
-/// latest value per key.
+/// How many of a consumer's latest records the diagram uses to build its table of the latest value per key.
 const TABLE_RECORDS: usize = 500;
 
 /// The box drawn for a log segment. A segment that wraps over several rows of the diagram has one box per row.
@@ -76,9 +75,8 @@ impl SegmentLayout {
         shelf
     }
 
-    /// Returns the rectangle in which the record at `offset` is drawn. If that record is not drawn, for example because
-    /// compaction removed it, returns the rectangle of the next drawn record. The log end offset has its own rectangle
-    /// with no record in it, and later offsets return `None`.
+    /// Returns the rectangle of the record at `offset`, or of the next drawn record if that one is missing (for
+    /// example, compacted away). The log end offset gets an empty slot. Later offsets return `None`.
     fn slot(&self, offset: i64) -> Option<Rect> {
         self.slots.range(offset..).next().map(|(_, slot)| *slot)
     }
@@ -250,9 +248,8 @@ fn segments(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &Segment
     committed(cx, canvas, log, shelf, frame);
 }
 
-/// Draws markers for the last stable offset and the high watermark of `log`. The last stable offset is marked only
-/// while it is below the high watermark, and the high watermark only while it is below the log end offset. `shelf`
-/// gives the records' positions, and `frame` is the log's box.
+/// Draws markers for the last stable offset and the high watermark of `log`. Omits the first if it has reached the high
+/// watermark, and the second if it has reached the log end offset.
 fn limits(cx: &Cx<'_>, canvas: &mut Canvas, log: &ReplicaView, shelf: &SegmentLayout, frame: Rect) {
     let stable = ("last-stable-offset", "Last stable offset", log.last_stable_offset, log.high_watermark, false);
     for (part, name, offset, next_limit, is_below) in

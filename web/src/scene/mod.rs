@@ -81,13 +81,12 @@ pub(crate) struct SceneViewProps {
     /// A subset of [`lab_lessons::SCENE_VERBS`].
     #[prop_or_default]
     pub verbs: Vec<&'static str>,
-    /// The nodes on which the lesson step expects the learner to act. If the list is not empty, the diagram shows
-    /// action buttons only on nodes of the same kind as a listed one. For example, listing one broker gives every
-    /// broker buttons.
+    /// The nodes on which the lesson step expects the learner to act. If any are listed, only nodes of the same kinds
+    /// get action buttons. For example, listing one broker gives buttons to all brokers.
     #[prop_or_default]
     pub targets: Vec<NodeId>,
-    /// The Java code sample of the current lesson step, if any. Only the diagram of stream-processing applications
-    /// shows it, and only if it fits.
+    /// The current lesson step's Java code sample, if any. It is shown only in the stream-processing diagram, and only
+    /// if it fits.
     #[prop_or_default]
     pub code: Option<Snippet>,
     /// Whether the one-line summary of the cluster's health is shown above the diagram.

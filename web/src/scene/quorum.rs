@@ -23,9 +23,8 @@ use crate::{
     model::{self, health::runs},
 };
 
-/// The duration that a full countdown ring represents, in milliseconds. The diagram draws one ring per controller,
-/// which empties as that controller gets closer to starting an election. The value is the default of
-/// `controller.quorum.fetch.timeout.ms`.
+/// The time that a full countdown ring represents: the default of `controller.quorum.fetch.timeout.ms`. In the diagram,
+/// each controller has such a ring, which counts down to its next election.
 const FULL_TIMER_MS: u64 = 2000;
 
 /// The records of the KRaft metadata log by offset, as (record type name, text of its fields). The text is empty for
@@ -101,8 +100,8 @@ fn history<'a>(cx: &Cx<'a>) -> Records<'a> {
     history
 }
 
-/// Returns a voter's metadata log without its no-op records. The newest records come from `voter`, and older ones from
-/// `history`, which was reconstructed from events.
+/// Returns a voter's metadata log without its no-op records. `voter` holds only the newest records, so the older ones
+/// come from `history`, which was rebuilt from events.
 fn records<'a>(history: &Records<'a>, voter: &'a ControllerView) -> Records<'a> {
     let first = voter.tail.first().map_or(voter.log_end_offset, |record| record.offset);
     let older = history.range(..first).map(|(offset, record)| (*offset, *record));

@@ -117,9 +117,8 @@ impl Chip {
         )
     }
 
-    /// Renders the key, value and label inside a record's tile, omitting what does not fit in `shape`. If `is_named` is
-    /// true, this content is hidden from screen readers. Pass true when the enclosing button has its own accessible
-    /// name.
+    /// Renders the key, value and label inside a record's tile, omitting what does not fit in `shape`. `is_named` means
+    /// that the enclosing button has its own accessible name, so this content is hidden from screen readers.
     fn content(&self, shape: Shape, key: &KeyStyle, is_named: bool) -> Html {
         let hidden = is_named.then_some("true");
         let has_key =

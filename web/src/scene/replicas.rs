@@ -159,9 +159,8 @@ impl<'a> Replicas<'a> {
         );
     }
 
-    /// Renders an extra status label in the row of the replica on `node`. The label marks an eligible leader replica
-    /// (KIP-966), or shows the lag time of an in-sync follower that has lagged for at least `NOTABLE_LAG_MS`. Renders
-    /// nothing for other replicas.
+    /// Renders the status label of the replica on `node`, if it needs one. An eligible leader replica (KIP-966) is
+    /// marked as such. An in-sync follower shows its lag once that reaches `NOTABLE_LAG_MS`.
     fn detail(&self, cx: &Cx<'_>, node: &NodeView) -> Html {
         let leader = self.leader().filter(|(leader, _)| runs(leader)).and(cx.log(&self.partition.name));
         let behind_ms = leader.and_then(|log| {

@@ -194,11 +194,8 @@ pub(super) fn received(cx: &Cx<'_>, records: &[(&TopicPartition, i64)], shape: S
     received_from(cx, records, 0, shape, has_origin)
 }
 
-/// Renders the records that a consumer has received as tiles of the given `shape`. `records` holds (partition, offset)
-/// pairs, and only those from index `first` on are shown. A record is labelled "again" if it also occurs anywhere
-/// earlier in `records`.
-///
-/// If `has_origin` is true, each tile gets a caption with its partition and offset.
+/// Renders a tile for each record that a consumer has received, from index `first` on. A repeated record is labelled
+/// "again". If `has_origin` is true, each tile is captioned with its partition and offset.
 pub(super) fn received_from(
     cx: &Cx<'_>,
     records: &[(&TopicPartition, i64)],

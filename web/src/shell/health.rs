@@ -17,15 +17,15 @@ use crate::{
 #[derive(Properties, PartialEq)]
 pub(crate) struct HealthLineProps {
     pub snapshot: Rc<Snapshot>,
-    /// The partition that the diagram currently shows. If a problem affects several partitions including this one, the
-    /// status line names this one.
+    /// The partition shown in the diagram. When a problem affects several partitions, the status line prefers to name
+    /// this one.
     pub focus: TopicPartition,
-    /// Text shown after the health status that describes the animation now playing in the cluster diagram. It is shown
+    /// A description of the animation now playing in the cluster diagram. It follows the health status, and is shown
     /// only while the cluster is healthy.
     #[prop_or_default]
     pub note: Option<String>,
-    /// Whether the status line ends with a "Why?" button. The button opens the inspector panel's tab that shows the
-    /// chain of events behind the partition's state.
+    /// Whether the status line ends with a "Why?" button, which shows the chain of events that led to the partition's
+    /// state.
     #[prop_or_default]
     pub has_why: bool,
 }

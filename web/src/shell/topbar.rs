@@ -21,8 +21,8 @@ pub struct TopBarProps {
     /// the other controls move into a menu.
     #[prop_or_default]
     pub is_phone: bool,
-    /// The state for the Guide button, which shows or hides the guided tour beside the cluster diagram, as (whether the
-    /// tour is open, callback that opens or closes it). If `None`, there is no button.
+    /// Whether the guided tour is open, and the callback that the Guide button uses to open or close it. `None` hides
+    /// the button.
     #[prop_or_default]
     pub guide: Option<(bool, Callback<bool>)>,
 }

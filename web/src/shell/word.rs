@@ -58,9 +58,8 @@ pub fn WordCard() -> Html {
     }
 }
 
-/// Returns the tooltip for the target of the DOM `event`, or `None` if it has none. The nearest enclosing element with
-/// one of two attributes supplies the text: `data-tells` holds a title line and a body, and `data-word` names a
-/// glossary entry.
+/// Returns the tooltip for the element that `event` targets, if any. The text comes from the nearest enclosing
+/// `data-tells` attribute (a title line and a body) or `data-word` attribute (a glossary term).
 fn tooltip_for(event: &Event) -> Option<Tooltip> {
     let element = event.target()?.dyn_into::<Element>().ok()?.closest("[data-word], [data-tells]").ok()??;
     let (name, also, means): (AttrValue, AttrValue, AttrValue) = match element.get_attribute("data-tells") {

@@ -41,9 +41,8 @@ pub struct Card {
     unfolded: bool,
     flat: bool,
     picked_partition: TopicPartition,
-    /// Whether the metadata assigns this broker a replica of the partition that the user has selected. If so, and the
-    /// broker's card in the diagram has no replica to draw, the card says that the broker has not opened that partition
-    /// yet.
+    /// Whether this broker is assigned a replica of the selected partition. If so, a card with no replica to draw says
+    /// that the broker has not opened the partition yet.
     awaits_picked: bool,
     foot: AttrValue,
     /// The ids of the groups for which this broker is the group coordinator.
@@ -53,11 +52,11 @@ pub struct Card {
     transactions: Vec<String>,
 }
 
-/// Collects the data shown on the card of the broker `node`, which is its box in the cluster diagram. `headlines` has a
-/// summary of each partition in the cluster, and `shown` selects the partitions to draw.
+/// Collects the data for a broker's card, its box in the cluster diagram. `shown` selects the partitions to draw from
+/// `headlines`, which summarizes them all.
 ///
-/// `foot` is the text at the bottom of the card. If it is empty, the card shows the broker's delayed Produce requests
-/// there or, if there are none, how many partitions the broker leads.
+/// `foot` is the card's bottom line. If empty, it defaults to the broker's delayed Produce requests, or else to the
+/// number of partitions that the broker leads.
 pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: &Shown, foot: AttrValue) -> Card {
     let held = headlines.iter().filter(|h| view.replica(node.id, &h.partition.name).is_some()).count();
     let records =
@@ -97,12 +96,9 @@ pub struct Shown {
 }
 
 impl Shown {
-    /// Chooses which partitions to draw on the brokers' cards. `headlines` lists all partitions, and at most
-    /// `density.replicas` of them are chosen. `unfolded` is whether the user has expanded the cards to show more
-    /// partitions.
-    ///
-    /// The partition that the user has selected (`picked`) is preferred, then the rest of its topic, then other topics.
-    /// Empty partitions of internal topics come last.
+    /// Chooses at most `density.replicas` of the partitions in `headlines` to draw on the brokers' cards. Prefers the
+    /// selected partition (`picked`), then the rest of its topic; empty internal partitions come last. `unfolded` is
+    /// whether the user has expanded the cards.
     pub fn new(headlines: &[Headline], picked: &TopicPartition, density: Density, unfolded: bool) -> Self {
         let near = |at: &usize| {
             let Headline { partition, log_end_offset, .. } = &headlines[*at];
@@ -121,9 +117,8 @@ impl Shown {
 /// broker hosts more, that button instead switches the diagram to the Fleet layout, a matrix of brokers and partitions.
 pub const MAX_PARTITIONS: usize = 12;
 
-/// Returns the text at the bottom of a healthy broker's card. The text describes the broker's delayed Produce requests,
-/// if it has any. Otherwise it says how many of its partitions the broker leads, as in "leads 2 of 3". The text is
-/// empty if the broker hosts no partition.
+/// Returns the bottom line of a healthy broker's card: its delayed Produce requests, or else how many partitions it
+/// leads, as in "leads 2 of 3". Empty if the broker hosts no partition.
 fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
     let Some(broker) = &node.broker else { return AttrValue::default() };
     // Fetch requests wait all the time, so only a waiting producer is worth showing.
@@ -245,10 +240,8 @@ fn empty_text(card: &Card, can_move: bool) -> String {
     }
 }
 
-/// Renders the button that expands ("+N") or collapses ("−") the partition lists on the brokers' cards. N is the number
-/// of this broker's partitions that are hidden. If the broker hosts more than `MAX_PARTITIONS`, the button instead
-/// switches the diagram to the Fleet layout, a matrix of brokers and partitions. Renders nothing if there is nothing to
-/// expand or collapse.
+/// Renders the button that shows ("+N") or hides ("−") a broker's remaining partitions, if there are any. With more
+/// than `MAX_PARTITIONS`, it instead switches to the Fleet layout, a matrix of brokers and partitions.
 fn more(card: &Card, choose: &UiDispatcher) -> Html {
     if card.more == 0 && !card.unfolded {
         return Html::default();
@@ -310,8 +303,8 @@ fn state_badges(card: &Card) -> Html {
 pub struct ReplicaProps {
     pub strip: Strip,
     pub big: bool,
-    /// Whether to save height by drawing the replica's name and log on one line. Ignored for a replica of the selected
-    /// partition, for which the field `big` is set.
+    /// Whether to draw the replica's name and log on one line, to save height. Ignored if `big` is set, as it is for
+    /// the selected partition.
     pub flat: bool,
     /// Whether this is the first replica on its broker's card. Keyboard navigation with Tab stops only at the first
     /// replica.

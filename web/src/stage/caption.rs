@@ -71,9 +71,8 @@ pub fn Caption(props: &CaptionProps) -> Html {
     }
 }
 
-/// Returns `text`, the description of an event, with shorter consumer group member ids. The UUID that
-/// `ClassicGroup.generateMemberId` appends to each id is removed. If the event's `kind` is about the id itself, as when
-/// the coordinator assigns one, the UUID's first four digits are kept.
+/// Removes the UUIDs from the group member ids in `text`, an event's description (`ClassicGroup.generateMemberId`
+/// appends them). Keeps the first four digits if the event is about the id itself, as when the coordinator assigns one.
 fn without_uuids(text: &str, kind: &EventKind) -> String {
     const UUID: &[u8] = b"-00000000-0000-0000-0000-000000000000";
     let fits = |(form, letter): (&u8, &u8)| if *form == b'-' { *letter == b'-' } else { letter.is_ascii_hexdigit() };

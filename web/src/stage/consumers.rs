@@ -87,8 +87,8 @@ fn rows(consumer: &ConsumerView) -> Html {
     consumer.positions.iter().enumerate().take(4).map(row).collect()
 }
 
-/// Renders a small gauge of the lag of the consumer called `name` in the partition that `p` describes. A pin icon marks
-/// the consumer's position, a flag icon marks the high watermark, and the gap between the two is shaded.
+/// Renders a small gauge of a consumer's lag in one partition. A pin marks the consumer's position, a flag marks the
+/// high watermark, and the gap between them is shaded.
 fn gauge(name: &str, p: &PositionView) -> Html {
     let lag = lag(p);
     let shown = lag.min(6);

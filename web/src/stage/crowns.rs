@@ -71,9 +71,9 @@ pub fn Crowns(props: &CrownsProps) -> Html {
     }
 }
 
-/// Returns the animation that moves the crown icon, which marks a partition's leader replica, to the new leader that
-/// `event` reports. `before` holds the earlier events, which identify the old leader. `world` is the cluster diagram's
-/// DOM element. Returns `None` if `event` is not a leader change, or if either leader's replica is not drawn.
+/// Returns the animation that moves the leader's crown icon to the new leader in `event`. The old leader is looked up
+/// in the earlier events, `before`. Returns `None` if `event` is not a leader change, or if the diagram `world` does
+/// not show both replicas.
 fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     let EventKind::BecameLeader { partition, .. } = &event.kind else { return None };
     let previous = before.iter().rev().find_map(|earlier| match &earlier.kind {
@@ -87,9 +87,8 @@ fn flight(world: &Element, before: &[Event], event: &Event) -> Option<Flight> {
     Some(Flight { event: event.id, from, to })
 }
 
-/// Returns the position at which the crown icon, which marks the leader, is drawn on `broker`'s replica of `partition`.
-/// The position is in pixels relative to `world`, the cluster diagram's DOM element. Returns `None` if that replica is
-/// not drawn.
+/// Returns where to draw the leader's crown on `broker`'s replica of `partition`, in pixels relative to the cluster
+/// diagram `world`. Returns `None` if that replica is not drawn.
 fn place_of(world: &Element, broker: NodeId, partition: &TopicPartition) -> Option<(f64, f64)> {
     let replica =
         world.query_selector(&format!("[data-node=\"{broker}\"] [data-partition=\"{partition}\"]")).ok()??;

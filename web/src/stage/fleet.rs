@@ -231,8 +231,7 @@ fn Heads(props: &HeadsProps) -> Html {
 struct RowProps {
     line: Line,
     names: Rc<Vec<TopicPartition>>,
-    /// For each partition (matrix column), whether some broker could take over one of the partition's replicas in a
-    /// reassignment.
+    /// For each partition, whether one of its replicas could be moved to another broker.
     movable: Rc<Vec<bool>>,
     picked: Option<usize>,
 }

@@ -26,9 +26,8 @@ const CHIP: (f64, f64) = (26.0, 14.0);
 /// of the scissors icon, which marks the cut at the middle of the path.
 const BEFORE_CUT: f64 = 0.3;
 
-/// The maximum number of in-flight requests and responses drawn at once. If there are more, only the newest message is
-/// kept for each combination of sender, receiver, API and direction. If that still leaves too many, the oldest are
-/// hidden.
+/// The maximum number of in-flight messages drawn at once. Above it, only the newest is kept per sender, receiver, API
+/// and direction. If there are still too many, the oldest are hidden.
 const MAX_CHIPS: usize = 24;
 
 #[derive(Properties, PartialEq)]
@@ -119,8 +118,8 @@ fn thinned(mut all: Vec<(&FrameView, Lane)>) -> (Vec<(&FrameView, Lane)>, usize)
     (all, surplus)
 }
 
-/// Picks a set of message markers that do not overlap each other, and returns their indices in `places`, the list of
-/// marker centres. The marker at index `first`, if given, is always picked.
+/// Picks message markers that do not overlap, and returns their indices. `places` holds each marker's centre. The
+/// marker at index `first`, if given, is always picked.
 fn uncovered(places: &[(f64, f64)], first: Option<usize>) -> Vec<usize> {
     let mut seen: Vec<usize> = first.into_iter().collect();
     for (at, (x, y)) in places.iter().enumerate() {
@@ -144,9 +143,8 @@ fn lane_of(geometry: &Geometry, frame: &FrameView) -> Option<Lane> {
     }
 }
 
-/// Returns how far the message `frame` has travelled along its line in the diagram at the time of `view`, as a fraction
-/// from 0 to 1. If the network link is cut, the fraction stops at `BEFORE_CUT`. If the user prefers reduced motion,
-/// returns the final fraction for the whole flight.
+/// Returns how far the message `frame` has travelled along its line, from 0 to 1. On a cut link it stops at
+/// `BEFORE_CUT`. If the user prefers reduced motion, it is at its final position from the start.
 fn progress(frame: &FrameView, view: &ClusterView) -> f64 {
     let (now, way) = (view.at, (frame.facts.from, frame.facts.to));
     let holds = |link: &LinkView| link.cut && ((link.a, link.b) == way || !link.one_way && (link.b, link.a) == way);

@@ -190,9 +190,8 @@ impl Geometry {
         })
     }
 
-    /// Returns the x position of the vertical line that joins `broker`'s card to the controllers above it. That line
-    /// represents the broker's heartbeat session. It is centred on a normal card, and moved left on a narrow card so
-    /// that the line's label fits.
+    /// Returns the x position of the heartbeat line from `broker`'s card up to the controllers. The line is centred,
+    /// except on a narrow card, where it moves left so that its label fits.
     pub(super) fn session_x(&self, broker: NodeId) -> f64 {
         self.card(broker).left + if self.has_narrow_cards() { 44.0 } else { CARD_WIDTH / 2.0 }
     }
@@ -248,9 +247,9 @@ impl Geometry {
         self.broker(to).map(|b| self.client_lane(client, b))
     }
 
-    /// Returns the x position of an attachment point for connection lines on the bottom edge of a broker's card.
-    /// `broker` is the index of the card and `slot` the index of the point, both counted from the left. The points are
-    /// evenly spaced: lines to other brokers use the outer ones, and lines from clients the middle ones.
+    /// Returns the x position where a connection line meets the bottom edge of a broker's card. `broker` counts cards
+    /// from the left, and `slot` counts evenly spaced points along that edge. Lines to other brokers use the outer
+    /// slots, and lines from clients the middle ones.
     fn port(&self, broker: usize, slot: usize) -> f64 {
         let clients = self.producers.len() + self.consumers.len();
         let others = self.brokers.len().saturating_sub(1) * 2;

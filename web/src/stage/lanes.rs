@@ -31,12 +31,10 @@ pub enum State {
     Slow(u64),
 }
 
-/// Returns the network connections to draw, each as (node that opens it, node that accepts it, state). Followers and
-/// clients are connected to partition leaders, and group members to their group coordinator. Links that are cut or
-/// slowed are always included.
+/// Returns the connections to draw, as (opening node, accepting node, state). Cut and slowed links are always included.
 ///
-/// A follower or client is connected to the leader that its own metadata names, even if that metadata is stale. If it
-/// has no metadata, it is connected to the actual leader.
+/// Group members connect to their coordinator. Followers and clients connect to the leader named in their own, possibly
+/// stale, metadata, or to the actual leader if they have none.
 pub fn connections(view: &ClusterView) -> Vec<(NodeId, NodeId, State)> {
     let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
     let headlines = model::headlines(view);
@@ -91,9 +89,9 @@ fn state(view: &ClusterView, a: NodeId, b: NodeId) -> State {
     }
 }
 
-/// Returns a status label for each broker's heartbeat session with the controller, as (broker id, text, whether the
-/// text is a warning). The text normally shows the broker's offset in the metadata log. It becomes a warning if the
-/// broker is fenced, or if the session of a down or paused broker is running out or has expired.
+/// Returns a status label for each broker, as (broker id, text, is a warning). The text is normally the broker's
+/// metadata offset. It is a warning if the broker is fenced, or if it is down or paused and its controller session is
+/// expiring or has expired.
 pub fn sessions(view: &ClusterView) -> Vec<(NodeId, AttrValue, bool)> {
     let words = |(node, broker): (&lab_core::view::NodeView, &lab_core::view::BrokerView)| {
         let quiet = node.process == ProcessState::Down || node.process == ProcessState::Paused;
@@ -163,9 +161,8 @@ pub fn Delays(props: &LanesProps) -> Html {
     delays.into_iter().map(say).collect()
 }
 
-/// Finds a place for a label that shows a link's added latency of `ms` milliseconds, starting at (`x`, `y`). Appends
-/// the label as (x, y, latency) to `said`, the list of labels placed so far. The new label moves down until it overlaps
-/// no other. If it would overlap a label with the same latency, it is not added.
+/// Adds a label for a link delay of `ms` at (`x`, `y`) to `said`, the labels placed so far. The label moves down to
+/// avoid the others, and is dropped if it meets one with the same delay.
 fn place_delay_label(said: &mut Vec<(f64, f64, u64)>, x: f64, mut y: f64, ms: u64) {
     let near = |said: &[(f64, f64, u64)], y: f64| {
         said.iter().find(|(other_x, other_y, _)| (other_x - x).abs() < 60.0 && (other_y - y).abs() < 14.0).copied()

@@ -13,9 +13,8 @@ use crate::{
 const REPLICATED: &str = "replicated\nA filled record is below the high watermark: every in-sync replica has it, so consumers may read it. Its colour stands for its key.";
 const APPENDED: &str = "appended\nA hollow record is in this replica's log, but is not yet below its high watermark.";
 
-/// Flags that select which optional record symbols the cluster diagram's legend explains: truncated records, aborted
-/// records, transaction markers and records being processed. Each flag is set only while its symbol can appear in the
-/// diagram.
+/// The optional record symbols that the cluster diagram's legend explains. Each flag is set only while its symbol can
+/// appear in the diagram.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Symbols {
     truncated: bool,

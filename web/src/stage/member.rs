@@ -164,9 +164,8 @@ struct MemberButtonsProps {
     member: Member,
 }
 
-/// The buttons that start, resume, slow down, stop or kill a consumer group member. Renders no buttons if the member is
-/// an external client, which Kafka Lab does not control. A consume-transform-produce application gets none either,
-/// because its own card has them.
+/// The buttons that start, resume, slow down, stop or kill a group member. An external client gets none, because Kafka
+/// Lab does not control it. An application gets none here, because they are on its own card.
 #[component]
 fn MemberButtons(props: &MemberButtonsProps) -> Html {
     let lab = use_lab();

@@ -12,7 +12,7 @@ use crate::model;
 /// record's type. Unlabelled records are `NARROW` pixels wide.
 const WIDE: f64 = 28.0;
 const NARROW: f64 = 8.0;
-/// The number of most recent metadata records, excluding no-ops, that are labelled with the abbreviation of their type.
+/// How many of the newest metadata records get a label with their abbreviated type. No-op records do not count.
 const LETTERED: usize = 5;
 
 #[derive(Properties, PartialEq)]
@@ -132,9 +132,8 @@ fn holder(view: &ClusterView) -> Option<&ControllerView> {
     active.or_else(|| furthest(true)).or_else(|| furthest(false))
 }
 
-/// Returns a label such as "held by 101, 102", which lists the controllers that have the whole displayed metadata log.
-/// Returns an empty string if there are none. `log` describes the displayed log, and a controller is listed if it has
-/// the same quorum epoch and has reached the same end offset.
+/// Returns a label such as "held by 101, 102", or an empty string if no controller has the whole of `log`. A controller
+/// has it if it is in the same quorum epoch and has reached the log's end offset.
 fn held_by(view: &ClusterView, log: &ControllerView) -> String {
     let whole = |n: &&lab_core::view::NodeView| {
         n.controller.as_ref().is_some_and(|c| c.log_end_offset >= log.log_end_offset && c.epoch == log.epoch)

@@ -38,8 +38,8 @@ pub struct WholeProps {
     pub snapshot: Rc<Snapshot>,
 }
 
-/// Describes the brokers, consumer groups and partitions as text for screen readers, for use while the cluster diagram
-/// is hidden. While the diagram is visible, the `Mirror` component is used instead, and describes only the partitions.
+/// Describes the brokers, consumer groups and partitions for screen readers while the cluster diagram is hidden. A
+/// visible diagram uses `Mirror`, which describes only the partitions.
 #[component]
 pub fn WholeMirror(props: &WholeProps) -> Html {
     let view = &props.snapshot.view;

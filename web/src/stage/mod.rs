@@ -195,9 +195,8 @@ fn BrokersLayout(props: &BrokersProps) -> Html {
     }
 }
 
-/// Renders one card (a box in the cluster diagram) for each broker, grouped by rack. `headlines` has a summary of each
-/// partition in the cluster. `feet` maps each unhealthy broker to the text at the bottom of its card, such as when it
-/// was killed.
+/// Renders one card (a box in the cluster diagram) for each broker, grouped by rack. `feet` holds the footer text for
+/// each unhealthy broker's card, such as when the broker was killed.
 fn broker_cards(
     view: &ClusterView,
     headlines: &[Headline],

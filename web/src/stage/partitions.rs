@@ -180,9 +180,8 @@ fn Stacked(props: &StackedProps) -> Html {
     }
 }
 
-/// Renders the offset axis that a partition's replica logs (`strips`) share. A vertical line marks the high watermark,
-/// which is taken from the partition summary `h`. The position and lag of each consumer in `readers` are drawn above
-/// the axis. `height` is the drawing's total height in pixels.
+/// Renders the offset axis shared by a partition's replica logs (`strips`), in a drawing `height` pixels tall. A
+/// vertical line marks the high watermark. Each consumer's position and lag appear above the axis.
 fn axis(h: &Headline, strips: &[(usize, Strip)], readers: &[(ConsumerView, PositionView)], height: f64) -> Html {
     // Use the replica with the highest log end offset, because one far behind is drawn off the shared axis.
     let Some((_, any)) = strips.iter().max_by_key(|(_, strip)| strip.log_end) else { return Html::default() };

@@ -48,8 +48,8 @@ pub(crate) fn application_cards(view: &ClusterView, lab: &Lab) -> Html {
     cards.collect()
 }
 
-/// Returns the exception from the most recent failed attempt of the application `node` to process a record. Events
-/// after the time of `view` are ignored. Returns `None` if the page's event history has no such failure.
+/// Returns the exception from the last time that application `node` failed to process a record, up to the time of
+/// `view`. Returns `None` if the event history has no such failure.
 fn last_exception(lab: &Lab, view: &ClusterView, node: NodeId) -> Option<String> {
     lab.story(|story| {
         story.until(view.at).iter().rev().filter(|event| event.node == node).find_map(|event| match &event.kind {
@@ -77,7 +77,7 @@ struct CardProps {
     /// after a verb such as "Kill".
     kind: &'static str,
     process: ProcessState,
-    /// The process's status badge, as (text such as `running` or `blocked`, whether the badge is styled as a fault).
+    /// The card's status badge: its text, such as `running` or `blocked`, and whether it is styled as a fault.
     state: (&'static str, bool),
     title: String,
     /// The text of an optional second badge after the status badge, such as `transactional`.

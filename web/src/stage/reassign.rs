@@ -26,9 +26,8 @@ pub(super) fn move_replica(lab: &Lab, partition: &PartitionView, from: NodeId, t
     }
 }
 
-/// Returns the value of the `data-replica` HTML attribute, which lets the user drag the replica `strip` to another
-/// broker. The value is the partition's name. Returns `None` if `editing` forbids moves, or if no broker can take the
-/// replica.
+/// Returns the partition's name for the `data-replica` HTML attribute, which makes a replica draggable to another
+/// broker. Returns `None` if `editing` forbids moves or no broker can take the replica.
 pub(super) fn drag_handle(strip: &Strip, editing: Editing) -> Option<String> {
     (editing.moves_replicas && strip.is_movable).then(|| strip.partition.to_string())
 }

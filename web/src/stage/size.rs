@@ -6,17 +6,15 @@ use crate::model::Strip;
 /// records get cells wide enough for a label.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Size {
-    /// The number of newest records that the drawing of a log shows as wide, labelled cells, each `wide_pitch` pixels
-    /// wide.
+    /// How many of a log's newest records are drawn as wide, labelled cells. Each cell takes `wide_pitch` pixels.
     pub wide: i64,
     pub wide_pitch: f64,
-    /// The number of older records that the drawing of a log shows as narrow, unlabelled cells, each `pitch` pixels
-    /// wide. They are to the left of the newer records, which get wide cells.
+    /// The number of older records that a log drawing shows as narrow, unlabelled cells, each `pitch` pixels wide. The
+    /// newer records follow on the right, in wide cells.
     pub narrow: i64,
     pub pitch: f64,
-    /// The number of records to draw for a replica that lags far behind. Replicas of a partition are normally drawn on
-    /// a shared offset axis. If a replica is too far behind to appear on that axis, this many of its newest records are
-    /// drawn instead.
+    /// How many of a replica's newest records are drawn if it is too far behind to appear on the offset axis that the
+    /// partition's replicas share.
     pub tail: i64,
     /// The top y position, in pixels, of the frame that surrounds the records in the drawing of a log.
     pub top: f64,
@@ -25,8 +23,8 @@ pub struct Size {
     pub inset: f64,
     pub labels: bool,
     pub keys: bool,
-    /// The log end offset from which its label shows only the number, to save space. For smaller offsets the label has
-    /// a prefix, as in "LEO 42".
+    /// A log end offset below this value is labelled with a prefix, as in "LEO 42". Larger offsets show only the
+    /// number, to save space.
     pub word_below: i64,
 }
 
@@ -55,8 +53,8 @@ impl Size {
         word_below: 0,
         ..Self::BIG
     };
-    /// The dimensions of a reduced-height drawing of a replica's log, used on a broker's card for partitions that are
-    /// not selected. Records are labelled, but the high watermark and log end offset are not.
+    /// The dimensions of the compact log drawing that a broker's card uses for unselected partitions. Records are
+    /// labelled, but the high watermark and log end offset are not.
     pub const LOW: Self = Self { top: 1.0, height: 14.0, inset: 1.0, labels: false, ..Self::BIG };
     /// The dimensions of a one-line log drawing without labels, which fits beside the partition's name on a broker's
     /// card.
@@ -100,8 +98,8 @@ impl Size {
         if self.is_off_axis(strip) { strip.log_end - self.tail } else { strip.axis_end - self.cells() }
     }
 
-    /// Whether the replica that `strip` describes lags too far behind to be drawn on the offset axis that the
-    /// partition's replicas share. The drawing of such a replica shows its own newest records instead.
+    /// Whether this replica lags too far behind to fit on the partition's shared offset axis. If so, its own newest
+    /// records are drawn instead.
     pub fn is_off_axis(&self, strip: &Strip) -> bool {
         strip.axis_end - strip.log_end > self.cells() - self.tail
     }

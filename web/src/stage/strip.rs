@@ -100,10 +100,10 @@ fn bands(strip: &Strip, size: Size) -> Html {
     bands.collect()
 }
 
-/// Returns the x position of the left edge of a leader epoch's label, or `None` if the label does not fit. The label is
-/// `width` pixels wide. It must be at least partly above the epoch's records, which are drawn from x = `start` to x =
-/// `end`. It must also avoid the x ranges in `taken`. Of the possible positions, the one nearest to `start` is
-/// returned.
+/// Returns the left edge for a leader epoch's label, as close to `start` as possible, or `None` if there is no room.
+///
+/// The label must be at least partly above the epoch's records, which span `start` to `end`, and must avoid the ranges
+/// in `taken`. All values are horizontal pixels.
 fn label_position((start, end): (f64, f64), width: f64, taken: &[(f64, f64)]) -> Option<f64> {
     let is_free = |left: &f64| taken.iter().all(|(from, to)| *left <= from - width || left >= to);
     let candidates = taken.iter().flat_map(|(from, to)| [from - width, *to]).chain([start + 1.0]);
@@ -160,9 +160,8 @@ fn records(strip: &Strip, size: Size, mishaps: &[ProcessingAnomaly]) -> Html {
     }
 }
 
-/// Draws the symbol for a record that a consumer group processed twice or skipped, in the given rectangle. If
-/// `is_done_again` is set, the symbol is two stacked records (processed twice). Otherwise it is a record with a missing
-/// corner (skipped).
+/// Draws the symbol for a mishandled record in the given rectangle. With `is_done_again`, two stacked records mean that
+/// it was processed twice. Otherwise a missing corner means that it was skipped.
 pub fn mishap_mark(is_done_again: bool, (x, y): (f64, f64), (width, height): (f64, f64)) -> Html {
     let sign = match is_done_again {
         true => format!("M{} {}h{}v1.2h-{2}z", px(x), px(y + height - 3.0), px(width)),
@@ -325,8 +324,8 @@ fn truncated_records(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// The space in pixels that the high watermark's label needs to the left of the flag icon that marks the high
-/// watermark. If the flag is closer than this to the drawing's left edge, the label is drawn to the right of the flag.
+/// The room that the high watermark's label needs to the left of its flag icon, in pixels. With less room, the label
+/// goes on the right.
 const NO_ROOM_LEFT: f64 = 24.0;
 
 fn flag_x(strip: &Strip, size: Size) -> f64 {
@@ -388,8 +387,8 @@ fn log_end(strip: &Strip, size: Size) -> Html {
     }
 }
 
-/// The minimum distance in pixels between two consumer names, each drawn above the marker of that consumer's position.
-/// Names that would be closer are merged into one label.
+/// The minimum distance in pixels between the name labels of two consumers' position markers. Closer names are merged
+/// into one label.
 const LETTER: f64 = 10.0;
 
 /// Draws each consumer's progress above a replica's log. A small triangle, labelled with the consumer's name, marks the

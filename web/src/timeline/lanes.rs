@@ -26,13 +26,13 @@ pub struct MarksProps {
     /// The ISR of `partition` at the current playback position. If the event history has no ISR change, the timeline
     /// shows this ISR along its whole length.
     pub isr: Isr,
-    /// The (leader id, leader epoch) of `partition` at the current playback position. If the event history has no
-    /// leader change, the timeline shows this leader along its whole length.
+    /// The (leader id, leader epoch) of `partition` at the playback position. If no leader change was recorded, the
+    /// whole timeline shows this leader.
     pub leader: (i32, i32),
     /// The consumer group that gets a row on the timeline, as (group id, generation at the current playback position).
     pub group: Option<(String, i32)>,
-    /// The earlier simulation run that the current run repeats with a changed setting, if any. For comparison, the
-    /// earlier run's leader and ISR history are drawn as thin lines under those of the current run.
+    /// The run from before the user changed a setting, if any. Its leader and ISR history are drawn as thin lines under
+    /// the current run's, for comparison.
     pub ghost: Option<Rc<Baseline>>,
     /// The display name of each client, by id. Brokers and controllers are labelled with their ids instead.
     pub clients: Vec<(NodeId, String)>,
@@ -125,8 +125,7 @@ struct ActionMark {
 }
 
 impl ActionMark {
-    /// Whether this user action is a recovery (such as a restart) or a console or admin command, as opposed to an
-    /// injected fault.
+    /// Whether this user action is something other than an injected fault, such as a restart or an admin command.
     fn is_benign(&self) -> bool {
         ["started", "resumed", "healed", "disk free", "configured", ""].contains(&self.verb)
     }
@@ -255,8 +254,8 @@ fn spans(changes: Vec<(Time, String, Kind)>, scale: &Scale, y: f64, of: Option<&
     html! { <>{ for boxes }</> }
 }
 
-/// Renders a partition's leader and ISR history from an earlier simulation run, for comparison with the current one.
-/// `ghost` is that earlier run. The history is drawn as thin lines under the timeline's Leader and ISR rows.
+/// Renders a partition's leader and ISR history from `ghost`, an earlier simulation run, for comparison. It appears as
+/// thin lines under the timeline's Leader and ISR rows.
 fn baseline_lines(ghost: &Baseline, partition: &TopicPartition, scale: &Scale, rows: Rows) -> Html {
     let headline = ghost.view.headline().into_iter().find(|h| h.partition.name == *partition);
     let Some(p) = headline.map(|h| h.partition) else { return Html::default() };
@@ -287,9 +286,8 @@ enum Kind {
     None,
 }
 
-/// Returns the leader history of `partition` as timeline bars, each a (start time, label, style). There is one bar for
-/// each leader, and one for each period without an available leader. `now` is the current (leader id, leader epoch),
-/// which is used if `events` has no leader change.
+/// Returns a timeline bar, as (start time, label, style), for each leader of `partition` and each period without one.
+/// If `events` has no leader change, uses the current (leader id, leader epoch) in `now`.
 fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<(Time, String, Kind)> {
     let leaders = leaders(events.iter(), partition, now);
     let spans = leaders.iter().enumerate().map(|(i, (at, leader))| {
@@ -306,9 +304,8 @@ fn leader(events: &[Event], partition: &TopicPartition, now: (i32, i32)) -> Vec<
     spans.collect()
 }
 
-/// Returns the time at which `partition` first appears on the timeline. This is the start time of the first bar in
-/// `leading`, the partition's leader history. If `leading` is empty, returns the topic's creation time from `events`,
-/// or zero if there is no creation event.
+/// Returns the time at which `partition` first appears on the timeline: the start of `leading`, its leader history. If
+/// that history is empty, falls back to the topic's creation in `events`, and then to zero.
 fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, String, Kind)]) -> Time {
     let is_made =
         |event: &&Event| matches!(&event.kind, EventKind::TopicCreated { topic, .. } if **topic == *partition.topic);
@@ -316,9 +313,9 @@ fn created_at(events: &[Event], partition: &TopicPartition, leading: &[(Time, St
     leading.first().map(|(at, ..)| *at).or_else(made).unwrap_or(Time::ZERO)
 }
 
-/// Returns the ISR history of `partition` from time `since` as timeline bars, each a (start time, label, style). A bar
-/// gets a warning style if its ISR is smaller than `min.insync.replicas`. `now` holds the current ISR and
-/// `min.insync.replicas`, which are used where `events` does not give them.
+/// Returns the ISR history of `partition` from time `since`, as timeline bars of (start time, label, style). An ISR
+/// smaller than `min.insync.replicas` is styled as a warning. Values that `events` does not give come from `now`, the
+/// current state.
 fn isr(events: &[Event], partition: &TopicPartition, now: &Isr, since: Time) -> Vec<(Time, String, Kind)> {
     let first = events.iter().find_map(|event| match &event.kind {
         EventKind::PartitionChanged { partition: p, previous_isr, .. } if p == partition => Some(previous_isr),

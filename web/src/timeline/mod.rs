@@ -71,8 +71,7 @@ pub struct SliderProps {
 }
 
 /// The slider with which keyboard and screen reader users move the playback position. It ignores mouse and touch input,
-/// because the slider is linear and the timeline's drawn axis is not. Mouse and touch users click or drag on the drawn
-/// timeline instead.
+/// because its linear scale does not match the drawn timeline, which handles that input instead.
 #[component]
 pub fn Slider(props: &SliderProps) -> Html {
     let lab = use_lab();

@@ -2,9 +2,8 @@
 
 use lab_core::{seam::Time, trace::Event};
 
-/// The minimum duration of a time slice, in microseconds. The timeline's axis is divided into slices of equal duration
-/// but varying width. A slice is drawn wider if it has a notable event, such as an election or a user action, and
-/// narrower if the cluster was idle.
+/// The minimum duration of a slice of the time axis, in microseconds. All slices last equally long, but those with
+/// notable events are drawn wider, and idle ones narrower.
 const SLICE_US: u64 = 50_000;
 /// A period without events that lasts longer than this many microseconds is drawn compressed on the timeline's axis.
 const SILENCE_US: u64 = 1_500_000;
@@ -42,12 +41,9 @@ impl Scale {
         format!("{:.1} s, ×10", (to.0 - from.0) as f64 / 1e6)
     }
 
-    /// Returns the time at the right end of the timeline's axis. Normally this is `head`, the latest time that the
-    /// cluster has reached, rounded up to the next half second so that the axis does not shift on every animation
-    /// frame.
-    ///
-    /// The axis covers a limited duration. If the playback position `now` is too far before `head` to fit, returns an
-    /// earlier time that keeps `now` in view.
+    /// Returns the time at the right end of the axis. Normally this is `head`, the latest time reached, rounded up to a
+    /// half second so that the axis does not move on every frame. It is earlier if the playback position `now` would
+    /// otherwise be out of view.
     pub fn end(now: Time, head: Time) -> Time {
         let end = (head.max(now).0 / 500_000 + 1) * 500_000;
         if end - now.0 <= LONGEST_US {

@@ -19,9 +19,8 @@ use crate::{
 };
 
 const IDS: usize = 10_000;
-/// The number of transactional ids in the benchmark's baseline run. The broker's restart time with this many ids is
-/// compared with its restart time with `IDS` ids. The number is large enough to cover all 50 partitions of
-/// `__transaction_state`.
+/// The number of transactional ids in the baseline run, whose broker restart time is compared with that for `IDS` ids.
+/// It is enough to cover all 50 partitions of `__transaction_state`.
 const FEW: usize = 500;
 const TIMEOUT: Duration = Duration::from_secs(120);
 /// Broker settings that allow `__transaction_state` to be created and written on a single-node cluster.
@@ -62,8 +61,8 @@ fn measure_restart(cluster: &mut impl Cluster, ids: usize) -> Result<(f64, f64)>
     Ok((begun.elapsed().as_secs_f64(), rss_mib(&cluster.pids()?)))
 }
 
-/// Sends InitProducerId to the broker at `address` for as many transactional ids as `ids` specifies, retrying until all
-/// succeed or the benchmark's timeout expires.
+/// Registers `ids` transactional ids by sending InitProducerId to the broker at `address`. Retries until all succeed or
+/// the benchmark times out.
 fn init_all(address: &str, ids: usize) -> Result<()> {
     let mut next = 0;
     let done = lab::poll(TIMEOUT, || {

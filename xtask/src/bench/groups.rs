@@ -55,9 +55,8 @@ pub fn groups(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The consumer group benchmark's results in seconds, each `None` if that measurement was skipped. The field `silence`
-/// is how long a crashed member's partitions go unread. The field `seconds` is the duration of one rebalance, and `cpu`
-/// is the broker CPU time that it takes.
+/// The benchmark's results in seconds, or `None` where skipped. `silence` is how long a crashed member's partitions go
+/// unread. `seconds` and `cpu` are one rebalance's duration and broker CPU time.
 #[derive(Default)]
 struct Metrics {
     silence: Option<f64>,

@@ -127,8 +127,8 @@ fn run_topics_command(binary: &Path, bootstrap: &str, words: &[&str]) -> Result<
     Ok(())
 }
 
-/// Polls the broker at `address` until its metadata has exactly `partitions` non-internal partitions, each with a
-/// leader and all replicas in sync. It also waits until the number of brokers equals `factor`, the replication factor.
+/// Waits until the broker at `address` reports exactly `factor` brokers and `partitions` non-internal partitions. Each
+/// partition must have a leader and all replicas in sync.
 fn wait_for_partitions(address: &str, partitions: usize, factor: usize) -> Result<()> {
     let done = lab::poll(TIMEOUT, || {
         let told = metadata(address).ok()?;

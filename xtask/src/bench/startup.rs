@@ -42,9 +42,8 @@ pub fn startup(binary: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Produces and consumes one record on a cluster that has just become ready. The parameter `began` is the time at which
-/// the cluster was launched. Returns three numbers: the seconds from launch until ready, the seconds from launch until
-/// the record was read, and the resident memory of the processes `pids` in MiB.
+/// Produces and consumes one record on a cluster that was launched at `began` and has just become ready. Returns the
+/// seconds until it was ready, the seconds until the record was read, and the resident memory of `pids` in MiB.
 fn first_record(began: Instant, bootstrap: &str, pids: &[u32]) -> Result<[f64; 3]> {
     let ready = began.elapsed().as_secs_f64();
     let output = Command::new("sh").args(["-c", ROUND_TRIP, bootstrap]).output()?;

@@ -9,8 +9,8 @@ use super::{
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Difference {
-    /// The path of the response field that differs, using Kafka's field names. Array items are identified in brackets,
-    /// as in `topics[~a].partitions[0].errorCode`, where `~` stands for the test round's name prefix.
+    /// The path of the response field that differs, such as `topics[~a].partitions[0].errorCode`. Brackets identify an
+    /// array item, and `~` stands for the prefix of the test's generated names.
     pub path: String,
     pub kafka: String,
     pub lab: String,
@@ -113,11 +113,9 @@ impl Diff<'_> {
     }
 }
 
-/// Returns a key for each of the `items` of a response array, so that Apache Kafka's and Kafka Lab's items can be
-/// paired regardless of order. `element` is the items' type.
-///
-/// A key is normally the item's first identifying field, such as a topic name or partition index. Items that are not
-/// structs get empty keys.
+/// Returns a key for each item of a response array, to pair Apache Kafka's items with Kafka Lab's regardless of order.
+/// The key is normally the first identifying field, such as a topic name. Keys are empty if the item type, `element`,
+/// is not a struct.
 fn keys(element: &Kind, items: &[Value]) -> Vec<String> {
     let Kind::Struct(fields) = element else { return vec![String::new(); items.len()] };
     let naming = |field: &Field| {

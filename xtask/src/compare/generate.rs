@@ -12,9 +12,8 @@ use super::{
     value::Value,
 };
 
-/// The names of the topics that each round of differential testing creates, without the prefix that makes them unique
-/// to the round. The topic at index `n` has the placeholder id `names::topic_id(n)`. The name `u` is deliberately
-/// absent, so that requests can use it as an unknown topic.
+/// The topics that each test round creates, without the round's name prefix. Topic `n` has the placeholder id
+/// `names::topic_id(n)`. The name `u` is left out, so that requests can use it as an unknown topic.
 pub const TOPICS: [&str; 6] = ["a", "b", "c", "t", "x", "y"];
 
 pub struct Generator<'a> {
@@ -292,9 +291,8 @@ impl Generator<'_> {
     }
 }
 
-/// Gives `config`, a config entry in a generated request, a random config key. If the entry has a non-null value,
-/// replaces the value with a random one for that key. `resource_type` is the `ConfigResource.Type` id of the resource
-/// that the key should apply to, such as 2 for a topic.
+/// Gives the generated config entry `config` a random key and, unless its value is null, a random value for that key.
+/// `resource_type` is a `ConfigResource.Type` id, such as 2 for a topic.
 pub fn configure(rng: &mut Rng, resource_type: i64, config: &mut Value) {
     let name = generate_config::name(rng, resource_type);
     match config {

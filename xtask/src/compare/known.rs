@@ -42,9 +42,8 @@ impl Row {
 
 /// Whether `request` is known to leave Apache Kafka and Kafka Lab in different states, even if their responses match.
 ///
-/// There are two such requests. A JoinGroup in which every protocol is listed more than once leaves the group
-/// rebalancing on Apache Kafka. A WriteTxnMarkers with a negative producer id or epoch is rejected by Apache Kafka, but
-/// is still partly applied.
+/// Apache Kafka leaves the group rebalancing after a JoinGroup that lists every protocol more than once. It also partly
+/// applies a WriteTxnMarkers that it rejects for a negative producer id or epoch.
 pub fn causes_divergence(api: &Api, request: &Request) -> bool {
     match api.name() {
         "JoinGroup" => meets_condition("nothing-once", api, request),

@@ -5,16 +5,16 @@
 //! replaces them with symbols when decoding the response. This lets a request be replayed in another round and
 //! responses be compared.
 
-/// The placeholder for the unique prefix that each test round puts on topic names, group ids and transactional ids. It
-/// has the same length as a real [`prefix`], so the real one can replace it in place in an encoded request.
+/// A placeholder for the prefix that makes each test run's topic names, group ids and transactional ids unique. It is
+/// as long as a real [`prefix`], so it can be overwritten inside an encoded request.
 pub const PREFIX: &str = "cmp-000000-";
 
-/// Apache Kafka and Kafka Lab assign different producer ids, so the comparison test replaces them with placeholders.
-/// This value stands for the first id assigned in a test round, and the placeholders for later ids count up from it.
+/// The placeholder for the first producer id assigned in a test round. Later ids count up from it.
+///
+/// The comparison needs placeholders because Apache Kafka and Kafka Lab assign different ids.
 pub const PRODUCER: i64 = 7_000_000;
-/// The placeholder for the first fetch session id that a broker assigns in a test round. Placeholders for later
-/// sessions count up from it. Apache Kafka and Kafka Lab assign different ids, so the comparison uses placeholders
-/// instead.
+/// The placeholder for the first fetch session id in a test; later sessions count up from it. The real ids cannot be
+/// compared, because Apache Kafka and Kafka Lab assign different ones.
 pub const SESSION: i64 = 7_700_000;
 
 /// Returns the prefix, such as `cmp-aaaaab-`, that makes topic names, group ids and transactional ids unique to the
@@ -57,19 +57,16 @@ impl Names {
         &self.prefix
     }
 
-    /// Counts the distinct ids seen so far in this cluster's responses. Returns four counts: topic ids, member ids,
-    /// producer ids and fetch session ids. Pass the result to [`Self::forget`] later to discard the ids seen since this
-    /// call.
+    /// Returns how many topic ids, member ids, producer ids and fetch session ids have been seen so far. Pass the
+    /// counts to [`Self::forget`] to discard the ids seen after this call.
     pub fn known(&self) -> [usize; 4] {
         [self.uuids.len(), self.members.len(), self.producers.len(), self.sessions.len()]
     }
 
-    /// Forgets the topic, member, producer and session ids that were first seen after a call of [`Self::known`]. The
-    /// parameter `known` is that call's result.
+    /// Forgets the ids first seen since `known` was obtained from [`Self::known`].
     ///
-    /// To compare responses from Apache Kafka and Kafka Lab, ids are replaced by placeholders, numbered in order of
-    /// first appearance. Forgetting ids keeps the two numberings aligned when one response has more new ids than the
-    /// other.
+    /// For comparison, each cluster's ids are numbered in order of first appearance. Forgetting keeps Apache Kafka's
+    /// and Kafka Lab's numbers aligned after one of them returned more new ids than the other.
     pub fn forget(&mut self, known: [usize; 4]) {
         self.uuids.truncate(known[0]);
         self.members.truncate(known[1]);
@@ -110,9 +107,8 @@ impl Names {
         topic_id(position(&mut self.uuids, id))
     }
 
-    /// Replaces the parts of `text` that differ between the two compared clusters with placeholders, and returns the
-    /// result. These parts are the prefix that makes names unique to one test round, and the UUID in a member id. A
-    /// UUID not seen before is remembered and gets the next placeholder.
+    /// Returns `text` with placeholders for the test round's name prefix and for the UUID in a member id. These parts
+    /// differ between the two compared clusters. Each new UUID gets the next placeholder and keeps it.
     pub fn symbol_text(&mut self, text: &[u8]) -> Vec<u8> {
         let mut text = text.to_vec();
         replace(&mut text, self.prefix.as_bytes(), PREFIX.as_bytes());
@@ -164,8 +160,7 @@ fn real(known: &[i64], first: i64, symbol: i64) -> i64 {
     at.and_then(|at| known.get(at)).copied().unwrap_or(symbol)
 }
 
-/// Returns the index of a value in the list `known`, first appending the value if it is absent. The parameter `one` is
-/// the value to look up.
+/// Returns the index of `one` in `known`, appending it first if it is absent.
 fn position<T: PartialEq>(known: &mut Vec<T>, one: T) -> usize {
     known.iter().position(|other| *other == one).unwrap_or_else(|| {
         known.push(one);

@@ -20,7 +20,8 @@ use super::{
 pub struct Finding {
     pub seed: u64,
     pub api: String,
-    /// The requests that must be sent before `request` to reproduce the difference, as text.
+    /// The text of the requests that must precede `request` to reproduce the difference between Apache Kafka and Kafka
+    /// Lab.
     pub before: Vec<String>,
     pub request: String,
     /// The request in the syntax of the regression tests in `core/testdata/answers`, ready to paste there. `None` if
@@ -52,8 +53,8 @@ struct Counts {
     /// signature: its API, field and two values. Only the first occurrence of each kind is minimized and reported.
     kinds: BTreeMap<String, u64>,
     unexplained: u64,
-    /// Descriptions of the differences between Apache Kafka's and Kafka Lab's responses that could not be reproduced by
-    /// replaying the requests on fresh topics and groups.
+    /// The differences between Apache Kafka's and Kafka Lab's responses that did not recur when the requests were
+    /// replayed on fresh topics and groups.
     unrepeated: BTreeSet<String>,
 }
 
@@ -73,8 +74,8 @@ impl Report {
         *counts.by_api.entry(api.to_owned()).or_default() += 1;
     }
 
-    /// Records that the activity named by `on`, such as a request of one API, ran once for the duration `took`. The
-    /// verbose report prints each activity's count and total time.
+    /// Adds one run of duration `took` to the activity named `on`, such as calling one API. The verbose report prints
+    /// each activity's count and total time.
     pub fn spent(&self, on: &str, took: Duration) {
         let mut counts = self.counts();
         let (times, whole) = counts.spent.entry(on.to_owned()).or_default();
@@ -97,9 +98,8 @@ impl Report {
         differences.iter().filter(|one| !is_known(one)).cloned().collect()
     }
 
-    /// Records one occurrence of a difference between Apache Kafka's and Kafka Lab's responses. Returns whether it is
-    /// the first of its `kind`, because the caller investigates only the first. `kind` is a string made of the API, the
-    /// field and the two values.
+    /// Counts a difference between Apache Kafka's and Kafka Lab's responses, and returns whether it is the first of its
+    /// `kind`. A `kind` consists of the API, the field and the two values.
     pub fn is_new(&self, kind: &str) -> bool {
         let mut counts = self.counts();
         let seen = counts.kinds.entry(kind.to_owned()).or_default();

@@ -13,8 +13,8 @@ use super::{
     value::Value,
 };
 
-/// Returns the topic or group `name` with the placeholder `PREFIX` in front. When a request is encoded, the placeholder
-/// is replaced with a unique prefix. Each round of the comparison test thereby gets its own topics and groups.
+/// Returns the topic or group `name` with the placeholder `PREFIX` in front. Encoding a request replaces it with a
+/// prefix unique to the current test round.
 fn of_round(name: &str) -> String {
     format!("{PREFIX}{name}")
 }
@@ -100,8 +100,8 @@ fn groups(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
-/// Whether `request` can change the cluster metadata. A broker may apply such a change shortly after it has responded,
-/// so the test must wait before sending the next request.
+/// Whether `request` can change the cluster metadata. A broker may apply the change only after responding, so the test
+/// must wait before its next request.
 pub fn propagates_asynchronously(request: &Request) -> bool {
     matches!(request.key, 3 | 19 | 20 | 30 | 31 | 33 | 37 | 43 | 44 | 45 | 49 | 51)
 }
@@ -201,8 +201,8 @@ pub fn clean_up(pair: &mut Pair) -> Result<()> {
     Ok(())
 }
 
-/// Adds to `names` the topics of the current test round that appear in the Metadata response `value`, without
-/// duplicates. Any string that starts with `PREFIX`, the round's name prefix, counts as such a topic.
+/// Adds the test round's topics in the Metadata response `value` to `names`, without duplicates. Any string that starts
+/// with `PREFIX` counts as such a topic.
 fn collect_topics(value: &Value, names: &mut Vec<String>) {
     match value {
         Value::Text(text) if text.starts_with(PREFIX.as_bytes()) => {

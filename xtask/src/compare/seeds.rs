@@ -29,8 +29,8 @@ pub enum RoundKind {
     Mixed,
     /// Only Produce requests, most of which carry a malformed record batch.
     Batches,
-    /// A test round that sends only requests for APIs that Kafka Lab does not implement. They are kept apart from other
-    /// requests, because they change the state of the Apache Kafka cluster but not of Kafka Lab's.
+    /// A test round that uses only APIs that Kafka Lab does not implement. These requests get their own round because
+    /// they change Apache Kafka's state but not Kafka Lab's.
     Unbuilt,
 }
 
@@ -44,9 +44,8 @@ impl RoundKind {
     }
 }
 
-/// Generates from `seed` the random requests for one round of comparing Kafka Lab with Apache Kafka. If `sort` is
-/// `Batches`, they are Produce requests, mostly with malformed batches. Otherwise they use the APIs and version ranges
-/// in `served`.
+/// Generates the random requests for one round of comparing Kafka Lab with Apache Kafka. A `Batches` round gets Produce
+/// requests, mostly with malformed batches. Other rounds use the APIs and versions in `served`.
 pub fn requests(pair: &Pair, served: &Served, seed: u64, sort: RoundKind) -> Vec<Request> {
     let mut rng = Rng::with_seed(seed);
     if sort == RoundKind::Batches {
@@ -83,9 +82,8 @@ pub fn cluster_wide_requests(pair: &Pair, served: &Served, seed: u64) -> Vec<Req
     all
 }
 
-/// Changes an AlterConfigs or IncrementalAlterConfigs request `body` to target brokers instead of topics. Each resource
-/// is replaced, at random, by a broker, the cluster-wide broker default or a broker logger, and gets configuration keys
-/// of that resource type.
+/// Makes an AlterConfigs or IncrementalAlterConfigs request target brokers instead of topics. Each resource randomly
+/// becomes a broker, the cluster-wide default or a broker logger, with config keys to match.
 fn aim_at_brokers(rng: &mut Rng, body: &mut Value) {
     let Value::Struct(values) = body else { return };
     let Value::Array(resources) = &mut values[0] else { return };
@@ -135,9 +133,8 @@ fn batch(rng: &mut Rng, pair: &Pair) -> Request {
     request
 }
 
-/// Adds the current test round's name prefix to the request's `GroupId`, unless the id is empty or already has the
-/// prefix. The prefix makes concurrent test rounds ignore the group. Without it, a group that the request creates on
-/// Apache Kafka but not on Kafka Lab would make those rounds report a difference.
+/// Adds this test round's prefix to the request's `GroupId`, unless the id is empty or already has it. Concurrent
+/// rounds then ignore the group, and report no difference if only one of the two clusters creates it.
 fn keep_groups_in_round(api: &Api, request: &mut Request) {
     let Value::Struct(values) = &mut request.body else { return };
     for (field, value) in api.request.fields.iter().zip(values) {

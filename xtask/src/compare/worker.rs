@@ -17,7 +17,8 @@ use super::{
     value::Value,
 };
 
-/// The maximum number of replays spent on removing unnecessary requests from a sequence that exposed a difference.
+/// When a sequence of requests exposes a difference, it is replayed at most this many times to remove the unnecessary
+/// ones.
 const ROUNDS: usize = 16;
 const MAX_SHRINK_REQUESTS: usize = 300;
 
@@ -26,9 +27,8 @@ pub struct Worker<'a> {
     served: &'a BothServed,
     report: &'a Report,
     barrier: Barrier,
-    /// The number of this worker's current round, which is one set of test requests against newly created topics and
-    /// groups. Their names have a prefix derived from this number. Each worker starts at a different number and adds 64
-    /// per round, so workers never use the same names.
+    /// The number of this worker's current round: one set of test requests against new topics and groups. The number
+    /// goes into their names. Workers start at different numbers and count in steps of 64, so names never collide.
     round: u64,
     pub only: Option<String>,
 }
@@ -40,9 +40,8 @@ pub struct BothServed {
     pub unbuilt: Served,
 }
 
-/// The first request of a sequence to which Apache Kafka and Kafka Lab responded differently, ignoring known
-/// differences. The field `at` is the request's index, `outcome` holds both responses, and `unknown` lists the
-/// unexpected differences.
+/// The first request in a sequence for which the responses of Apache Kafka and Kafka Lab differ unexpectedly. Holds the
+/// request's index, both responses and the unexpected differences.
 struct Stop {
     at: usize,
     outcome: Outcome,
@@ -106,9 +105,9 @@ impl<'a> Worker<'a> {
         Ok(())
     }
 
-    /// Sends random requests that change the broker or the whole cluster, such as its configs or quorum voters. Reports
-    /// the first unexpected difference between the responses, without minimizing it. The requests may break the two
-    /// compared clusters, so nothing else may use them.
+    /// Sends random requests that change a whole broker or cluster, such as its configs or quorum voters. Reports the
+    /// first unexpected difference in the responses, without minimizing it. Nothing else may use the two clusters,
+    /// because the requests may break them.
     pub fn run_cluster_wide(&mut self, seed: u64) -> Result<()> {
         let requests = seeds::cluster_wide_requests(&self.pair, &self.served.built, seed);
         self.prepare()?;
@@ -203,9 +202,8 @@ impl<'a> Worker<'a> {
         Ok(outcome)
     }
 
-    /// Returns a short text that classifies the first of the `unknown` differences between Apache Kafka's and Kafka
-    /// Lab's responses. It holds the API, the field path and both values, abbreviated. Differences with the same text
-    /// are investigated only once.
+    /// Returns a short label for the first `unknown` difference: the API, the field path, and Apache Kafka's and Kafka
+    /// Lab's values, abbreviated. Differences with the same label are investigated only once.
     fn kind(&self, request: &Request, unknown: &[Difference]) -> String {
         let api = self.pair.apis[&request.key].name();
         let first = &unknown[0];
@@ -216,9 +214,9 @@ impl<'a> Worker<'a> {
         format!("{api} {}: Kafka {}, lab {}", first.kind(), short(&first.kafka), short(&first.lab))
     }
 
-    /// Shortens a sequence of `requests` whose last request got different responses from Apache Kafka and Kafka Lab.
-    /// `kind` identifies that difference by its API, field and values. Returns the shortest sequence found that
-    /// reproduces it, together with the difference, or `None` if the difference does not occur again.
+    /// Shrinks a sequence of `requests` whose last one got different responses from Apache Kafka and Kafka Lab. Returns
+    /// the shortest sequence found that still shows the difference named by `kind`, with that difference. Returns
+    /// `None` if it cannot be reproduced.
     fn shrink(&mut self, requests: &[Request], kind: &str) -> Result<Option<(Vec<Request>, Stop)>> {
         let alone = &requests[requests.len() - 1..];
         let mut best = match self.repeats(alone, kind)? {
@@ -251,12 +249,11 @@ impl<'a> Worker<'a> {
         }
     }
 
-    /// Repeatedly simplifies the last of `requests`, as long as Apache Kafka's and Kafka Lab's responses still differ
-    /// in the same way. `kind` identifies that difference by its API, field and values. Returns the whole sequence,
-    /// ending with the simplified request.
+    /// Simplifies the last of `requests` as far as possible while Apache Kafka and Kafka Lab still show the difference
+    /// `kind`. Returns the whole sequence, ending with the simplified request.
     ///
-    /// All attempts use the same topics and groups, so they may affect each other. The caller must verify the result
-    /// with fresh ones.
+    /// Attempts share topics and groups and may affect each other, so the caller must verify the result with fresh
+    /// ones.
     fn simplest(&mut self, requests: &[Request], kind: &str) -> Result<Vec<Request>> {
         let (last, before) = requests.split_last().expect("at least the one that differs");
         self.prepare()?;

@@ -51,9 +51,9 @@ struct Item<'a> {
     json: &'a Value,
 }
 
-/// The members of a Rust module or type, keyed by (name, whether the member is a value). A value is a function,
-/// constant, static or macro; the flag is needed because a value may have the same name as a type or module. Each key
-/// maps to the member's rustdoc item, or to `None` if the member is defined outside the workspace.
+/// The rustdoc items in a Rust module or type, keyed by (name, whether it is a value). The flag is needed because a
+/// value (function, constant, static or macro) may share its name with a type or module. An item defined outside the
+/// workspace is `None`.
 type Members<'a> = BTreeMap<(&'a str, bool), Option<Item<'a>>>;
 
 struct Workspace<'a> {
@@ -155,10 +155,8 @@ mod tests {
 
     use super::*;
 
-    /// Tests the listing of a crate's public API. A re-exported item must be listed with its members, such as an enum's
-    /// variants. An item that the crate defines itself must hide a glob-imported item of the same name.
-    ///
-    /// The test input describes a crate with `pub use inner::*; pub use inner::New as Old; pub mod hidden {}`.
+    /// Checks that a re-exported item is listed with its members, and that a crate's own item hides a glob import of
+    /// the same name. The test crate has `pub use inner::*; pub use inner::New as Old; pub mod hidden {}`.
     #[test]
     fn reexports_keep_their_members_unless_they_are_shadowed() {
         let module = |name, items: &[u32]| json!({ "name": name, "inner": { "module": { "items": items } } });

@@ -14,8 +14,8 @@ use anyhow::{Result, ensure};
 /// serde-derived code.
 type Paths = (&'static str, &'static str);
 
-/// The code that the home page does not need, which goes into a second WASM file loaded after the first screen.
-/// Functions called only by this code move with it.
+/// The code that the home page does not need. It goes into a second WASM file, which loads after the first screen is
+/// shown. So does any function that only this code calls.
 const DEFERRED: &[Paths] = &[
     ("lab_common", "pattern"),
     ("lab_protocol", "assign::sticky"),
@@ -45,8 +45,8 @@ const DEFERRED: &[Paths] = &[
     ("lab_web::site", "articles course handbook reference search"),
 ];
 
-/// Rust modules and functions that the home page needs, so they stay in the first WASM file. They are exceptions to
-/// [`DEFERRED`], which would move them to the file that is loaded later.
+/// The exceptions to [`DEFERRED`]: modules and functions that the home page needs, and that therefore stay in the first
+/// WASM file.
 const EXCEPTIONS: &[Paths] = &[
     ("lab_storage::log::cleaner", "cleanable::cleaned_to swap::finish_or_undo"),
     ("lab_server", "broker::transactions transaction::queries"),
@@ -61,15 +61,13 @@ const EXCEPTIONS: &[Paths] = &[
 const DEFERRED_CRATES: [&str; 10] =
     ["lz4_flex", "miniz_oxide", "plotters", "regex_lite", "rs_fsrs", "ruzstd", "sha2", "snap::", "toml", "zlib_rs"];
 
-/// Private modules of serde and the standard library whose code goes into the page's second WASM file, which is loaded
-/// later. The build does not check that these modules exist, because that depends on the compiler version.
+/// Private modules of serde and the standard library that go into the page's second WASM file, which loads later. The
+/// build does not require them to exist, because they vary with the compiler version.
 const DEFERRED_INTERNALS: [&str; 2] = ["core::slice::sort::stable::quicksort", "serde::private::de::content"];
 
-/// Exceptions to the name patterns that select functions for the page's second, later-loaded WASM file. A function
-/// whose name contains one of these fragments is never selected by those patterns.
-///
-/// The compiler merges identical generic and derived functions under one arbitrary name. The home page may therefore
-/// need such a function even if its name suggests otherwise.
+/// A function whose name contains one of these fragments is not moved to the page's second WASM file because of its
+/// name. The compiler merges identical generic and derived functions under one arbitrary name, so the home page may
+/// need such a function whatever it is called.
 const MERGED: [&str; 8] = [
     "core::ptr::drop_in_place",
     "Default>::default",

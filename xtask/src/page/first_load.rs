@@ -8,11 +8,10 @@ use serde_json::json;
 use super::hashed_name;
 use crate::lab::Build;
 
-/// The maximum number of bytes that a browser may download to show the first screen of a `Dist` (release) build of the
-/// page.
+/// The maximum number of bytes downloaded to show the page's first screen, in a release (`Dist`) build.
 ///
-/// Other builds are about 270 KB larger, but their limit (`QUICK`) is only 220 KB higher, so they have less headroom.
-/// As the page grows, `cargo xtask test` therefore fails before a release build does.
+/// The limit for other builds, `QUICK`, leaves about 50 KB less headroom. A growing page therefore fails `cargo xtask
+/// test` before it fails a release build.
 const SMALL: u64 = 1_500_000;
 const QUICK: u64 = 1_720_000;
 

@@ -17,11 +17,10 @@ use walrus::{
 
 use super::deferred;
 
-/// The module name in the imports of the web page's second WASM file, which is loaded later. The name refers to the
-/// first WASM file, which provides functions, tables, memory and globals.
+/// The module name under which the page's second WASM file imports functions, tables, memory and globals from the
+/// first.
 const FIRST: &str = "first";
-/// The name of an exported WASM global that tells whether all of the page's code has loaded. The code is split into two
-/// WASM files, and JavaScript sets this global once the second file has loaded.
+/// The name of the exported WASM global that JavaScript sets once the page's second WASM file has loaded.
 const IS_HERE: &str = "later_is_here";
 
 pub struct Parts {
@@ -111,11 +110,10 @@ enum Kind {
     Global,
 }
 
-/// Builds the second of the page's two WASM files, the one that is loaded later. `module` starts as a copy of the whole
-/// program, and keeps only the functions whose indexes are in `moved`. Those are appended to the function table, whose
-/// original size is `slots`.
+/// Turns `module`, a copy of the whole program, into the WASM file that the page loads second. It keeps only the
+/// functions in `moved`, and adds them to the function table after its `slots` original entries.
 ///
-/// Returns the items that the second file must import from the first.
+/// Returns the items that this file must import from the first one.
 fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Result<Vec<Wanted>> {
     module.start = None;
     for id in module.exports.iter().map(walrus::Export::id).collect::<Vec<_>>() {
@@ -172,12 +170,11 @@ fn keep_moved(module: &mut Module, moved: &BTreeSet<usize>, slots: u64) -> Resul
         .collect())
 }
 
-/// The page's WASM program is split into two files, and the second is loaded later. This function turns `module`, a
-/// copy of the whole program, into the first file. `wanted` lists the items that it must export for the second file to
-/// use.
+/// Turns `module`, the page's whole WASM program, into the first of its two files. Exports `wanted` for use by the
+/// second file.
 ///
-/// The functions whose indexes are in `moved` become stubs. A stub loads the second file if necessary, then calls the
-/// real function through the function table. `slots` is that table's original size.
+/// Each function in `moved` becomes a stub that loads the second file if necessary, then calls the real function
+/// through the function table. `slots` is that table's original size.
 fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted: &[Wanted]) -> Result<()> {
     let table = functions(module)?;
     let is_here = module.globals.add_local(ValType::I32, true, false, ConstExpr::Value(Value::I32(0)));
@@ -225,8 +222,8 @@ fn keep_others(module: &mut Module, moved: &BTreeSet<usize>, slots: u64, wanted:
 mod tests {
     use super::*;
 
-    /// Checks how the page's WASM is split into a first file and one that is loaded later. A helper that is called only
-    /// from the later file must move there too. A function that `main` also calls must stay in the first file.
+    /// Tests the split of the page's WASM into two files. A helper that only the second file calls must move there, but
+    /// one that `main` also calls must stay in the first.
     #[test]
     fn what_only_the_later_part_calls_goes_with_it() {
         let mut module = Module::default();

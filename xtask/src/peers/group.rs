@@ -23,9 +23,8 @@ const RECORDS: usize = 1200;
 /// committed. It exceeds every session and rebalance timeout that the members request.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
-/// One client library's results in the consumer group test. The field `read` is the number of records that its member
-/// consumed. The fields `join`, `killed` and `left` hold the seconds that the group took to rebalance after the member
-/// joined, was killed or left. They are `None` if that rebalance failed.
+/// One client library's results in the consumer group test. `read` counts the records that its member consumed. The
+/// other fields give the seconds that the group took to rebalance after that event, or `None` if the rebalance failed.
 #[derive(Default)]
 struct Row {
     join: Option<f64>,

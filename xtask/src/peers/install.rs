@@ -35,9 +35,8 @@ fn shell() -> Result<Shell> {
     Ok(Shell::new()?)
 }
 
-/// Calls `install` to install the component `name`, unless it is already installed. It counts as installed if an
-/// earlier call succeeded and the files in `pins`, such as lock files, have not changed since. The parameter `takes` is
-/// the expected duration, as text to show to the user.
+/// Calls `install`, unless `name` was already installed and the files in `pins`, such as lock files, have not changed
+/// since. `takes` tells the user how long the installation should take.
 fn once(name: &str, takes: &str, pins: &[&Path], install: impl FnOnce() -> Result<()>) -> Result<()> {
     let stamp = place().join(format!("{name}.installed"));
     let mut wanted = String::new();

@@ -83,8 +83,8 @@ fn tables() -> Vec<Table> {
     ]
 }
 
-/// The results of testing one client library against one cluster. Holds the library's version and the outcome of each
-/// test step, keyed by (index of the result table, index of the step in that table).
+/// The results of testing one client library against one cluster: its version, and the outcome of each step, keyed by
+/// (table index, step index).
 #[derive(Default)]
 pub struct Row {
     version: String,
@@ -203,11 +203,10 @@ impl Runner<'_> {
     }
 }
 
-/// Prints the client libraries' test results as Markdown tables. `ours` holds the results on Kafka Lab, and `theirs`
-/// those on Apache Kafka, if it was tested.
+/// Prints each client library's results on Kafka Lab (`ours`) and Apache Kafka (`theirs`) as Markdown tables.
 ///
-/// Returns a message for each step whose result differs between Kafka Lab and Apache Kafka. Without results from Apache
-/// Kafka, returns a message for each failed step. Failures listed in `known.txt` get no message.
+/// Returns a message for each step where the two differ, or for each failed step if `theirs` is `None`. Failures listed
+/// in `known.txt` are left out.
 pub fn print(libraries: &[(Library, Availability)], ours: &Rows, theirs: Option<&Rows>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (t, table) in tables().iter().enumerate() {

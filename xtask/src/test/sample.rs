@@ -7,14 +7,13 @@ use xshell::{Shell, cmd};
 
 use crate::examples::applications::Application;
 
-/// The number of recently edited lessons that `cargo xtask test` checks without `--full`. It also checks a sample of
-/// the remaining lessons, whose size is `OTHERS`.
+/// How many recently edited lessons `cargo xtask test` checks without `--full`. It also samples `OTHERS` lessons from
+/// the rest.
 const RECENT: usize = 6;
 const OTHERS: usize = 6;
 
-/// Returns the names of the lessons that `cargo xtask test` checks without `--full`. These are the most recently edited
-/// lessons, and some others chosen by the hash of the current Git commit, so that successive commits cover the whole
-/// course.
+/// Returns the lessons that `cargo xtask test` checks without `--full`: the most recently edited ones and a few others.
+/// The Git commit hash picks the others, so that successive commits cover the whole course.
 pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
     let directories = sh.read_dir("lessons")?.into_iter().filter(|path| path.join("lesson.toml").is_file());
     let names: Vec<String> = directories.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();

@@ -43,8 +43,8 @@ pub(super) fn read(file: &Path) -> Result<Vec<Skip>> {
     text.lines().map(|line| parse(line).with_context(|| format!("cannot parse the skip report {line:?}"))).collect()
 }
 
-/// Fails if a check was skipped because a tool was missing, and that tool could have been installed. A skip is allowed
-/// if `tools` records that installing the tool failed on this machine.
+/// Fails if a check was skipped for lack of an installable tool, unless `tools` shows that installing it failed on this
+/// machine.
 pub(super) fn ensure_unavoidable(skips: &[Skip], tools: &Tools) -> Result<()> {
     let avoidable = skips.iter().filter(|skip| skip.is_tool && !tools.is_unavailable(&skip.needs));
     let avoidable: Vec<String> = avoidable.map(Skip::to_string).collect();

@@ -101,8 +101,8 @@ fn missing(check: &str, programs: &[&str]) -> Vec<Skip> {
     programs.iter().filter(|name| which(name).is_none()).map(|name| Skip::missing_tool(check, name)).collect()
 }
 
-/// Runs the integration tests of the `native` package that start real processes on the loopback interface. The returned
-/// list of skipped checks is always empty, because these tests write the checks that they skip to a file instead.
+/// Runs the `native` package's integration tests, which start real processes on the loopback interface. Always returns
+/// an empty list, because these tests report skipped checks in a file instead.
 pub(super) fn native(sh: &Shell) -> Result<Vec<Skip>> {
     peer::jars()?;
     let mut names = integration_tests(sh, "native".as_ref())?;
@@ -159,8 +159,8 @@ pub(super) fn web(sh: &Shell) -> Result<Vec<Skip>> {
     Ok(skips)
 }
 
-/// Checks under Node that the WASM build behaves like the native build. It runs the same scripted simulations, replays
-/// a saved session that must end with the native build's hash, and replays the recorded inputs of real nodes.
+/// Checks in Node.js that the WASM build behaves like the native build. It runs the same scripted simulations, and
+/// replays a saved simulation and the recorded inputs of real nodes.
 pub(super) fn wasm(sh: &Shell) -> Result<Vec<Skip>> {
     let skips = missing("the comparison of WASM and native hashes", &["node"]);
     if !skips.is_empty() {

@@ -87,9 +87,8 @@ impl Batch {
         }
     }
 
-    /// Overwrites the (producer ID, epoch, base sequence) in a sealed batch's header with `numbered`, and recomputes
-    /// the CRC. `None` sets all three to -1. This is safe only if the broker is known not to have appended the batch
-    /// (KIP-360).
+    /// Overwrites a sealed batch's (producer ID, epoch, base sequence) with `numbered`, or with -1 for `None`, and
+    /// recomputes the CRC. Renumbering is safe only if the broker is known not to have appended the batch (KIP-360).
     fn renumber(&mut self, numbered: Option<(i64, i16, i32)>) {
         let Content::Sealed(bytes) = &mut self.content else { return };
         let (id, epoch, sequence) = numbered.unwrap_or((-1, -1, -1));

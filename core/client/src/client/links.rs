@@ -191,8 +191,8 @@ impl<T> Links<T> {
         events
     }
 
-    /// Returns the next time at which [`Self::expire`] must be called to handle a timeout, or at which a reconnect
-    /// backoff ends, whichever is earlier. Returns `None` if neither is pending.
+    /// Returns the earliest time at which a timeout is due or a reconnect backoff ends, or `None` if neither is
+    /// pending. Call [`Self::expire`] to handle a timeout.
     pub(crate) fn deadline_ms(&self, now_ms: u64) -> Option<u64> {
         let retry_at = self.network.next_retry_at(Time::from_ms(now_ms));
         self.network.deadline().into_iter().chain(retry_at).min().map(Time::as_ms)

@@ -107,8 +107,8 @@ mod tests {
         assert_eq!(murmur2(&all), -1_948_347_274);
     }
 
-    /// Checks that the sticky partitioner sends the same number of bytes to a partition before switching as Kafka's
-    /// does (`BuiltInPartitioner.updatePartitionInfo`). Also checks that it avoids a partition without a leader.
+    /// Checks that the sticky partitioner switches partitions after the same number of bytes as Kafka's
+    /// (`BuiltInPartitioner.updatePartitionInfo`), and avoids partitions without a leader.
     #[test]
     fn sticks_until_full_batches_are_worth_it_and_avoids_partitions_without_leader() {
         let mut rng = fastrand::Rng::with_seed(1);

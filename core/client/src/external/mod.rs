@@ -62,8 +62,8 @@ pub struct External {
     queues: QueueBroker,
     registry: Registry,
     journal: Option<FileId>,
-    /// The fsyncs of the on-disk journal that are in progress, oldest first. Each is paired with the messages to
-    /// applications that may be sent only after that fsync completes.
+    /// The pending fsyncs of the journal, oldest first. Each holds the messages to send to applications once it
+    /// completes.
     flushes: VecDeque<(Token, Vec<Outgoing>)>,
 }
 
@@ -171,9 +171,8 @@ impl External {
         self.carry_out(ctx, effects);
     }
 
-    /// Records the trace events in `effects`, and sends the messages in `effects` to the applications. If this external
-    /// system is still syncing its journal to disk, the messages are held until the most recently started sync
-    /// completes.
+    /// Records the trace events in `effects` and sends its messages to the applications. If the journal is being synced
+    /// to disk, the messages wait until the latest sync completes.
     fn carry_out(&mut self, ctx: &mut Ctx<'_>, effects: Effects) {
         for event in effects.events {
             ctx.out.trace(|| event.into());

@@ -76,9 +76,8 @@ pub(crate) fn encode(message: &impl Serialize) -> Bytes {
     serde_json::to_vec(message).expect("the messages contain no maps").into()
 }
 
-/// Describes a message that an application exchanged with the database, the queue broker or the schema registry.
-/// Returns (a short label for display, whether the message is routine). Routine messages are reads of a table's changes
-/// and their empty responses; the web page hides them by default.
+/// Returns a short label for a message to or from an external system, and whether the message is routine. Polls for a
+/// table's changes and their empty responses are routine, and the web page hides them by default.
 pub fn describe(frame: &[u8], is_response: bool) -> (String, bool) {
     if is_response {
         return match serde_json::from_slice(frame) {

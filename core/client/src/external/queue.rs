@@ -124,9 +124,9 @@ impl QueueBroker {
         }
     }
 
-    /// Deletes message `number` from `queue`, or makes it deliverable again if `requeue` is set. Does nothing unless
-    /// the connection `conn` holds the message. While the queue is being rebuilt from its journal, no connection holds
-    /// any message, so `conn` is `None`.
+    /// Deletes message `number` from `queue`, or with `requeue` makes it deliverable again. Does nothing unless the
+    /// message was delivered on `conn` and is unacknowledged. `conn` is `None` while the queue is rebuilt from its
+    /// journal.
     pub(super) fn settle(
         &mut self,
         conn: Option<ConnId>,

@@ -28,8 +28,8 @@ use crate::client::{AdminConfig, Links};
 /// `default.api.timeout.ms` of Kafka's admin client.
 const API_TIMEOUT_MS: u64 = 60_000;
 
-/// The reason why a command-line tool returned early: a failure, a usage error, or a response that has not arrived yet.
-/// A tool cannot block, so in the last case it is run again from the start when the response arrives.
+/// The reason why a command-line tool returned early: it failed, it was used wrongly, or it needs a response. Tools
+/// cannot block, so a waiting tool is rerun from the start when its response arrives.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Stop {
     /// The tool needs a response that has not arrived yet. This is not a failure: the tool is run again from the start
@@ -119,8 +119,8 @@ pub(super) struct ResponseCache {
     began_ms: u64,
     answers: Vec<CachedResponse>,
     under_way: bool,
-    /// The number of responses that were cached at the last [`Cluster::checkpoint`]. After a retriable error, these
-    /// responses stay cached. Later responses are discarded, and their requests are sent again.
+    /// The number of responses cached at the last [`Cluster::checkpoint`]. A retriable error discards only the
+    /// responses after these, and their requests are sent again.
     kept: usize,
     /// The time at which the tool began to retry after a transient error. It stops retrying `api_timeout_ms` later.
     /// `Cluster::checkpoint` resets this to `None`.
@@ -129,8 +129,8 @@ pub(super) struct ResponseCache {
     seeks_controller: bool,
     api_timeout_ms: u64,
     retry_backoff_ms: u64,
-    /// The warnings from parsing the tool's settings. They are kept here because the tool is rerun after each response,
-    /// and each run rebuilds its output starting with them.
+    /// The warnings from parsing the tool's settings. The tool is rerun after each response, and each run's output must
+    /// start with these warnings.
     pub warnings: Out,
     not_before_ms: u64,
     wake_ms: Option<u64>,
@@ -155,9 +155,8 @@ impl ResponseCache {
         }
     }
 
-    /// Handles a network or timer input, and caches the response if one arrived. Returns `true` if no request is in
-    /// flight. An admin tool cannot block, so the caller should then rerun it from the start, and the tool continues
-    /// with the cached responses.
+    /// Handles a network or timer input, and caches any response. Returns `true` if no request is in flight. The caller
+    /// should then rerun the admin tool from the start, so that it continues with the cached responses.
     pub fn handle(&mut self, ctx: &mut Ctx<'_>, input: &Input) -> bool {
         self.links.handle(ctx, input);
         self.links.expire(ctx);
@@ -201,9 +200,9 @@ impl ResponseCache {
     }
 }
 
-/// Lets an admin tool be written as if its requests to the cluster blocked. A request whose response has not arrived
-/// returns `Stop::Waits`, which ends the tool's function. When the response arrives, it is cached and the function runs
-/// again from the start, so the same request now returns the response.
+/// Lets an admin tool be written as if its requests blocked. At first a request returns `Stop::Waits`, which ends the
+/// tool's function. When the response arrives, the function is rerun from the start, and the same request returns the
+/// cached response.
 pub(super) struct Cluster<'a, 'b> {
     pub ctx: &'a mut Ctx<'b>,
     pub memory: &'a mut ResponseCache,
@@ -213,10 +212,10 @@ pub(super) struct Cluster<'a, 'b> {
 impl Transport for Cluster<'_, '_> {
     type Error = Stop;
 
-    /// Returns the cached response to this request, if there is one. Otherwise sends the request once the broker is
-    /// ready, and returns `Stop::Waits`, so that the tool is run again from the start when the response arrives. Fails
-    /// with UNSUPPORTED_VERSION if the broker lacks the API, or the request cannot be encoded in the negotiated
-    /// version.
+    /// Returns this request's cached response, if there is one. Otherwise sends the request once the broker is ready,
+    /// and returns `Stop::Waits`. The tool runs again from the start when the response arrives.
+    ///
+    /// Fails with UNSUPPORTED_VERSION if the broker lacks the API or the negotiated version cannot encode the request.
     fn request_with<R: Request>(
         &mut self,
         limit: i16,
@@ -304,9 +303,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
         Ok(())
     }
 
-    /// Returns the ID of a broker that matches the destination `to` and can take a request now, or `None` if there is
-    /// none. If the API timeout has expired or the requested broker is unknown, the request also fails with an error.
-    /// `call` names the operation in the error message.
+    /// Returns a broker for the destination `to` that can take a request now, if there is one. Fails the request if the
+    /// API timeout has expired or the requested broker is unknown. `call` names the operation in that error.
     fn ready(&mut self, call: &str, to: Destination) -> Option<i32> {
         let now_ms = self.ctx.ms();
         if self.memory.under_way || now_ms < self.memory.not_before_ms {
@@ -331,12 +329,11 @@ impl<'a, 'b> Cluster<'a, 'b> {
         }
     }
 
-    /// Consumes the next cached response, whose error code is `code`, and decides whether the tool should use it or
-    /// retry. Returns `Ok` to use it.
+    /// Consumes the next cached response, and decides from its error `code` whether to use it (`Ok`) or retry
+    /// (`Stop::Waits`).
     ///
-    /// Returns `Stop::Waits` to retry if this is the newest response and its error is transient, such as
-    /// NOT_COORDINATOR. A retry sends all requests since the last `checkpoint` again. Retries end when the API timeout
-    /// expires.
+    /// Only the newest response can cause a retry, and only with a transient error such as NOT_COORDINATOR. The tool
+    /// then resends all requests since the last `checkpoint`, until the API timeout expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
         use ErrorCode::{
             ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,

@@ -49,8 +49,8 @@ pub(super) struct ConsoleConsumer {
     timeout_ms: Option<u64>,
     last_ms: u64,
     read: u64,
-    /// Whether the tool runs as a command-line program, where a write to standard output is complete only once the
-    /// caller confirms it. `false` in the web page's console, where a write completes immediately.
+    /// Whether a write to standard output counts as complete only once the caller confirms it. True on the command
+    /// line, and false in the web page's console.
     is_piped: bool,
     /// The number of printed records that the caller has not yet confirmed as written to standard output. `None` if no
     /// write is pending.

@@ -26,7 +26,8 @@ const PROPERTY_FILES: [&str; 7] = [
 /// Flags whose value names a JSON file, or is the JSON itself.
 const JSON_FILES: [&str; 3] = ["offset-json-file", "reassignment-json-file", "path-to-json-file"];
 
-/// The kind of a flag. In a tool's flag list, a suffix after the flag's name selects the kind.
+/// How a command-line flag takes values, or that it is unsupported. A tool declares this with a suffix on the flag's
+/// name, as in `topic=`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     /// A flag that takes no value. In a tool's list of accepted flags, its name is written without a suffix such as
@@ -140,11 +141,8 @@ impl Flags {
         }
     }
 
-    /// Returns the one flag among `actions`, such as `list` or `describe`, that the user gave. If the user gave none or
-    /// several, fails with a usage error that lists `actions`.
-    ///
-    /// In that message, `last` separates the last two actions, for example `" or "`. It is a parameter because Kafka's
-    /// tools word this message differently.
+    /// Returns the one flag among `actions`, such as `list` or `describe`, that the user gave. Fails with a usage error
+    /// if there are none or several. The error lists `actions`, with `last` (such as `" or "`) before the final one.
     pub fn one_action(&self, actions: &[&'static str], last: &str) -> Result<&'static str, Stop> {
         let mut given = actions.iter().filter(|action| self.has(action));
         match (given.next(), given.next()) {
@@ -184,9 +182,9 @@ impl Flags {
         }
     }
 
-    /// Collects (key, value) properties from the flags in `names`, each of which gives a properties file or `KEY=VALUE`
-    /// arguments (`CommandLineUtils.parseKeyValueArgs`). If a key is repeated, the last value wins, taking the flags in
-    /// the order of `names`.
+    /// Returns the (key, value) properties given with the flags in `names` (`CommandLineUtils.parseKeyValueArgs`). Each
+    /// flag supplies a properties file or `KEY=VALUE` arguments. The flags are read in the order of `names`, and the
+    /// last value of a key wins.
     pub fn properties(&self, names: &[&str]) -> Vec<(&str, &str)> {
         let mut all: Vec<(&str, &str)> = Vec::new();
         for name in names {

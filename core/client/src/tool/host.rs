@@ -39,9 +39,10 @@ impl Host for Console<'_> {
         Err(format!("Cannot read {path}: this console has no files. `kafka-lab tool` reads them."))
     }
 
-    /// Returns the brokers of the console's cluster that the `HOST:PORT` addresses in `named` refer to, and fails if
-    /// there are none. An empty list or `localhost:9092` selects all brokers, so that commands from Kafka tutorials
-    /// work unchanged.
+    /// Returns the brokers at the `HOST:PORT` addresses in `named`. Fails if no address belongs to the console's
+    /// cluster.
+    ///
+    /// An empty list or `localhost:9092` means all brokers, so that commands from Kafka tutorials work unchanged.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let mut all = if named.is_empty() { self.cluster.to_vec() } else { Vec::new() };
         for &address in named {

@@ -3,9 +3,9 @@
 
 use super::END_OF_INPUT;
 
-/// Splits a console line of the form `command <<< text` or `echo text | command` into the command and the lines of its
-/// standard input. In the text, a backslash followed by `n` separates the input lines. `END_OF_INPUT` is added as the
-/// last input line. If `line` has neither form, returns all of `line` as the command, with no input.
+/// Splits a console line into the command and its lines of standard input, followed by `END_OF_INPUT`. Accepts `command
+/// <<< text` and `echo text | command`, where `\n` in the text separates lines. Any other line is a command with no
+/// input.
 pub(super) fn parts(line: &str) -> (&str, Vec<String>) {
     let (command, text) = match (line.split_once(" <<< "), line.split_once(" | ")) {
         (Some((command, text)), _) => (command, text),

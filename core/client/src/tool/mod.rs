@@ -213,9 +213,9 @@ impl Tool {
         Self::start_in_console(config, false, ctx)
     }
 
-    /// Like [`Self::start`], but for a web console that is connected to a real cluster. A `localhost` bootstrap address
-    /// is taken to mean that cluster only if the port is one of its brokers' ports, or is from 9092 to 9094. Any other
-    /// port could belong to a different local cluster.
+    /// Like [`Self::start`], but for a web console connected to a real cluster. A `localhost` address means that
+    /// cluster only with one of its brokers' ports, or a port from 9092 to 9094. Other ports could belong to another
+    /// local cluster.
     pub fn start_live(config: ToolConfig, ctx: &mut Ctx<'_>) -> Self {
         Self::start_in_console(config, true, ctx)
     }
@@ -254,8 +254,8 @@ impl Tool {
         if matches!(self.work, Work::Asks(_)) { None } else { self.out.take() }
     }
 
-    /// Reports to the tool whether the last chunk from [`Self::take_output`] was written to standard output. After a
-    /// failure, the tool treats standard output as closed. The caller may report a failure even if no chunk is pending.
+    /// Tells the tool whether the last chunk from [`Self::take_output`] reached standard output. A failure makes the
+    /// tool treat standard output as closed, and may be reported even if no chunk is pending.
     pub fn stdout_written(&mut self, ctx: &mut Ctx<'_>, succeeded: bool) {
         if !succeeded {
             self.out.close_stdout();

@@ -40,8 +40,7 @@ const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.of
 /// The configuration of an admin client, producer or consumer, to which a tool can apply `KEY=VALUE` properties.
 pub(super) trait Configurable {
     const NAME: &'static str;
-    /// The property keys that this type of client supports, separated by spaces. The keys in `COMMON`, which all
-    /// clients support, are not listed.
+    /// The property keys that this type of client supports in addition to those in `COMMON`, separated by spaces.
     const KEYS: &'static str;
 
     fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop>;
@@ -59,9 +58,9 @@ pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
     given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim()).collect()
 }
 
-/// Applies the client properties from the command line and from properties files to `config`. Fails on an invalid value
-/// or an unsupported key. One file often serves several client types, so a key meant for another type only prints a
-/// warning to `out`, unless it was given on the command line.
+/// Applies client properties from the command line and from files to `config`. Fails on an invalid value or an
+/// unsupported key. In a file, a key for another type of client only causes a warning, because clients often share one
+/// file.
 pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
     // Checked first, because this error also explains any `ssl.` and `sasl.` keys.
     if let Some(protocol) = get(flags, "security.protocol").filter(|value| !value.eq_ignore_ascii_case("PLAINTEXT")) {

@@ -64,9 +64,8 @@ impl Out {
         self.chunks.retain(|(stream, _)| *stream != Stream::Stdout);
     }
 
-    /// Writes `text` to `stream`, escaping control characters other than tabs and line feeds. A tab or line feed in an
-    /// untrusted name could therefore add a column or row to a table. Callers must first escape such names with
-    /// [`printable`].
+    /// Writes `text` to `stream`, escaping all control characters except tabs and line feeds. Callers must pass
+    /// untrusted names through [`printable`] first, or a name could add a column or row to a table.
     fn text(&mut self, stream: Stream, text: &str) {
         for piece in text.split_inclusive(['\n', '\t']) {
             let (content, layout) = piece.split_at(piece.trim_end_matches(['\n', '\t']).len());

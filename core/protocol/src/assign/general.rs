@@ -165,8 +165,8 @@ impl<'a> General<'a> {
         }
     }
 
-    /// Moves `partition` from its current owner to the member `to`. If another partition of the same topic was moved
-    /// earlier from `to` to that owner, moves that partition back instead, so that fewer partitions change owner.
+    /// Moves `partition` to the member `to`. If that would swap two partitions of one topic between two members, undoes
+    /// the earlier move instead, so that fewer partitions change owner.
     fn reassign(&mut self, partition: &TopicPartition, to: &'a str) {
         let from = self.owner[partition];
         let partition = self.moves.actual_partition_to_move(partition, from, to);
@@ -188,9 +188,8 @@ fn score(current: &BTreeMap<&str, Vec<TopicPartition>>) -> usize {
     pairs.sum()
 }
 
-/// Maps each partition to the member ID of its former owner (Kafka: `prepopulateCurrentAssignments`). A former owner is
-/// a member that still claims the partition, but whose generation is older than the newest among `members`. If a
-/// partition has several former owners, the one with the highest generation is chosen.
+/// Maps each partition to its former owner: a member that still claims it from an outdated generation (Kafka:
+/// `prepopulateCurrentAssignments`). If there are several, the one with the highest generation wins.
 fn previous<'a>(members: &[&'a Member]) -> BTreeMap<TopicPartition, &'a str> {
     let newest = members.iter().filter_map(|m| m.generation).max().unwrap_or(-1);
     let mut previous: BTreeMap<TopicPartition, (&str, i32)> = BTreeMap::new();
@@ -239,9 +238,9 @@ impl<'a> Moves<'a> {
     }
 }
 
-/// Returns the hash bucket, from 0 to 15, into which `partition` falls in a default-sized Java `HashSet`. When several
-/// partitions could be moved back to their original owner, Kafka's sticky assignor takes the first one in such a set.
-/// Sorting by bucket reproduces that choice.
+/// Returns the bucket (0 to 15) of `partition` in a default-sized Java `HashSet`. Kafka's sticky assignor takes the
+/// first partition in such a set when it moves one back to its original owner. Sorting by bucket reproduces that
+/// choice.
 fn bucket(partition: &TopicPartition) -> u32 {
     let hash = 31_i32.wrapping_mul(31_i32.wrapping_add(partition.partition)).wrapping_add(java_hash(&partition.topic));
     let hash = hash as u32;

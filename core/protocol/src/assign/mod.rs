@@ -104,8 +104,8 @@ impl Assignor {
         subscription
     }
 
-    /// Builds the group leader's description of member `id` from its JoinGroup subscription, including the partitions
-    /// that it already owns. The subscription may come from [`Self::subscription`] or from a Java client.
+    /// Converts a JoinGroup subscription into the assignor's input for member `id`, including the partitions that the
+    /// member already owns. The subscription may come from [`Self::subscription`] or from a Java client.
     pub fn member(self, id: &str, instance_id: Option<&str>, subscription: &ConsumerProtocolSubscription) -> Member {
         let (owned, generation) = if self == Self::Sticky {
             subscription.user_data.as_ref().and_then(read_sticky_user_data).unwrap_or_default()

@@ -60,10 +60,10 @@ struct Claims {
 }
 
 impl Claims {
-    /// Determines each partition's owner from the partitions that `members` report as owned. If two members report the
-    /// same partition, the member with the newer generation wins, and a tie leaves no owner. If `eager` is set, a
-    /// conflict is resolved as in Java's `StickyAssignor` instead: the member processed last wins, provided that it
-    /// reports a generation.
+    /// Works out who owns each partition from what `members` claim to own. If two claim the same partition, the newer
+    /// generation wins, and a tie leaves no owner.
+    ///
+    /// With `eager`, the last claim that has a generation wins instead, as in Java's `StickyAssignor`.
     fn of(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Self {
         let mut claims = Self::default();
         let mut owners: BTreeMap<TopicPartition, (String, i32)> = BTreeMap::new();

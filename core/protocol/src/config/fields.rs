@@ -18,8 +18,8 @@ impl Field {
         (self.get)(config)
     }
 
-    /// Parses an already validated `value` and stores it in this key's field of `config`. In a `u64` field, a negative
-    /// number means "never" and becomes `i64::MAX`. A number that does not fit a narrower field is ignored.
+    /// Parses an already validated `value` into this key's field of `config`. A negative number means "never", and is
+    /// stored as `i64::MAX` in a `u64` field. A narrower field keeps its value if the number does not fit.
     pub fn set(&self, config: &mut NodeConfig, value: &str) {
         (self.set)(config, value);
     }
@@ -81,8 +81,8 @@ pub fn field(name: &str) -> Option<&'static Field> {
     FIELDS.binary_search_by(|field| field.name.cmp(name)).ok().map(|at| &FIELDS[at])
 }
 
-/// Parses a validated config value as the integer type `T`. A number that does not fit in `T` becomes `i64::MAX`, or
-/// `otherwise` if that does not fit either. So for `u64`, a negative time, which means "never", becomes `i64::MAX`.
+/// Parses a validated config value as the integer type `T`. An out-of-range number, such as a negative time that means
+/// "never", becomes `i64::MAX`. If `T` cannot hold that either, returns `otherwise`.
 fn number<T: TryFrom<i64>>(value: &str, otherwise: T) -> T {
     let number = value.parse::<i64>().unwrap_or(i64::MAX);
     // A negative time means "never".
@@ -202,9 +202,8 @@ pub static FIELDS: &[Field] = fields! {
 };
 
 impl NodeConfig {
-    /// Returns the static value of the config key `name`, meaning the value in the node's properties file, or `None` if
-    /// the key is not set. A simulated node has no such file, so a `NodeConfig` field that differs from Kafka's default
-    /// also counts as set.
+    /// Returns the value of the config key `name` in the node's properties file, or `None` if it is not set. A
+    /// simulated node has no such file, so a `NodeConfig` field that differs from Kafka's default also counts as set.
     pub fn static_value(&self, name: &str) -> Option<String> {
         if let Some(value) = self.properties.get(name) {
             return Some(value.clone());
@@ -239,9 +238,8 @@ impl NodeConfig {
     }
 }
 
-/// Returns Kafka's default for the broker config key `name`. If the key has no default, as with `log.retention.ms`,
-/// returns the default of the corresponding topic config key, or else an empty string. Panics if `name` is not a broker
-/// config key.
+/// Returns Kafka's default for the broker config `name`. A config without one, such as `log.retention.ms`, uses the
+/// default of the matching topic config, or else an empty string. Panics if `name` is not a broker config.
 pub fn default_of_field(name: &str) -> String {
     let key = table::key(Scope::Broker, name).expect("every field is a Kafka config key");
     if let Some(default) = key.default {

@@ -76,8 +76,8 @@ pub enum Update {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Synonym {
     pub name: &'static str,
-    /// The factor that converts a value of this config synonym to the unit of the config that it stands for. For
-    /// example, it is 3,600,000 if the synonym is in hours and the config is in milliseconds.
+    /// The factor that converts this synonym's unit to the main config's unit, such as 3,600,000 from hours to
+    /// milliseconds.
     pub times: i64,
 }
 

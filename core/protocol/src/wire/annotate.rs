@@ -371,9 +371,8 @@ impl<'a> Walk<'a> {
         self.blob(end - self.reader.position(), "malformed record")
     }
 
-    /// Calls the closure `walk` to annotate the bytes up to position `end`, and returns whether that succeeded. If
-    /// `walk` fails or does not stop exactly at `end`, its annotations are discarded and the reader is rewound. Returns
-    /// an error only if the number of annotations reaches the limit `MAX_NOTES`.
+    /// Tries to annotate the bytes up to exactly `end` with `walk`, and returns whether that worked. If not, discards
+    /// those annotations and rewinds the reader. Returns an error only on reaching `MAX_NOTES` annotations.
     fn attempt(&mut self, end: usize, walk: impl FnOnce(&mut Self) -> Result<(), Stop>) -> Result<bool, Stop> {
         let (reader, notes, path) = (self.reader.clone(), self.notes.len(), self.path.len());
         match walk(self) {
@@ -429,9 +428,8 @@ impl<'a> Walk<'a> {
         self.within(name, |walk| walk.note(from, "bytes", value))
     }
 
-    /// Annotates a record's key. `control` is whether the record is in a control batch, where the key gives the control
-    /// record's type. For a control record, returns the schema of the record's value. Returns `None` for a data record,
-    /// and for a control type without a schema.
+    /// Annotates a record's key. In a control batch (`control`), the key gives the control record's type, and this
+    /// returns the schema of that type's value, if it has one. Otherwise returns `None`.
     fn key(&mut self, control: bool) -> Result<Option<&'static Schema>, Stop> {
         let mut ahead = self.reader.clone();
         if !control || ahead.varint()? != 4 {

@@ -215,9 +215,9 @@ impl ApiKey {
         })
     }
 
-    /// Returns the versions of this API that `listener` accepts, or `None` if the listener does not serve the API.
-    /// Unlike the method `advertised`, this also covers the client telemetry APIs (KIP-714). A Kafka broker that
-    /// collects no client metrics accepts those APIs but does not advertise them.
+    /// Returns the versions of this API that `listener` accepts, or `None` if it does not serve the API. Unlike
+    /// `advertised`, this includes the client telemetry APIs (KIP-714), which a broker that collects no client metrics
+    /// accepts without advertising them.
     pub fn served(self, listener: Listener) -> Option<RangeInclusive<i16>> {
         match (self, listener) {
             (Self::GetTelemetrySubscriptions | Self::PushTelemetry, Listener::Broker) => self.versions(),

@@ -68,8 +68,8 @@ impl AdminCommand {
         }
     }
 
-    /// Parses a command from its words, such as `["grow", "orders", "6"]`. An error message has no subject, so the
-    /// caller must prefix it with the name of the input. An example is `has "x" where a number is expected`.
+    /// Parses a command from its words, such as `["grow", "orders", "6"]`. Errors are sentence fragments such as `has
+    /// "x" where a number is expected`, so the caller must put the input's name in front.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         fn number<T: std::str::FromStr>(word: &str) -> Result<T, String> {
             word.parse().map_err(|_| format!("has {word:?} where a number is expected"))
@@ -107,9 +107,8 @@ impl AdminCommand {
         self.send_with(FrameEncoder)
     }
 
-    /// Builds this command's Kafka request, passes it to `sender`, and returns the sender's result. The sender must
-    /// reach the partition's leader for [`Self::DeleteRecords`]. Any broker can forward the other commands to the
-    /// controller.
+    /// Sends this command's Kafka request through `sender`, and returns the result. [`Self::DeleteRecords`] must go to
+    /// the partition's leader. The other commands can go to any broker, which forwards them to the controller.
     pub fn send_with<A: AdminSender>(&self, sender: A) -> A::Answer {
         match self.clone() {
             Self::DeleteTopic { topic } => sender.ask(6, &delete_topic(topic), |response| {

@@ -42,8 +42,8 @@ impl ConsumerCommand {
         }
     }
 
-    /// Parses a command from its words, such as `["seek", "orders-0", "5"]`. An error message has no subject, so the
-    /// caller must prefix it with the name of the input. An example is `has "x" where a partition is expected`.
+    /// Parses a command from its words, such as `["seek", "orders-0", "5"]`. An error is the end of a sentence, such as
+    /// `has "x" where a partition is expected`. The caller puts the name of the input in front.
     pub fn parse(words: &[&str]) -> Result<Self, String> {
         let partition = |text: &str| {
             let (topic, index) = text.rsplit_once('-').filter(|(topic, _)| !topic.is_empty())?;

@@ -29,8 +29,8 @@ pub fn add_clients(view: &mut ClusterView) {
     view.clients.extend(foreign);
 }
 
-/// Describes `client` for display as a producer that Kafka Lab does not run itself. Returns `None` if no broker has
-/// received a Produce request from this client.
+/// Returns the display data for `client`, an external producer that Kafka Lab does not run itself. Returns `None` if
+/// the client has sent no Produce request.
 fn producer(client: &ConnectedClient) -> Option<ProducerView> {
     client.versions.iter().any(|(api, _)| api == "Produce").then(|| ProducerView {
         id: client.id,
@@ -82,12 +82,11 @@ fn consumers_of(
     }
 }
 
-/// Works out which group member owns each fetching connection, when several `members` share the client id of `client`.
-/// Returns (index into `members`, connection) pairs, and omits connections whose owner is ambiguous.
+/// Matches each fetching connection to one of the `members` that share `client`'s client id. Returns (index into
+/// `members`, connection) pairs, omitting ambiguous connections.
 ///
-/// A member can own a connection only if the member is assigned all partitions that the connection fetches. Each member
-/// owns at most one connection per broker. Recently used connections are matched first, because older ones may predate
-/// a rebalance.
+/// A match requires that the member is assigned every partition that the connection fetches. A member gets at most one
+/// connection per broker. Recently used connections go first, because older ones may predate a rebalance.
 fn match_connections<'a>(
     view: &'a ClusterView,
     client: &ConnectedClient,

@@ -18,9 +18,8 @@ use crate::{
     trace::EventKind,
 };
 
-/// The maximum number of requests queued on a connection behind the one in progress. While a request is in progress,
-/// the I/O driver stops reading from the connection. The queue therefore holds only requests that had already been
-/// read.
+/// The maximum number of requests queued on a connection behind the one in progress. Only requests that were already
+/// read can queue up, because reading pauses while a request is in progress.
 const WAITING_MAX: usize = 128;
 
 /// A server's inbound connections. `C` is the server's own per-connection state.
@@ -29,8 +28,8 @@ pub struct Connections<C> {
     conns: BTreeMap<ConnId, Connection<C>>,
     /// The connections that have a queued request and none in progress, in the order in which they are served.
     ready: VecDeque<ConnId>,
-    /// The connections from which `next_frame` has returned a request since the last call to `mute_busy`. The next call
-    /// to `mute_busy` stops reading from those that have not sent their response yet.
+    /// The connections that have started a request (in `next_frame`) since `mute_busy` last ran. `mute_busy` stops
+    /// reading from those whose response has not been sent yet.
     begun: Vec<ConnId>,
     quotas: Quotas,
     /// New connections that the connection limits have not admitted yet, oldest first. Nothing is read from them while
@@ -209,8 +208,8 @@ impl<C: Default> Connections<C> {
         None
     }
 
-    /// Stops reading from each connection that has just started a request and is still waiting for the response.
-    /// Reading resumes when the request completes.
+    /// Stops reading from each connection whose newly started request has not been answered yet. Reading resumes when
+    /// the request completes.
     pub fn mute_busy(&mut self, ctx: &mut Ctx) {
         while let Some(conn) = self.begun.pop() {
             if let Some(c) = self.conns.get_mut(&conn)
@@ -238,10 +237,8 @@ impl<C: Default> Connections<C> {
         }
     }
 
-    /// Sends an encoded response and completes the request, unless the connection has closed.
-    ///
-    /// Use this for a delayed request that the most recent trace event has just completed. That event is then recorded
-    /// as the cause of the response, whereas `respond_with_frame` records `reply.cause`.
+    /// Like `respond_with_frame`, but records the most recent trace event as the response's cause, instead of
+    /// `reply.cause`. Use it when that event has just completed a delayed request.
     pub fn respond_now(&mut self, ctx: &mut Ctx, reply: &Reply, parts: Vec<Part>) {
         if self.conns.contains_key(&reply.conn) {
             ctx.out.send(reply.conn, parts);

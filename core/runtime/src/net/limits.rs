@@ -41,9 +41,9 @@ impl Limits {
     }
 }
 
-/// Returns the lower-case name of the node's listener of this `kind` (broker or controller), or `None` unless there is
-/// exactly one. Connections are counted by kind and not by listener name, so a per-listener limit can be enforced only
-/// if the kind has a single listener. The closure `value` looks up a broker config key.
+/// Returns the lower-case name of the node's only listener of this `kind`, or `None` if there is not exactly one.
+/// Connections are counted per kind, so a per-listener limit works only in that case. `value` looks up a broker config
+/// key.
 fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Option<String> {
     let names = |key: &str| -> Vec<String> {
         let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();
@@ -96,9 +96,8 @@ pub(super) struct Quotas {
     pub(super) limits: Limits,
     total: u64,
     by_host: BTreeMap<String, u64>,
-    /// The state of the rate limiter for `max.connection.creation.rate`. Each new connection moves this time `1 / rate`
-    /// seconds further into the future. New connections must wait while this time is more than `RATE_WINDOW_US` ahead
-    /// of the current time.
+    /// Enforces `max.connection.creation.rate`. Each new connection adds `1 / rate` seconds to this time. New
+    /// connections wait while it is more than `RATE_WINDOW_US` in the future.
     rate_spent_until: Time,
 }
 

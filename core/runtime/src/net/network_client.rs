@@ -23,9 +23,8 @@ use super::{
 };
 use crate::seam::{Ctx, Input, Part, Time};
 
-/// The client software version sent in ApiVersions requests. Changing it changes the simulated traffic, which then no
-/// longer matches the hash stored in shared links and recordings. It is therefore updated only when the clients'
-/// requests change anyway.
+/// The client software version sent in ApiVersions requests. Update it only when the clients' requests change anyway,
+/// because any change to the simulated traffic invalidates the hashes in shared links and recordings.
 pub const CLIENT_SOFTWARE_VERSION: &str = "0.2.0";
 
 /// Network client settings, named after Kafka's config keys.
@@ -41,8 +40,8 @@ pub struct NetworkSettings {
     pub discover_broker_versions: bool,
 }
 
-/// A response, lost request or disconnection that `NetworkClient` reports to its caller. `T` is the value that the
-/// caller attached to the request to recognize it.
+/// A response, lost request or disconnection that `NetworkClient` reports. `T` is the caller's tag, which identifies
+/// the request.
 #[derive(Clone, Debug, PartialEq)]
 pub enum NetworkEvent<T> {
     Answer {

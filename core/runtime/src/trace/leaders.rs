@@ -11,11 +11,11 @@ use super::{Event, EventKind};
 /// `None` if the partition became unavailable.
 pub type Leading = (Time, Option<(NodeId, Option<i32>)>);
 
-/// Returns the changes of leader of `partition`, oldest first, as reconstructed from the trace `events`. The partition
-/// counts as unavailable as soon as its leader fails, even before the controller detects the failure.
+/// Returns the leader changes of `partition`, oldest first, rebuilt from `events`. The partition counts as unavailable
+/// as soon as its leader fails, even before the controller notices.
 ///
-/// `now` is the partition's current (leader id, leader epoch), with id -1 if there is no leader. The history starts
-/// with that leader if the events do not show an earlier state.
+/// `now` is the current (leader id, leader epoch), with id -1 for no leader. It starts the history if the events show
+/// nothing earlier.
 pub fn leaders<'a>(
     events: impl Iterator<Item = &'a Event> + Clone,
     partition: &TopicPartition,

@@ -14,7 +14,7 @@ pub struct RecordPreview {
 }
 
 impl RecordPreview {
-    /// The maximum number of records per batch for which a preview is made.
+    /// The maximum number of records that are previewed from each batch.
     pub const PER_BATCH: usize = 6;
     /// The maximum number of bytes of a key or a value that a preview keeps.
     const MAX_BYTES: usize = 32;

@@ -22,9 +22,8 @@ pub enum PipelineEvent {
     Inserted { table: String, id: String, key: String, value: String },
     /// The database rolled back a transaction, because a row violated a unique constraint.
     InsertRejected { table: String, id: String, key: String },
-    /// A message in a queue of the simulated queue broker was published, delivered, acknowledged or requeued, as given
-    /// by `change`. `consumer` names the application to which the message was delivered, and is empty for a newly
-    /// published message.
+    /// A message in a simulated non-Kafka queue was published, delivered, acknowledged or requeued. `consumer` is the
+    /// application that received it, or empty for a newly published message.
     Queued { queue: String, number: i64, key: String, value: String, change: MessageChange, consumer: String },
     /// The schema registry accepted a schema as a new `version` of `subject`. `id` is the schema's id.
     SchemaRegistered { subject: String, version: u32, id: u32 },
@@ -126,8 +125,8 @@ impl PipelineEvent {
         }
     }
 
-    /// Returns the name of the Kafka class or other product whose behavior this event models, such as
-    /// `KStreamWindowAggregate` or a RabbitMQ queue.
+    /// Names the real-world counterpart whose behavior this event models, such as Kafka's `KStreamWindowAggregate`
+    /// class or a RabbitMQ queue.
     pub(super) fn rule(&self) -> &'static str {
         match self {
             Self::Failed { .. } => "the application's error handler, as in Spring Kafka",

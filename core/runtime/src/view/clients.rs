@@ -243,9 +243,8 @@ pub struct ConsumerView {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct PoolView {
     pub workers: usize,
-    /// The (partition, offset) of each record that the consumer has polled but not fully processed. The consumer
-    /// processes records in parallel with a pool of simulated workers. The records in progress, one per worker, come
-    /// first, followed by those that wait for a free worker.
+    /// The (partition, offset) of each record that is polled but not fully processed. Records that a worker is
+    /// processing come first, followed by those waiting for a free worker.
     pub unfinished: Vec<(TopicPartition, i64)>,
 }
 

@@ -6,8 +6,8 @@ use strum::IntoStaticStr;
 
 use super::ProcessState;
 
-/// The definition and progress of an application, for display. Used for applications that a scenario defines as a chain
-/// of processing steps (processors). The counters are reset when the application restarts.
+/// The definition and progress of an application that is built as a chain of processors, for display. The counters are
+/// reset when the application restarts.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TopologyView {
     pub source: SourceKind,
@@ -26,8 +26,8 @@ pub struct TopologyView {
     /// Each retry topic in order, with its delay in milliseconds.
     pub retry_topics: Vec<(String, u64)>,
     pub dead_letter: Option<String>,
-    /// The changelog topic from which the application restores its state store after a restart. If the application
-    /// reads a database table, this topic stores the application's read position in that table instead.
+    /// The changelog topic from which the application restores its state store after a restart. An application that
+    /// reads a database table keeps its read position in this topic instead.
     pub changelog: Option<String>,
     /// The input record that the application is processing. If there is none, the record that the application processed
     /// last.
@@ -38,8 +38,8 @@ pub struct TopologyView {
     /// The state stores of this application instance, one for each task (input partition) that the instance owns. Empty
     /// for a stateless application.
     pub stores: Vec<StoreView>,
-    /// How many changes of a database table the application has passed to Kafka. `None` if it reads no table, or if
-    /// this instance of the application is not the one that is currently reading it.
+    /// The number of changes that the application has copied from its source database table to Kafka. `None` if it has
+    /// no source table, or if this instance is not the one reading it.
     pub position: Option<i64>,
 }
 
@@ -52,8 +52,8 @@ pub enum SourceKind {
     /// The application reads the committed changes of a database table, as in change data capture.
     Table,
     Queue,
-    /// The application's input is requests that a user or scenario sends directly to it, not through Kafka. They are
-    /// not stored, so a crash loses them.
+    /// Requests that a user or scenario sends straight to the application, bypassing Kafka. They are not stored, so a
+    /// crash loses them.
     Requests,
 }
 

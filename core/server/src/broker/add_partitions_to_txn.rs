@@ -71,12 +71,12 @@ impl Api for AddPartitionsToTxnRequest {
 }
 
 impl Broker {
-    /// Checks one transaction (`asked`) of an AddPartitionsToTxn request. The sender must be authorized, and the
-    /// partitions must exist. If the request is verify-only, the partitions must also be in the transaction already.
-    /// `of_client` is true if the sender is a client rather than a broker.
+    /// Checks one transaction of an AddPartitionsToTxn request: the sender must be authorized and the partitions must
+    /// exist. For a verify-only request, they must already be in the transaction. `of_client` is false if a broker sent
+    /// it.
     ///
-    /// Returns each partition's error code, and the `Add` operation that the caller must submit to the transaction
-    /// coordinator. The operation is `None` if the request is verify-only or a check failed.
+    /// Returns each partition's error code, and the `Add` to submit to the transaction coordinator. There is no `Add`
+    /// for a verify-only request or after a failed check.
     fn check_partitions(
         &self,
         reply: &Reply,
@@ -142,9 +142,8 @@ impl Broker {
         (result, Some(add))
     }
 
-    /// Records the coordinator's `result` for one transaction of a pending AddPartitionsToTxn request. Sends the
-    /// response once every transaction has a result. `gather` is the pending request's ID, and `transaction` is the
-    /// transaction's index in that request.
+    /// Records the coordinator's `result` for the transaction at index `transaction` in the pending AddPartitionsToTxn
+    /// request with ID `gather`. Sends the response once all of the request's transactions have a result.
     pub(super) fn partitions_added(
         &mut self,
         ctx: &mut Ctx,

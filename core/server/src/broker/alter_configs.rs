@@ -23,8 +23,8 @@ use crate::metadata::{
 
 const LOGGER: i8 = 8;
 
-/// The broker's own result for each resource of an AlterConfigs or IncrementalAlterConfigs request, in request order.
-/// `None` means that the resource must be forwarded to the controller.
+/// One entry per resource of an AlterConfigs or IncrementalAlterConfigs request, in request order. It holds the result
+/// if the broker handled the resource itself, or `None` if the controller must handle it.
 pub type LocalResults = Vec<Option<ResourceResult>>;
 
 impl Broker {

@@ -96,11 +96,11 @@ impl<T> BrokerChannel<T> {
         }
     }
 
-    /// Sends the items queued with `enqueue`, in one request per destination broker, connecting first if needed. The
-    /// closure `write` builds the request from one broker's items, and `version` is its API version.
+    /// Sends everything queued with `enqueue`, as one request per destination broker, connecting first if needed.
+    /// `write` builds that request for API `version`.
     ///
-    /// An item fails if its request times out, or if its destination broker is fenced or unknown. `take_responses`
-    /// later returns the failed items, with no response attached.
+    /// If a request times out, or its broker is fenced or unknown, `take_responses` returns its items without a
+    /// response.
     pub fn drive<R: Request>(&mut self, ctx: &mut Ctx, image: &MetadataImage, version: i16, write: impl Fn(&[T]) -> R) {
         self.network.expire(ctx);
         self.take_events();

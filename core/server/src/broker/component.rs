@@ -38,8 +38,8 @@ pub(super) trait Component {
     /// calls this method before and after handling each request.
     fn poll(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
-    /// Opens or closes this subsystem's connections and sends its own requests. Called only when no more client
-    /// requests are ready to handle, so that the work caused by several of them is sent together.
+    /// Opens or closes this subsystem's connections and sends its outgoing requests. Called only after all ready client
+    /// requests have been handled, so that the resulting work is sent together.
     fn poll_transmit(&self, _broker: &mut Broker, _ctx: &mut Ctx) {}
 
     /// Returns the time at which the broker must wake up for this subsystem's next timer, or `None` if the subsystem
@@ -50,8 +50,8 @@ pub(super) trait Component {
 }
 
 impl Broker {
-    /// Passes a connection event to the broker component that opened the connection. An `Input::Closed` event goes to
-    /// every component instead, because any of them may hold pending requests from a closed client connection.
+    /// Passes a connection event to the broker subsystem that opened the connection. `Input::Closed` goes to every
+    /// subsystem, because any of them may hold pending requests from a client that disconnected.
     pub(super) fn route_connection(&mut self, ctx: &mut Ctx, conn: ConnId, input: &Input) {
         if matches!(input, Input::Closed { .. }) {
             COMPONENTS.iter().for_each(|component| component.handle_connection(self, ctx, conn, input));

@@ -51,9 +51,8 @@ impl Broker {
         }
     }
 
-    /// Runs coordinator `S` until the coordinator has no more work. First continues loading any partitions that are
-    /// still loading. Then repeatedly passes the current high watermarks to the coordinator, and performs the log
-    /// appends and other actions that the coordinator requests.
+    /// Runs coordinator `S` until it has no more work. First continues any partition loads. Then repeatedly gives it
+    /// the current high watermarks and performs the actions that it requests, such as log appends.
     pub(super) fn drive_coordinator<S: Coordinator>(&mut self, ctx: &mut Ctx) {
         self.replay_coordinator::<S>(ctx);
         loop {

@@ -3,16 +3,17 @@
 
 use std::collections::BTreeMap;
 
-/// Detects repeated topics and partitions in a request. It assigns each topic, and each partition within a topic, an
-/// index in order of first appearance. A repeated topic or partition gets the index of its first appearance.
+/// Detects repeated topics and partitions in a request by numbering them in order of first appearance. A repeat gets
+/// the same number again. Partitions are numbered within their topic.
 #[derive(Debug)]
 pub struct Deduplicator<Topic> {
     places: BTreeMap<Topic, (usize, BTreeMap<i32, usize>)>,
 }
 
-/// Where one of a request's partitions belongs while the caller builds a copy of the request's topic list without
-/// duplicates. `topic` is an index into that new list, and `partition` is an index into that topic's partitions. An
-/// index equal to its list's length means that the entry is new, and the caller must append it.
+/// A partition's position in the deduplicated copy of a request's topic list. `topic` indexes the topics, and
+/// `partition` indexes that topic's partitions.
+///
+/// An index one past the end means that the caller must append a new entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Slot {
     pub topic: usize,

@@ -48,11 +48,11 @@ impl Broker {
         self.forward_some(ctx, asked, LocalResults::new());
     }
 
-    /// Forwards all or part of the client's request `asked` to the controller. `asked.frame` must encode only the part
-    /// to forward. `asked.body` must hold the whole original request.
+    /// Forwards all or part of a client's request to the controller. `asked.frame` must encode the part to forward, and
+    /// `asked.body` the whole request.
     ///
-    /// If the request is a config change and the broker handled some resources itself, `answered` holds the results for
-    /// those resources, which are merged into the final response. Otherwise `answered` is empty.
+    /// `answered` holds the results for any config resources that the broker handled itself. They are merged into the
+    /// final response.
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
         let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
@@ -79,11 +79,8 @@ impl Broker {
         self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
 
-    /// Handles the controller's response to an Envelope request, and passes the enclosed response on to the client
-    /// whose request was forwarded.
-    ///
-    /// `question` is the original Envelope request. It is resent if the controller reports NOT_CONTROLLER, or if
-    /// `envelope` is `None` because the response was malformed.
+    /// Passes the controller's response to a forwarded request on to the client. Resends the Envelope request,
+    /// `question`, if the controller reports NOT_CONTROLLER or its response was malformed (`envelope` is `None`).
     pub(super) fn handle_envelope_response(
         &mut self,
         ctx: &mut Ctx,
@@ -139,9 +136,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Passes the controller's DescribeQuorum response on to the client. If the responding node is not the quorum
-    /// leader, resends the original request, `question`, instead. A `response` of `None` means that it was malformed,
-    /// and the client gets UNKNOWN_SERVER_ERROR.
+    /// Relays the controller's DescribeQuorum response to the client, or resends the request (`question`) if that
+    /// controller is not the quorum leader. If the response was malformed (`None`), the client gets
+    /// UNKNOWN_SERVER_ERROR.
     pub(super) fn handle_relay_response(
         &mut self,
         ctx: &mut Ctx,

@@ -224,12 +224,11 @@ impl Broker {
     }
 }
 
-/// Returns the results of an OffsetCommit or OffsetDelete response in the order that Kafka uses
-/// (`OffsetCommitResponse.Builder.merge`, `OffsetDeleteResponse.Builder.merge`). `topics` pairs each topic with its
-/// partition results, and `error_code` reads the error code of one result.
+/// Reorders the results of an OffsetCommit or OffsetDelete response as Kafka does
+/// (`OffsetCommitResponse.Builder.merge`, `OffsetDeleteResponse.Builder.merge`).
 ///
-/// Unauthorized partitions, unknown partitions and topics without partitions move to the front, and repeated topics are
-/// merged. If nothing needs to move to the front, `topics` is returned unchanged.
+/// Unauthorized or unknown partitions and empty topics come first, and repeated topics are merged. If there is nothing
+/// to put first, `topics` is returned unchanged.
 fn rejected_first<Topic, Part>(topics: Vec<(Topic, Vec<Part>)>, error_code: fn(&Part) -> i16) -> Vec<(Topic, Vec<Part>)>
 where
     Topic: Clone + PartialEq,

@@ -31,9 +31,8 @@ pub struct Lifecycle {
     /// Whether the broker is ready to be unfenced. It becomes ready once it has replayed the metadata log past its own
     /// registration and has applied that metadata to its replicas.
     ready: bool,
-    /// Whether the broker accepts connections. Set when it is first unfenced and never cleared, so a broker that is
-    /// fenced again keeps serving requests (Kafka: `BrokerServer.startup` opens its sockets after
-    /// `initialUnfenceFuture`).
+    /// Whether the broker accepts connections. It becomes true when the broker is first unfenced, and stays true even
+    /// if the broker is fenced again (Kafka: `BrokerServer.startup`, `initialUnfenceFuture`).
     listening: bool,
     /// Whether heartbeats report the log directory as offline because the disk is full. The report makes the controller
     /// move leadership to other brokers.

@@ -219,10 +219,9 @@ impl Broker {
         ctx.out.because(cause);
     }
 
-    /// Applies some of the partition changes from the metadata log that the replica manager has queued, such as
-    /// becoming a leader or follower. Then notifies the broker's subsystems, such as the group coordinator, that
-    /// leadership may have changed. One call does a limited amount of work, so call it again while changes remain
-    /// queued.
+    /// Applies some of the replica manager's queued partition changes, such as becoming a leader. Then tells the
+    /// broker's subsystems, such as the group coordinator, that leadership may have changed. Call it again while
+    /// changes remain queued.
     pub(super) fn catch_up(&mut self, ctx: &mut Ctx) {
         let cause = ctx.out.cause();
         self.replicas.catch_up(ctx, &self.image);

@@ -36,17 +36,16 @@ use crate::{
 /// The first Produce version that identifies topics by ID instead of by name.
 const BY_ID_SINCE: i16 = 13;
 
-/// A Produce request (`plan`) that is waiting for a background job to validate its record batches. `opened` tells where
-/// each of the job's batches is in the request, as (topic index, partition index).
+/// A Produce request that is waiting for a background job to validate its batches. `opened` holds each batch's place in
+/// the request, as (topic index, partition index).
 #[derive(Clone, Debug)]
 pub struct PendingValidation {
     plan: ProducePlan,
     opened: Vec<(usize, usize)>,
 }
 
-/// The batches of a Produce request that must be validated in a background job. `jobs` holds each batch with its
-/// topic's validation rules. `opened` holds, in the same order, each batch's position in the request as (topic index,
-/// partition index).
+/// The batches of a Produce request that a background job must validate. For each entry of `jobs`, `opened` holds its
+/// (topic index, partition index) in the request.
 #[derive(Default)]
 struct ValidationJobs {
     jobs: Vec<(Bytes, RecordRules)>,
@@ -232,10 +231,9 @@ impl Broker {
     }
 }
 
-/// Rejects every partition of a Produce request with INVALID_RECORD if any partition's `records` field is null. A null
-/// field is ignored in a partition that was already rejected for another reason.
+/// Rejects a whole Produce request with INVALID_RECORD if an otherwise valid partition has null `records`.
 ///
-/// Apache Kafka also appends nothing for such a request, but it throws an exception and sends no response
+/// Apache Kafka also appends nothing in this case, but it throws an exception and sends no response
 /// (`ReplicaManager.handleProduceAppend`).
 fn reject_all_if_null_records(topics: &mut [PlannedTopic]) {
     let mut partitions = topics.iter().flat_map(|topic| &topic.partitions);
@@ -259,12 +257,12 @@ struct Merged {
 }
 
 impl Merged {
-    /// Adds one partition entry of a Produce request, merging it with any earlier entry for that partition. `planned`
-    /// is the partition's index, paired with its `PartitionKey` if the topic ID is known.
+    /// Adds one partition entry of a Produce request. `planned` is the partition's index and, if the topic ID is known,
+    /// its key. `checked` is the batch or an early error, such as a failed authorization. `refused` is a later error,
+    /// such as invalid `acks`.
     ///
-    /// `checked` is the entry's batch, or an error from the initial checks, such as a failed authorization. With such
-    /// an error, an earlier entry's batch is still appended. `refused` is an error from the later checks, such as
-    /// invalid `acks`; it replaces an earlier entry's batch.
+    /// If the partition is repeated, this entry replaces the earlier one. The exception is an early error: it goes into
+    /// the response, but the earlier batch is still appended.
     fn add(
         &mut self,
         name: &str,

@@ -80,8 +80,8 @@ impl MarkerChannel {
 }
 
 impl Broker {
-    /// Sends the pending commit and abort markers to the partition leaders, and handles the leaders' responses. Returns
-    /// `true` if it told the transaction coordinator that any marker is complete. The caller should then run the
+    /// Sends the pending commit and abort markers to the partition leaders, and handles the responses. Returns `true`
+    /// if any marker was reported to the transaction coordinator as complete, in which case the caller should run the
     /// coordinator again.
     pub(super) fn drive_markers(&mut self, ctx: &mut Ctx) -> bool {
         let now = ctx.now.mono;

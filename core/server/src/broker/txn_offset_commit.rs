@@ -103,13 +103,11 @@ fn build_response(request: &TxnOffsetCommitRequest, error: impl Fn(&str, i32) ->
 }
 
 impl Broker {
-    /// Checks whether a transactional offset commit for `group_id` must first be verified with the transaction
-    /// coordinator. Verification is needed only for a transaction's first write to the group's `__consumer_offsets`
-    /// partition.
+    /// Decides whether a transactional offset commit needs verification by the transaction coordinator. Only a
+    /// transaction's first write to the group's `__consumer_offsets` partition does.
     ///
-    /// If verification is needed, returns a verification guard (a token that permits the later append) and the
-    /// partition to verify. Returns `Ok(None)` if verification is not needed, or if this broker is not the group's
-    /// coordinator. Fails if the producer epoch is stale.
+    /// If so, returns the verification guard for the later append, and the partition. Returns `Ok(None)` if not, or if
+    /// this broker is not the group's coordinator. Fails if the producer epoch is stale.
     fn verify_offsets(
         &mut self,
         group_id: &str,
@@ -145,10 +143,11 @@ impl Broker {
         })
     }
 
-    /// Resumes a TxnOffsetCommit request after the broker has checked that the group's offsets partition is part of the
-    /// producer's transaction. If the check passed, `verified` holds the verification guard, a number that permits the
-    /// append, and the guard goes to the group coordinator with the offsets. Otherwise `verified` holds the error,
-    /// which is sent to the client.
+    /// Resumes a TxnOffsetCommit request after verifying that the group's offsets partition is in the producer's
+    /// transaction.
+    ///
+    /// On success, `verified` is the verification guard that permits the append, and is passed to the group
+    /// coordinator. An error is sent to the client.
     pub(super) fn offset_commit_verified(
         &mut self,
         ctx: &mut Ctx,

@@ -40,9 +40,9 @@ const REQUEST_VERSION: i16 = 5;
 const RETRY_MS: u64 = 20;
 const RETRIES: u32 = 5;
 
-/// Which transaction protocol features a client supports, judging by its request version
-/// (`TransactionSupportedOperation`). `Neither` is an old client: it does not understand `TRANSACTION_ABORTABLE`, and
-/// adds partitions to its transactions itself.
+/// The transaction features that a client supports, judging by its request version (`TransactionSupportedOperation`).
+/// An old client is `Neither`: it does not understand `TRANSACTION_ABORTABLE`, and it adds partitions to its
+/// transactions itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SupportedOperation {
     Neither,
@@ -60,9 +60,8 @@ pub enum SupportedOperation {
 pub enum PendingWrite {
     /// A Produce request, and the number of times that its verification has been retried.
     Produce(ProducePlan, u32),
-    /// A TxnOffsetCommit request that waits for its transaction to be verified, as (response handle, request,
-    /// verification guard). The guard is a number that identifies this verification, and must be passed to the log when
-    /// the offsets are appended.
+    /// A TxnOffsetCommit request that is waiting for its transaction to be verified. The number is the verification
+    /// guard, which must be passed to the log when the offsets are appended.
     OffsetCommit(Reply, Box<TxnOffsetCommitRequest>, u64),
 }
 

@@ -40,8 +40,8 @@ const TV_UNKNOWN: i8 = -1;
 pub struct PendingMarkers {
     reply: Reply,
     parts: Vec<Part>,
-    /// The indices in `parts` of the markers that were passed to the replica manager for appending. The replica manager
-    /// returns its results in the same order, so this list maps each result to its marker.
+    /// For each marker passed to the replica manager, its index in `parts`. The replica manager returns its results in
+    /// the same order.
     produced: Vec<usize>,
 }
 
@@ -155,12 +155,11 @@ impl Broker {
         self.maybe_complete_markers(ctx, conn);
     }
 
-    /// Records the `result` of the group coordinator's write of a transaction marker to `__consumer_offsets`. `part`
-    /// identifies the pending WriteTxnMarkers request and the marker within it. Responds to that request once all its
-    /// markers have a result.
+    /// Records the `result` of writing the marker `part` to `__consumer_offsets`. Answers the WriteTxnMarkers request
+    /// once all its markers have a result.
     ///
-    /// Errors such as NOT_COORDINATOR become NOT_LEADER_OR_FOLLOWER, because the request's sender expects a partition
-    /// leader's errors.
+    /// Errors such as NOT_COORDINATOR become NOT_LEADER_OR_FOLLOWER, because the sender expects a partition leader's
+    /// errors.
     pub(super) fn group_marker_written(&mut self, ctx: &mut Ctx, part: MarkerPart, result: Result<(), ErrorCode>) {
         let error = match result {
             Ok(()) => ErrorCode::None,

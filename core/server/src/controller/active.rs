@@ -45,8 +45,8 @@ struct DeferredResponse {
     offset: i64,
     to: Reply,
     answer: Vec<Part>,
-    /// The encoded NOT_CONTROLLER response to send in place of the real one if this controller loses leadership before
-    /// the request's metadata records are committed.
+    /// An encoded NOT_CONTROLLER response. It replaces the real response if this controller loses leadership before the
+    /// request's metadata records are committed.
     not_controller: Vec<Part>,
 }
 

@@ -115,11 +115,11 @@ fn check_factor(partition: &PartitionRegistration, replicas: &[i32]) -> Result<(
     error(ErrorCode::InvalidReplicationFactor, format!("The replication factor is changed from {from} to {to}"))
 }
 
-/// Updates `change` to cancel the partition's reassignment, and returns a description of the change for the event log
-/// (Kafka: `cancelPartitionReassignment`). Fails if no reassignment is in progress.
+/// Updates `change` to cancel the partition's reassignment, and returns a description for the event log (Kafka:
+/// `cancelPartitionReassignment`). Fails if no reassignment is in progress.
 ///
-/// If none of the partition's original replicas is in sync, cancelling can lose records. The cancellation then fails
-/// unless unclean leader election is enabled. If it is enabled, the first original replica becomes the only ISR member.
+/// If no original replica is in sync, cancelling can lose records, so it requires unclean leader election. The first
+/// original replica then becomes the only ISR member.
 fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> Result<String, ApiError> {
     if !change.partition.is_reassigning() {
         return Err((ErrorCode::NoReassignmentInProgress, None));
@@ -145,12 +145,11 @@ fn cancel(topic: &TopicImage, index: i32, change: &mut PartitionChange<'_>) -> R
     Ok("the reassignment was cancelled".into())
 }
 
-/// Updates `change` to reassign the partition to the brokers in `target`, and returns a description of the change for
-/// the event log (Kafka: `changePartitionReassignment`).
+/// Updates `change` to reassign the partition to the brokers in `target`, and returns a description for the event log
+/// (Kafka: `changePartitionReassignment`).
 ///
-/// An earlier reassignment may still be in progress. Its list of replicas being added is replaced only if the new
-/// reassignment adds replicas. Its list of replicas being removed is replaced only if the new reassignment removes
-/// replicas.
+/// If an earlier reassignment is in progress, its lists of adding and removing replicas are each replaced only if the
+/// new list is not empty.
 fn reassign(target: &[NodeId], change: &mut PartitionChange<'_>) -> String {
     let Reassignment { replicas, adding, removing } = Reassignment::to(&change.partition.replicas, target);
     let list = |ids: &[NodeId]| ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");

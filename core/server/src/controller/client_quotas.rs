@@ -32,9 +32,8 @@ const USER_AND_CLIENT_KEYS: &[(&str, Kind)] = &[
 ];
 const IP_KEYS: &[(&str, Kind)] = &[("connection_creation_rate", Kind::Int)];
 
-/// The clients that a quota applies to, as given in a request and not yet validated. It is a list of (entity type,
-/// name) pairs such as `("user", Some("alice"))`, where a `None` name selects the default quota for that type. Each
-/// type appears once, and the types are in the order that Kafka's responses use.
+/// The clients that a quota applies to, not yet validated, as (entity type, name) pairs. A `None` name selects that
+/// type's default quota. Each type appears once, in the order of Kafka's responses.
 type RequestedEntity = Vec<(String, Option<String>)>;
 
 impl Command for AlterClientQuotasRequest {

@@ -105,12 +105,10 @@ fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Re
     Decision { batch, response: R::response(results) }
 }
 
-/// Whether `change` has an unknown operation that must fail the whole request. The known operations are SET, DELETE,
-/// APPEND and SUBTRACT.
+/// Whether `change` must fail the whole request because it has an operation other than SET, DELETE, APPEND or SUBTRACT.
 ///
-/// Kafka checks the keys in Java `HashMap` order, and stops at the first error. If an APPEND or SUBTRACT on a non-list
-/// key comes first, Kafka fails only this resource and never sees the unknown operation. This function returns `false`
-/// in that case.
+/// Kafka checks keys in Java `HashMap` order and stops at the first error. So the result is `false` if an APPEND or
+/// SUBTRACT on a non-list key comes first, which fails only this resource.
 fn meets_unknown_operation(change: &ResourceChange) -> bool {
     let mut keys: Vec<&KeyChange> = change.keys.iter().collect();
     keys.sort_by_key(|key| hash_map_slot(&key.name));
@@ -149,10 +147,10 @@ fn alter(change: &ResourceChange, whole: bool, state: &State<'_>) -> Result<Batc
 type Changes = BTreeMap<String, Option<String>>;
 
 /// Returns the config keys that `change` modifies on `resource`, with their new values. If `whole` is set, as for
-/// AlterConfigs, existing keys that the request omits are returned as deletions.
+/// AlterConfigs, keys that the request omits are returned as deletions.
 ///
-/// A key whose value stays the same is left out, unless the resource is a broker. Setting a broker key to the same
-/// value makes Kafka reload the file that the key names, such as a keystore (KAFKA-14136).
+/// For a broker, unchanged values are included too: setting a key again makes Kafka reload the file that it names, such
+/// as a keystore (KAFKA-14136).
 fn changed(
     resource: &ConfigResource,
     change: &ResourceChange,
@@ -194,8 +192,8 @@ fn new_value(
     Ok(Some(changed_list(current, key.operation, key.value.as_deref().unwrap_or_default())))
 }
 
-/// Returns the definition of the config `key` if it has type LIST, which APPEND and SUBTRACT require. Always returns
-/// `None` for resources other than topics and brokers, because Kafka's controller has no schema for them
+/// Returns the definition of the config `key` if it is a list, which the APPEND and SUBTRACT operations require. Only
+/// topic and broker configs qualify, because Kafka's controller has no schema for other resources
 /// (`KafkaRaftServer.configSchema`).
 fn list(kind: ResourceType, key: &str) -> Option<&'static ConfigKey> {
     let has_lists = matches!(kind, ResourceType::Topic | ResourceType::Broker);

@@ -50,8 +50,8 @@ impl Command for CreatePartitionsRequest {
         Decision { batch, response: CreatePartitionsResponse { results, ..Default::default() } }
     }
 
-    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic in the request is listed more than
-    /// once. Kafka rejects repeated topics before it queues the request, so such a request never times out
+    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic in it is a duplicate. Kafka rejects
+    /// duplicates before queueing the request, so nothing is left that could time out
     /// (`ControllerApis.createPartitions`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();
@@ -69,12 +69,11 @@ fn partitions_result(name: &str, error: ErrorCode, error_message: Option<String>
     CreatePartitionsTopicResult { name: name.into(), error_code: error.code(), error_message }
 }
 
-/// Validates a request (`asked`) to add partitions to one topic, and adds the new partitions' metadata records to
-/// `batch`.
+/// Validates a request to add partitions to one topic, and adds their metadata records to `batch`.
 ///
-/// `room` is the number of partitions that the CreatePartitions request may still create, and this call reduces it. A
-/// topic that needs more than `room` fails with UNKNOWN_SERVER_ERROR, and so do all later topics, as in Kafka. Unlike
-/// in Kafka, the failed topic gets no new partitions at all.
+/// `room` counts down how many partitions the whole request may still create. As in Kafka, a topic that exceeds it
+/// fails with UNKNOWN_SERVER_ERROR, and so do all later topics. Unlike in Kafka, that topic gets no new partitions at
+/// all.
 fn create_partitions(
     asked: &CreatePartitionsTopic,
     state: &mut State<'_>,

@@ -33,8 +33,8 @@ use crate::metadata::{
 const METADATA_TOPIC: &str = "__cluster_metadata";
 
 impl Command for CreateTopicsRequest {
-    /// Returns `None`, meaning that the request as a whole needs no permission. Instead, each topic is authorized
-    /// separately, and needs the Create permission on either that topic or the cluster (`ControllerApis.createTopics`).
+    /// Returns `None`, because each topic is authorized separately. Creating a topic needs the Create permission on
+    /// that topic or on the cluster (`ControllerApis.createTopics`).
     fn needs(&self) -> Option<Resource<'_>> {
         None
     }
@@ -84,8 +84,8 @@ impl Command for CreateTopicsRequest {
         Decision { batch, response }
     }
 
-    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic in it is a duplicate or is
-    /// `__cluster_metadata`. Kafka rejects those topics before it queues the request, so such a request never times out
+    /// Returns the request's timeout, or `i32::MAX` (no timeout) if every topic is listed more than once or is
+    /// `__cluster_metadata`. Kafka rejects such a request before queuing it, so it cannot time out
     /// (`ControllerApis.createTopics`).
     fn timeout_ms(&self) -> i32 {
         let names: Vec<&str> = self.topics.iter().map(|t| t.name.as_str()).collect();

@@ -24,7 +24,7 @@ use crate::metadata::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Election {
     /// Elect the preferred replica (the first in the assignment) if it is live and has every committed record.
-    /// Otherwise, fall back to the rule of the `Online` variant, which keeps the current leader if possible.
+    /// Otherwise act like `Online`, which keeps the current leader if possible.
     Preferred,
     /// Keep the current leader if it can still lead, or else elect the first live replica that has every committed
     /// record.
@@ -58,9 +58,8 @@ pub(super) struct PartitionChange<'a> {
     pub unclean_shutdown: Option<NodeId>,
 }
 
-/// The outcome of a partition leader election. `Stays` means that the leader is unchanged, and `NoCandidate` means that
-/// no replica can lead. The other variants say which kind of replica was elected: the preferred replica, an ISR member,
-/// an eligible leader replica (ELR), the last known leader, or an out-of-sync replica chosen by an unclean election.
+/// The outcome of a partition leader election: the leader stays, no replica can lead, or a replica of the named kind is
+/// elected. `Eligible` is an eligible leader replica (ELR), and `LastKnown` is the last known leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ElectionResult {
     Stays,
@@ -288,9 +287,8 @@ impl<'a> PartitionChange<'a> {
         (NO_LEADER, ElectionResult::NoCandidate)
     }
 
-    /// Sets or clears the partition's last known leader in the change `record`. When the ISR becomes empty, the current
-    /// leader is stored, so that it can be elected as a last resort. The stored leader is cleared once the partition
-    /// has a leader again. Does nothing unless eligible leader replicas (ELR) are enabled.
+    /// Stores the last known leader in `record` when the ISR becomes empty, so that it can be elected as a last resort.
+    /// Clears it once the partition has a leader again. Does nothing unless eligible leader replicas (ELR) are enabled.
     fn remember_last_leader(&self, record: &mut PartitionChangeRecord) {
         let before = self.partition;
         if !self.elr_enabled {
@@ -356,11 +354,11 @@ pub(super) fn remove_from_isrs(broker: NodeId, state: &State<'_>, batch: &mut Ba
     );
 }
 
-/// Removes `broker`, whose disk is full, from its ISRs and moves its leaderships to other brokers (KIP-858). The
-/// changes are added to `batch` as metadata records. `why` is the (trigger, description) to show in the event log.
+/// Adds records to `batch` that take `broker`, whose disk is full, out of its ISRs and leaderships (KIP-858). `why` is
+/// the (trigger, description) for the event log.
 ///
-/// A partition is left unchanged if none of its other ISR members is unfenced and running, so that `broker` can keep
-/// serving reads. This differs from Kafka's `ReplicationControlManager.handleDirectoriesOffline`.
+/// A partition with no other unfenced, running ISR member is skipped, so that `broker` keeps serving its reads. Kafka's
+/// `ReplicationControlManager.handleDirectoriesOffline` differs here.
 pub(super) fn hand_over(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r != broker && state.image.is_active(r);
     for_partitions(
@@ -398,9 +396,9 @@ pub(super) fn handle_unclean_shutdown(
     );
 }
 
-/// Adds records to `batch` that remove `broker`, which is being unregistered, from every ISR (Kafka:
-/// `ReplicationControlManager.handleBrokerUnregistered`). Also reruns the leader election for each partition that lists
-/// the broker as an eligible leader replica (ELR). `why` is the (trigger, description) to show in the event log.
+/// Adds records to `batch` that remove an unregistered `broker` from every ISR (Kafka:
+/// `ReplicationControlManager.handleBrokerUnregistered`). Also reruns the election wherever the broker is an eligible
+/// leader replica (ELR). `why` is the reason shown in the event log.
 pub(super) fn handle_broker_unregistered(
     broker: NodeId,
     state: &State<'_>,
@@ -419,9 +417,9 @@ pub(super) fn handle_broker_unregistered(
     );
 }
 
-/// Handles the unfencing of `broker` by retrying the leader election of every leaderless partition, and adds the
-/// resulting records to `batch`. `broker` is a candidate, although the metadata image still shows it as fenced. `why`
-/// is the (trigger, description) to show in the event log.
+/// Retries the election for every leaderless partition when `broker` is unfenced, and adds the records to `batch`.
+/// `broker` is a candidate, although the metadata image still shows it as fenced. `why` is the reason shown in the
+/// event log.
 pub(super) fn elect_leaderless(broker: NodeId, state: &State<'_>, batch: &mut Batch, why: (ElectionTrigger, &str)) {
     let acceptable = |r: NodeId| r == broker || state.image.is_active(r);
     for_partitions(

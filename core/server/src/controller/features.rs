@@ -18,9 +18,9 @@ use crate::metadata::{
     record::MetadataRecord,
 };
 
-/// Checks that a node supports the cluster's finalized level of every feature, and fails with UNSUPPORTED_VERSION
-/// otherwise (Kafka: `ClusterControlManager.processRegistrationFeature`). The callback `supported` takes a feature name
-/// and returns the range of levels that the node supports. `None` means that the node supports only level 0 (disabled).
+/// Fails with UNSUPPORTED_VERSION unless a node supports the finalized level of every feature (Kafka:
+/// `ClusterControlManager.processRegistrationFeature`). `supported` returns the node's range of levels for a feature,
+/// or `None` if it supports only level 0 (disabled).
 pub(super) fn check_supported(
     image: &MetadataImage,
     supported: impl Fn(&str) -> Option<RangeInclusive<i16>>,

@@ -24,8 +24,8 @@ pub(super) struct Index {
     led: BTreeMap<i32, BTreeSet<Key>>,
     /// The partitions that are not led by their preferred replica, including leaderless ones.
     imbalanced: BTreeSet<Key>,
-    /// The names of the topics that contain `.` or `_`, keyed by the name with each `.` replaced by `_`. Topics with
-    /// the same key would have colliding metric names.
+    /// Topic names that contain `.` or `_`, grouped to detect collisions. Metric names treat the two characters alike,
+    /// so the key is the topic name with each `.` replaced by `_`.
     alike: BTreeMap<String, BTreeSet<String>>,
 }
 

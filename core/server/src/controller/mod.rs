@@ -381,9 +381,8 @@ impl Controller {
         Some(())
     }
 
-    /// Decodes and handles a request from a broker. Also tells the I/O driver, which owns the sockets, which broker is
-    /// at the other end of the connection. The function `broker_id` reads that broker's ID from the request. Returns
-    /// `None` if the request is malformed.
+    /// Decodes and handles a request from a broker, or returns `None` if it is malformed. Also tells the I/O driver
+    /// which broker is on this connection, using `broker_id` to read the ID from the request.
     fn read_from_broker<R: Command>(
         &mut self,
         ctx: &mut Ctx<'_>,

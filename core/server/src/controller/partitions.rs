@@ -20,9 +20,9 @@ pub(super) fn all_fenced(factor: usize) -> ApiError {
     (ErrorCode::InvalidReplicationFactor, Some(message))
 }
 
-/// Returns the ID of the log directory for a new replica on `broker`. This is the broker's only directory, or the zero
-/// ID ("unassigned") if it does not have exactly one. Kafka Lab's brokers always have one, so they never report
-/// directory assignments to the controller (KIP-858).
+/// Returns the ID of the log directory for a new replica on `broker`, or the zero ID ("unassigned") unless the broker
+/// has exactly one directory. Kafka Lab's brokers always have one, so they never report directory assignments
+/// (KIP-858).
 pub(super) fn default_dir(image: &MetadataImage, broker: NodeId) -> Uuid {
     match image.broker(broker).map(|b| b.log_dirs.as_slice()) {
         Some([only]) => *only,

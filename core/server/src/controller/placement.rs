@@ -56,9 +56,9 @@ struct Rack {
     fenced: Ring,
 }
 
-/// A round-robin cursor that picks brokers from one rack for replica placement. It covers either the rack's fenced
-/// brokers or its unfenced ones, and yields each at most once per partition. A change in the counter `epoch` signals a
-/// new partition, for which the cursor starts one broker further on.
+/// Picks brokers round-robin for replica placement, each at most once per partition. A rack has one ring for its fenced
+/// brokers and one for its unfenced brokers. Each new partition, signalled by a new `epoch`, starts one broker further
+/// on.
 #[derive(Default)]
 struct Ring {
     brokers: Vec<NodeId>,

@@ -28,8 +28,8 @@ const LISTENER: &str = "CONTROLLER";
 
 type Refusal = (ErrorCode, String);
 
-/// Builds the encoded AddRaftVoter response with `error` that a broker sends when it fails to forward the request to
-/// the controller. Always returns `Some`.
+/// Encodes an AddRaftVoter response with `error`, for a broker that failed to forward the request to the controller.
+/// Always returns `Some`.
 pub(super) fn add_voter_error_response(
     version: i16,
     correlation_id: i32,
@@ -44,7 +44,7 @@ pub(super) fn add_voter_error_response(
     Some(response_parts::<AddRaftVoterRequest>(version, correlation_id, &response))
 }
 
-/// Builds the encoded RemoveRaftVoter response with `error` that a broker sends when it fails to forward the request to
+/// Encodes a RemoveRaftVoter response with `error`. A broker sends this response when it cannot forward the request to
 /// the controller. Always returns `Some`.
 pub(super) fn remove_voter_error_response(
     version: i16,
@@ -61,8 +61,8 @@ pub(super) fn remove_voter_error_response(
 }
 
 impl Controller {
-    /// Handles an AddRaftVoter, RemoveRaftVoter or UpdateRaftVoter request, and responds to it. The quorum is static,
-    /// so the voters never change. Returns `None` if `body` cannot be decoded.
+    /// Answers an AddRaftVoter, RemoveRaftVoter or UpdateRaftVoter request without changing any voter, because the
+    /// quorum is static. Returns `None` if `body` cannot be decoded.
     pub(super) fn change_voters(&mut self, ctx: &mut Ctx<'_>, to: &Reply, body: &Bytes) -> Option<()> {
         let denied = Resource::Cluster.denied();
         let allowed =
@@ -100,9 +100,8 @@ impl Controller {
         Some(())
     }
 
-    /// Sends the response to an AddRaftVoter or RemoveRaftVoter request, whose error code is given in `error`. For a
-    /// forwarded request, NOT_LEADER_OR_FOLLOWER becomes NOT_CONTROLLER, so that the broker retries with the quorum
-    /// leader.
+    /// Sends `response` to an AddRaftVoter or RemoveRaftVoter request. If the request was forwarded and `error` is
+    /// NOT_LEADER_OR_FOLLOWER, the broker gets NOT_CONTROLLER instead, so that it retries with the quorum leader.
     fn respond_voter_change<R: Request>(
         &mut self,
         ctx: &mut Ctx<'_>,

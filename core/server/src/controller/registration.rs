@@ -21,9 +21,8 @@ use super::{
 };
 use crate::metadata::{configs, registration::BrokerRegistration};
 
-/// The value that the controller uses as the previous broker epoch of a broker that has never registered. A restart
-/// counts as clean only if the previous epoch that the broker reports matches the controller's. No broker reports this
-/// value, so a first registration never counts as a clean restart.
+/// Stands in for the previous epoch of a broker that has never registered. A restart is clean only if the broker
+/// reports the epoch that the controller knows. No broker reports this value, so a first registration is never clean.
 const UNKNOWN_EPOCH: i64 = -2;
 
 impl Command for BrokerRegistrationRequest {
@@ -105,9 +104,9 @@ fn is_reserved(directory: Uuid) -> bool {
     bytes[..15].iter().all(|&b| b == 0) && bytes[15] < 100
 }
 
-/// Adds records to `batch` that remove a restarted broker from every ISR when it registers again. After an unclean
-/// shutdown, the records also remove the broker from every set of eligible leader replicas (ELR, KIP-966). The shutdown
-/// was clean if the request's `previous_broker_epoch` equals the epoch of the `existing` registration.
+/// Adds records to `batch` that remove a restarted broker from every ISR. After an unclean shutdown, they also remove
+/// it from the eligible leader replicas (ELR, KIP-966). A shutdown was clean if `previous_broker_epoch` matches the
+/// `existing` registration.
 fn handle_previous_incarnation(
     request: &BrokerRegistrationRequest,
     existing: Option<&BrokerRegistration>,

@@ -27,9 +27,8 @@ const UPGRADE: i8 = 1;
 const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
-/// The lowest `metadata.version` level that Apache Kafka supports (3.3-IV3). Kafka Lab rejects every `metadata.version`
-/// downgrade, and uses this constant only to choose the error message. A downgrade to a lower level is reported as an
-/// unsupported version, and any other as an unsupported downgrade.
+/// The lowest `metadata.version` level that Apache Kafka supports (3.3-IV3). Kafka Lab rejects every downgrade, so this
+/// only selects the error message: a level below it is reported as an unsupported version.
 const MINIMUM_METADATA_VERSION: i16 = 7;
 
 /// The range of levels assumed for a feature that a node does not list: only level 0, which means disabled.

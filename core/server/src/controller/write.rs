@@ -39,8 +39,8 @@ pub(super) struct SessionExpiry {
     pub cause: Option<EventId>,
 }
 
-/// The reason that the controller wrote a metadata record, as shown in trace events. If the record elects a partition
-/// leader, `elected` tells what triggered the election and how the leader qualified.
+/// Why the controller wrote a metadata record, as shown in trace events. For a leader election, `elected` adds what
+/// triggered it and why that replica could be chosen.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ChangeReason {
     pub text: String,
@@ -86,11 +86,11 @@ impl Batch {
         })
     }
 
-    /// Applies the batch's records to `image` and `index`, and emits trace events for the changes. `base_offset` is the
-    /// log offset of the first record. `session_ms` is the broker session timeout to report in fencing events.
+    /// Applies this batch of metadata records, which starts at `base_offset`, to `image` and `index`, and emits trace
+    /// events. `session_ms` is the session timeout to report in fencing events.
     ///
-    /// Events about brokers are emitted before the partition events that they cause. The log has the opposite order: as
-    /// in Kafka, a fencing record follows the resulting partition changes.
+    /// A broker's event is emitted before the partition events that it causes, although in the log, as in Kafka, the
+    /// fencing record comes last.
     pub(super) fn apply(
         &self,
         image: &mut MetadataImage,

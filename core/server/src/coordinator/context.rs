@@ -92,12 +92,11 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Handles the result of a coordinator's log append. `end` is the new log end offset, `Ok(None)` if there were no
-    /// records, or the error.
+    /// Handles the result of a coordinator's log append. `end` is the new log end offset, or `Ok(None)` if there were
+    /// no records.
     ///
-    /// On success, applies the appended records to the coordinator's state. The append's follow-up action, such as
-    /// sending the response, is then held until the records are committed. On failure, runs the follow-up action
-    /// immediately with the error.
+    /// On success, applies the records to the coordinator's state, and holds the follow-up action (such as responding)
+    /// until they are committed. On failure, runs that action at once with the error.
     pub(super) fn appended(&mut self, env: &mut Env<S>, append: Append<S>, end: Result<Option<i64>, ErrorCode>) {
         let Append { records, within, then, .. } = append;
         match end {
@@ -141,8 +140,7 @@ impl<S: CoordinatorShard> CoordinatorContext<S> {
         }
     }
 
-    /// Fails each pending write whose deadline passed before its records were replicated. The write's follow-up action
-    /// runs with an error.
+    /// Fails each pending write that was not replicated by its deadline, completing it with REQUEST_TIMED_OUT.
     pub(super) fn expire_writes(&mut self, env: &mut Env<S>) {
         let now = env.now();
         while let Some(write) = self.writes.pop_front_if(|w| w.deadline <= now) {

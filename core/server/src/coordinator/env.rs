@@ -77,8 +77,9 @@ impl<S: CoordinatorShard> Env<'_, '_, S> {
         self.append_within(WriteKind::Nothing, records, then);
     }
 
-    /// Like `append`, but `within` selects the kind of write. It can be ordinary, part of a producer's transaction
-    /// (`scheduleTransactionalWriteOperation`), or a transaction's end marker (`scheduleTransactionCompletion`).
+    /// Like `append`, but also supports transactions. `within` says whether the write is ordinary, part of a
+    /// transaction, or a transaction's end marker (Kafka: `scheduleTransactionalWriteOperation`,
+    /// `scheduleTransactionCompletion`).
     pub fn append_within(&mut self, within: WriteKind, records: Vec<S::Record>, then: S::Then) {
         let (partition, cause) = (self.partition, self.ctx.out.cause());
         self.effects.push(Effect::Append(Append { partition, records, within, then, cause }));

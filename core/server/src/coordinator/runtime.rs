@@ -68,8 +68,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         }
     }
 
-    /// Asks the broker to perform `effect`, such as sending a response. The effect is not tied to a partition of the
-    /// coordinator's topic. It therefore needs no partition to be loaded, and does not wait for pending writes.
+    /// Asks the broker to perform `effect`, such as sending a response. This does not wait for pending writes, and
+    /// works even if no partition of the coordinator's topic is loaded.
     pub fn emit(&mut self, effect: S::Effect) {
         self.effects.push(Effect::Own(effect));
     }
@@ -123,8 +123,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.with_context(ctx, image, partition, |context, env| context.replay(env, batches, end));
     }
 
-    /// Reports to the coordinator the result of an [`Effect::Append`] that the broker performed. `end` is the new log
-    /// end offset, `Ok(None)` if there were no records, or the error.
+    /// Tells the coordinator that the broker has performed an [`Effect::Append`]. On success, `end` holds the new log
+    /// end offset, or `None` if there were no records.
     pub fn appended(
         &mut self,
         ctx: &mut Ctx,
@@ -179,8 +179,8 @@ impl<S: CoordinatorShard> CoordinatorRuntime<S> {
         self.contexts().filter(|(_, context)| which(context)).map(|(partition, _)| partition).collect()
     }
 
-    /// Calls `step` with the coordinator's state for `partition`, even if it is still loading. Does nothing if this
-    /// broker does not lead the partition.
+    /// Calls `step` with the coordinator's state for `partition`, even if that state is still loading. Does nothing if
+    /// this broker does not lead the partition.
     fn with_context(
         &mut self,
         ctx: &mut Ctx,

@@ -84,22 +84,23 @@ pub trait CoordinatorShard: Clone + fmt::Debug + Default {
     /// for pending writes.
     fn safe_before(&mut self, _high_watermark: i64) {}
 
-    /// Called once the partition's whole log has been replayed, before the first request. `records` is the number of
-    /// records replayed. The shard sets its timers, and resumes any work that the previous coordinator left unfinished.
+    /// Called after this coordinator has replayed all `records` records of its partition's log, and before the first
+    /// request. It should set its timers, and resume any work that the previous coordinator left unfinished.
     fn loaded(&mut self, env: &mut Env<Self>, records: u64);
 
-    /// Called when a write has been committed or has failed. The shard runs `then`, the follow-up action that it
-    /// attached to the write, such as sending the response. An error in `result` can be sent to the client as is.
+    /// Runs `then`, a write's follow-up action such as sending the response, once the write has committed or failed. An
+    /// error in `result` can be sent to the client as is.
     ///
-    /// If the log rejected the write, its records were never applied with [`Self::written`]. If the write timed out,
-    /// they were applied, and may still be committed later.
+    /// A write that the log rejected was never applied with [`Self::written`]. One that timed out was applied, and may
+    /// still commit.
     fn go_on(&mut self, env: &mut Env<Self>, then: Self::Then, result: Result<(), ErrorCode>);
 
-    /// Handles the expiry of `timer`. Trace events emitted here get the event that set the timer as their cause.
+    /// Handles the expiry of `timer`. In the trace, whatever happens here is attributed to the event that set the
+    /// timer.
     fn timer_due(&mut self, env: &mut Env<Self>, timer: Self::Timer);
 
-    /// Called when this broker stops leading the partition, just before the shard is dropped. The shard must respond
-    /// with [`ErrorCode::NotCoordinator`] to the requests that it holds itself, such as a waiting JoinGroup. The
-    /// runtime then fails the requests that are waiting for a write, with the same error.
+    /// Called when this broker stops leading the partition, just before this coordinator state is dropped. It must fail
+    /// the requests that it is holding, such as a JoinGroup, with [`ErrorCode::NotCoordinator`]. The coordinator
+    /// runtime does the same for requests that are waiting for a write.
     fn unload(&mut self, env: &mut Env<Self>);
 }

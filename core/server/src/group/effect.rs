@@ -47,8 +47,7 @@ pub enum GroupResponse {
 /// or has failed.
 #[derive(Clone, Debug)]
 pub enum Continuation {
-    /// The group coordinator does nothing when its write to `__consumer_offsets` completes, because no request is
-    /// waiting for that write.
+    /// Do nothing when the write to `__consumer_offsets` completes, because no request is waiting for it.
     Nothing,
     /// Send this response once the coordinator's write has completed. If the write failed, send it as an error response
     /// instead.
@@ -62,8 +61,8 @@ pub enum Continuation {
     /// Respond to the JoinGroup request of a static member that rejoined under a new member id without a rebalance
     /// (KIP-345).
     StaticRejoin(Box<StaticRejoin>),
-    /// Add `part`, the results for some of a request's groups, to the DeleteGroups or OffsetFetch response that is
-    /// being assembled. `gather` is the ID of that response.
+    /// Add the results for some groups (`part`) to a DeleteGroups or OffsetFetch response that is still being
+    /// assembled. `gather` identifies that response.
     Part { gather: u64, part: Part },
     /// Tell the broker whether a transaction marker was written, so that it can respond to WriteTxnMarkers.
     Marked(MarkerPart),

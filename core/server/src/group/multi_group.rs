@@ -37,12 +37,10 @@ pub enum Gathered {
 }
 
 impl GroupCoordinator {
-    /// Handles OffsetFetch for one or more groups. The callback `may` checks whether the client may describe a group or
-    /// topic.
+    /// Handles OffsetFetch for one or more groups. `may` checks whether the client may describe a group or topic.
     ///
-    /// `stable` is the request's `require_stable` flag. If it is set, the response includes even offset commits that
-    /// are not yet replicated, and is held back until they are. The flag also makes a partition fail with
-    /// `UNSTABLE_OFFSET_COMMIT` if an open transaction has an offset commit for it.
+    /// With `stable` (the request's `require_stable`), offset commits that are still replicating are awaited and
+    /// included. A partition with an offset commit in an open transaction then fails with `UNSTABLE_OFFSET_COMMIT`.
     pub fn offset_fetch(
         &mut self,
         ctx: &mut Ctx,
@@ -127,9 +125,8 @@ impl GroupCoordinator {
         self.last_gather
     }
 
-    /// Adds `part`, the results for some of the requested groups, to the pending DeleteGroups or OffsetFetch response
-    /// with this `id`. Returns all results in request order once every group has one, and `None` until then. The trace
-    /// event `cause` is recorded as the cause of the response.
+    /// Adds the results for some groups, `part`, to the pending DeleteGroups or OffsetFetch response `id`. Once every
+    /// group has a result, returns them all in request order, with the trace event `cause` as the response's cause.
     pub fn gathered(&mut self, id: u64, part: Part, cause: Option<EventId>) -> Option<Gathered> {
         let gather = self.gathers.get_mut(&id)?;
         gather.parts.push(part);

@@ -79,9 +79,9 @@ impl Offsets {
         self.transactional.entry(producer_id).or_default().insert((key.group, partition), (at, value));
     }
 
-    /// Ends the transaction of `producer_id`, whose marker is at offset `at` of `__consumer_offsets`. If `committed` is
-    /// false, the transaction's offset commits are discarded. If it is true, each offset commit takes effect, unless a
-    /// later record has already set the offset for the same group and partition.
+    /// Ends the transaction of `producer_id`, whose marker is at offset `at` of `__consumer_offsets`. An abort discards
+    /// the transaction's consumer offsets. A commit applies them, except where a later record has already set that
+    /// group's offset for the partition.
     pub fn transaction_ended(&mut self, at: i64, producer_id: i64, committed: bool) {
         bug!(AbortedOffsetsCount => committed = true);
         let waited = self.transactional.remove(&producer_id).into_iter().flatten();

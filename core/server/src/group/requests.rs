@@ -119,10 +119,10 @@ impl GroupCoordinator {
         }
     }
 
-    /// Handles OffsetCommit by routing it to the coordinator state of the group's `__consumer_offsets` partition.
+    /// Routes an OffsetCommit request to the shard for the group's `__consumer_offsets` partition.
     ///
-    /// The caller passes a `response` with one entry per requested partition, in request order. A partition whose entry
-    /// already has an error is skipped.
+    /// `response` must already have one entry per requested partition, in request order. Partitions whose entry has an
+    /// error are skipped.
     pub fn offset_commit(
         &mut self,
         ctx: &mut Ctx,

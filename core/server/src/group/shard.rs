@@ -47,11 +47,11 @@ impl Shard {
         &self.offsets
     }
 
-    /// Removes the group `id` and returns it, or `None` if it does not exist.
+    /// Removes and returns the group `id`, if it exists. If it still has offsets, an empty group replaces it, so that
+    /// offset expiration and DeleteGroups can find them.
     ///
-    /// If the group still has offsets, an empty group takes its place, so that offset expiration and DeleteGroups can
-    /// find those offsets. This case occurs in logs written by Kafka Lab 0.2.0, which could delete a group while it had
-    /// offset commits in an open transaction.
+    /// This happens in logs from Kafka Lab 0.2.0, which could delete a group with offset commits in an open
+    /// transaction.
     fn remove_group(&mut self, id: &str, now_ms: i64) -> Option<ClassicGroup> {
         if self.offsets.partitions_of(id).is_empty() {
             self.groups.remove(id)
@@ -104,8 +104,8 @@ impl CoordinatorShard for Shard {
         self.offsets.transaction_ended(offset, producer_id, committed);
     }
 
-    /// Updates the in-memory state for a record that was just appended to the log at `offset`. Only offset commits and
-    /// tombstones need this. For any other group metadata record, the group was updated before the record was written.
+    /// Applies a record that was just appended at `offset`, if it is an offset commit or a tombstone. Other group
+    /// records are skipped, because the group was updated before they were written.
     fn written(&mut self, env: &mut Env, offset: i64, record: GroupRecord) {
         match &record {
             GroupRecord::Group(_, Some(_)) => return,

@@ -29,11 +29,11 @@ pub struct MarkerPart {
 }
 
 impl GroupCoordinator {
-    /// Handles TxnOffsetCommit on the group's `__consumer_offsets` partition.
+    /// Handles TxnOffsetCommit. `response` must have one entry per requested partition, in request order, and entries
+    /// that already hold an error are skipped.
     ///
-    /// `response` must have one entry per requested partition, in request order. A partition whose entry already has an
-    /// error is skipped. `guard`, if set, is proof that the transaction coordinator has confirmed that the
-    /// `__consumer_offsets` partition is part of the transaction.
+    /// `guard` is set if the transaction coordinator has confirmed that the group's `__consumer_offsets` partition is
+    /// in the transaction.
     pub fn txn_offset_commit(
         &mut self,
         ctx: &mut Ctx,
@@ -51,9 +51,9 @@ impl GroupCoordinator {
         }
     }
 
-    /// Commits or aborts a transaction's pending offsets by writing its marker to `partition` of `__consumer_offsets`
-    /// (`completeTransaction`). The result arrives later in an `Effect::Marked`. That effect hands `part` back, so that
-    /// the caller can tell which write finished.
+    /// Commits or aborts a transaction's pending offsets by writing the marker to `partition` of `__consumer_offsets`
+    /// (`completeTransaction`). The result arrives later as an `Effect::Marked`, which carries `part` to identify this
+    /// write.
     pub fn complete_transaction(
         &mut self,
         ctx: &mut Ctx,

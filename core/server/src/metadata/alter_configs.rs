@@ -139,10 +139,11 @@ pub fn repeated(changes: &[ResourceChange]) -> BTreeSet<(i8, &str)> {
     changes.iter().map(|c| (c.kind, c.name.as_str())).filter(|key| !seen.insert(*key)).collect()
 }
 
-/// Validates the config keys to change on one resource, without looking at what each key means (Kafka:
+/// Checks that a resource's config change is well formed, regardless of what its keys mean (Kafka:
 /// `ConfigAdminManager.preprocess`).
 ///
 /// # Errors
+///
 /// A key is duplicated, or has no value although its operation is not DELETE.
 pub fn check_keys(change: &ResourceChange) -> Result<(), Rejection> {
     let refuse = |why: String| Err((ErrorCode::InvalidRequest, Some(why)));

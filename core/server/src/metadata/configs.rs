@@ -112,12 +112,11 @@ pub fn inherited_raw(image: &MetadataImage, key: &ConfigKey, node: &NodeConfig) 
     (key.default.map(str::to_owned), Source::Default)
 }
 
-/// Converts `text`, the value of a broker config, to the unit of the topic or group config that inherits it. For
-/// example, a value of `log.retention.hours` is converted to milliseconds for `retention.ms`. `synonym` names the
-/// broker config and gives the multiplier.
+/// Converts `text`, a value of the broker config `synonym`, to the unit of the config that inherits it, such as
+/// `log.retention.hours` to `retention.ms`.
 ///
-/// A negative retention time becomes -1 (unlimited), and so does any other negative value whose unit is converted
-/// (Kafka: `logRetentionTimeMillis`).
+/// A negative value becomes -1 (unlimited) if it is a retention time or its unit changes (Kafka:
+/// `logRetentionTimeMillis`).
 fn converted(synonym: &Synonym, text: &str) -> String {
     let number = value::integer(value::trim(text));
     match number {
@@ -257,8 +256,8 @@ impl<'a> Layers<'a> {
     }
 }
 
-/// Returns the names of the configs that express the broker config `name` in milliseconds. Setting one of them
-/// dynamically overrides `name`. For example, the result for `log.retention.hours` is `log.retention.ms`.
+/// Returns the millisecond variants of the broker config `name`, such as `log.retention.ms` for `log.retention.hours`.
+/// Setting one dynamically overrides `name`.
 fn overriding(name: &str) -> impl Iterator<Item = &'static str> {
     const FINER: [&str; 4] = ["log.flush.interval.ms", "log.retention.ms", "log.roll.jitter.ms", "log.roll.ms"];
     FINER.into_iter().filter(move |finer| *finer != name && table::broker_synonyms(finer).contains(&name))

@@ -128,11 +128,8 @@ fn entries(
     }
 }
 
-/// Checks that `name`, the name of a broker or logger resource in a DescribeConfigs request, is this node's id. A node
-/// describes only its own configs.
-///
-/// `or` is extra text for the error message, for when another name is valid too. For example, passing `" or empty
-/// string,"` gives "expected 1 or empty string, but received 2".
+/// Checks that the resource `name` in a DescribeConfigs request is this node's id, because a node describes only its
+/// own broker and logger configs. `or` follows the expected id in the error message, to mention any other valid name.
 fn check_id(name: &str, node: &NodeConfig, or: &str) -> Result<(), Rejection> {
     let why = match value::int(name) {
         Some(id) if id == node.node_id.0 => return Ok(()),

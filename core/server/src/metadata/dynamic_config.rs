@@ -18,8 +18,8 @@ use super::{alter_configs::Rejection, configs::Layers, dynamic_listeners};
 pub(super) const CLUSTER_LEVEL_LISTENER_KEYS: [&str; 3] =
     ["max.connections", "max.connection.creation.rate", "num.network.threads"];
 
-/// Validates a dynamic change to a broker's configuration. `old` is the current configuration. `proposed` is the
-/// complete new set of per-broker dynamic configs if `per_broker` is set, and of cluster-wide defaults otherwise.
+/// Validates a change to a broker's dynamic configs. `proposed` replaces all per-broker configs if `per_broker` is set,
+/// and otherwise all cluster-wide defaults.
 ///
 /// # Errors
 /// Kafka's message for the first violation.
@@ -308,13 +308,11 @@ fn check_local_retention(new: &Layers<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Returns the current value of the list-typed broker config `name`, to which an APPEND or SUBTRACT will be applied.
-/// The value comes from the dynamic configs in `set`, or else from Kafka's default. `what` is "append" or "subtract",
-/// for the error message.
+/// Returns the value of the list config `name` before an APPEND or SUBTRACT: its dynamic value in `set`, or else
+/// Kafka's default. `what` names the operation in errors.
 ///
-/// # Errors
-/// The key is unknown or is not a list. A required key that is not in `set` gives UNKNOWN_SERVER_ERROR with no message,
-/// as in Kafka.
+/// Fails if the key is unknown or not a list. As in Kafka, a required key missing from `set` gives UNKNOWN_SERVER_ERROR
+/// with no message.
 pub fn list_before<'a>(
     set: &'a BTreeMap<String, String>,
     name: &str,

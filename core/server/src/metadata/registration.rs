@@ -62,9 +62,10 @@ impl BrokerRegistration {
         !self.fenced && !self.in_controlled_shutdown
     }
 
-    /// Returns the address at which other brokers reach this broker: the one for `listener`, or its first address if it
-    /// has no such listener. The fallback is for brokers that run Kafka Lab 0.2.0 or earlier, which always register
-    /// their only listener as `PLAINTEXT`.
+    /// Returns the address at which other brokers reach this broker on `listener`.
+    ///
+    /// Falls back to the broker's first address, because Kafka Lab 0.2.0 and earlier always register their only
+    /// listener as `PLAINTEXT`.
     pub fn endpoint(&self, listener: &str) -> Option<&Endpoint> {
         self.client_endpoint(listener).or_else(|| self.endpoints.first().map(|e| &e.endpoint))
     }

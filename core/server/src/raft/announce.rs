@@ -209,12 +209,10 @@ impl Raft {
         self.respond::<EndQuorumEpochRequest>(ctx, to, &response);
     }
 
-    /// Handles voter `from`'s response to a BeginQuorumEpoch or EndQuorumEpoch request. Adopts any newer epoch or
-    /// leader in the response, and backs off from that voter after an error. Returns true if the voter accepted the
-    /// request and this node's role has not changed since the request was sent.
+    /// Handles a voter's response to BeginQuorumEpoch or EndQuorumEpoch. Returns true if the voter accepted the request
+    /// and this node's role has not changed in the meantime.
     ///
-    /// `heard` is the response's (leader epoch, leader id, error code), or `None` if the response has no partition
-    /// entry.
+    /// `heard` is the response's (leader epoch, leader id, error code), or `None` if it has no partition entry.
     fn handle_announcement_response(
         &mut self,
         ctx: &mut Ctx<'_>,
@@ -265,10 +263,9 @@ impl Raft {
     }
 }
 
-/// Returns how long a voter waits before starting an election after the leader resigns
-/// (`KafkaRaftClient.strictExponentialElectionBackoffMs`). `position` is the voter's index among the leader's `count`
-/// preferred successors. The first successor does not wait. The second waits briefly, and the delay doubles for each
-/// later one, up to `max_ms`.
+/// Returns how long a voter waits to start an election after the leader resigns
+/// (`KafkaRaftClient.strictExponentialElectionBackoffMs`). The leader names `count` preferred successors, and this
+/// voter is at index `position`. The first does not wait, and from the second on the delay doubles, up to `max_ms`.
 fn succession_backoff_ms(position: usize, count: usize, max_ms: u64) -> u64 {
     if position == 0 {
         return 0;

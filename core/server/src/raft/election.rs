@@ -186,9 +186,8 @@ impl Raft {
         self.count_ballots(ctx);
     }
 
-    /// Counts the votes or pre-votes that this node has received, and changes its role if the outcome is decided. A
-    /// node that wins the pre-vote becomes a candidate, and a node that loses the pre-vote ends its attempt. A
-    /// candidate that wins the vote becomes the leader, but only once its vote for itself has been synced to disk.
+    /// Acts on the votes received so far. Winning the pre-vote makes this node a candidate, and losing it ends the
+    /// attempt. Winning the real vote makes the node the leader, once its own vote is synced to disk.
     pub(super) fn count_ballots(&mut self, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
         let voters = self.config.voters.len();

@@ -34,9 +34,8 @@ pub enum RaftEvent {
     Snapshot { end_offset: i64, epoch: i32, records: Vec<Bytes> },
 }
 
-/// The error from a failed append to the metadata log. Either this node is not the leader in the epoch that the caller
-/// gave, or the disk write failed and the node resigned. The fields hold the leader and epoch that the node knew at the
-/// time of the append.
+/// An append to the metadata log failed, because this node is not the leader in the given epoch, or because it resigned
+/// after a disk error. Holds the leader and epoch that the node knew at the time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("not the quorum leader (epoch {epoch}, leader {leader:?})")]
 pub struct NotLeader {

@@ -103,9 +103,8 @@ impl Raft {
         }
     }
 
-    /// Whether the leader should send the prepared fetch response `answer` now, rather than wait for new data. True if
-    /// the response has an error, records, a diverging epoch or a snapshot id. Also true if the response's high
-    /// watermark is above the one that the replica sent in its request, `asked`.
+    /// Whether to send the fetch response `answer` now, rather than wait for new data. True if it has an error,
+    /// records, a diverging epoch, a snapshot id, or a higher high watermark than the request `asked` had.
     fn must_respond_now(&self, answer: &PartitionData, asked: FetchParams) -> bool {
         answer.error_code != ErrorCode::None.code()
             || !answer.records.is_empty()

@@ -83,9 +83,11 @@ impl Leader {
         }
     }
 
-    /// Returns the time of the leader's next timer: either the check that a majority of voters is still fetching, or
-    /// the next BeginQuorumEpoch request. An overdue BeginQuorumEpoch request is ignored, because it can only be
-    /// waiting for a connection or a response, which have their own timeouts.
+    /// Returns when the leader's next timer is due: the check that a majority is still fetching, or the next
+    /// BeginQuorumEpoch request.
+    ///
+    /// An overdue request is ignored. It must be waiting for a connection or a response, and those have their own
+    /// timeouts.
     pub(super) fn deadline(&self, now: Time) -> Time {
         let begin = self.voters.values().map(|voter| voter.begin_at).filter(|at| *at > now).min();
         if self.voters.is_empty() { Time::MAX } else { self.check_quorum_deadline.min(begin.unwrap_or(Time::MAX)) }

@@ -23,17 +23,16 @@ use crate::node::StartError;
 /// The maximum size of a log segment (`metadata.log.segment.bytes`).
 const SEGMENT_BYTES: u32 = 1 << 30;
 
-/// The maximum number of metadata log batches that a quorum observer, such as a broker, keeps in memory while its disk
-/// is full. An idle cluster takes more than a day to produce this many.
+/// The maximum number of metadata batches that an observer, such as a broker, keeps in memory while its disk is full.
+/// An idle cluster takes more than a day to write this many.
 const BACKLOG_MAX: usize = 200_000;
 
 /// The error from an append to the metadata log that could not be written. The log is unchanged.
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// A snapshot that was written to disk, as (id, decoded records). The records are present only if the snapshot was
-/// downloaded from the leader, and will then replace this replica's state. They are `None` for a snapshot that this
-/// replica took itself.
+/// A snapshot that was written to disk, as (id, records). A snapshot downloaded from the leader has records, which
+/// replace this replica's state. One that this replica took itself has `None`.
 type Written = (SnapshotKey, Option<Vec<Bytes>>);
 
 #[derive(Clone, Debug)]
@@ -305,8 +304,7 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Deletes the data that the snapshot identified by `key` makes redundant: the log below its end offset, and all
-    /// other snapshots. Disk errors are ignored.
+    /// Deletes the log below the end offset of snapshot `key`, and all other snapshots. Disk errors are ignored.
     pub(super) fn delete_before_snapshot(&mut self, disk: &mut dyn Disk, key: SnapshotKey, now_ms: i64) {
         // A failure only leaves extra data behind, and the next snapshot retries.
         let _ = self.log.increment_log_start_offset(disk, key.end_offset);

@@ -81,9 +81,8 @@ pub struct Raft {
     log: MetadataLog,
 
     role: Role,
-    /// The number of role transitions so far, such as from follower to candidate. Each outgoing request records this
-    /// count. If the count has changed when the response arrives, the response is stale, and is used only to learn of a
-    /// newer epoch or leader.
+    /// The number of role changes so far, such as from follower to candidate. A response is stale if this number has
+    /// changed since its request was sent. A stale response is used only to learn of a newer epoch or leader.
     round: u64,
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
@@ -293,9 +292,9 @@ impl Raft {
         self.log.is_full() || self.store.is_full()
     }
 
-    /// Returns the fatal error that made this replica stop taking part in the quorum, or `None` if it is healthy.
-    /// Examples are a failed sync of the log, and a leader that required truncating committed records. A restart clears
-    /// the error and reloads the state from disk.
+    /// Returns the fatal error that stopped this replica, or `None` if it is healthy. For example, a log sync failed,
+    /// or following the leader would have truncated committed records. A restart clears the error and reloads the state
+    /// from disk.
     pub fn failure(&self) -> Option<&str> {
         self.failure.as_deref()
     }

@@ -97,8 +97,8 @@ pub(super) struct Store {
     /// Counts the writes of the `quorum-state` file, synced or not. The count also serves as the sequence number of the
     /// latest write.
     written: u64,
-    /// Writes to the `quorum-state` file are numbered, and this is the number of the latest one that has been synced to
-    /// disk. It equals `written` when no write is waiting to be synced.
+    /// The sequence number of the latest `quorum-state` write that has been synced to disk. Equals `written` when no
+    /// sync is pending.
     durable: u64,
     in_flight: BTreeMap<Token, u64>,
     /// The time at which to retry a failed write of the `quorum-state` file. The node sends nothing until the write

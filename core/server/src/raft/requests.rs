@@ -41,8 +41,8 @@ pub(super) enum RequestKind {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct InFlight {
     pub(super) ask: RequestKind,
-    /// This node's count of role changes ([`Raft::round`]) when it sent the request. The response is stale if the count
-    /// has changed since.
+    /// How many times this node had changed its Raft role when it sent the request ([`Raft::round`]). If the role has
+    /// changed again since, the response is stale.
     pub(super) round: u64,
 }
 

@@ -157,8 +157,8 @@ impl Raft {
         }
     }
 
-    /// Completes each pending metadata snapshot whose file has become durable. A snapshot downloaded from the leader
-    /// replaces the local log. For a snapshot taken locally, the part of the log that it covers is deleted.
+    /// Completes each metadata snapshot whose file has become durable. A snapshot from the leader replaces the local
+    /// log. After a local snapshot, the log that it covers is deleted.
     pub(super) fn drive_snapshots(&mut self, ctx: &mut Ctx<'_>) {
         for (key, install) in self.log.take_written() {
             let SnapshotKey { end_offset, epoch } = key;

@@ -92,8 +92,8 @@ impl Role {
 }
 
 impl Raft {
-    /// Starts a replica of the metadata log from the log and `quorum-state` file in `dir`: a voter if `is_voter` is
-    /// set, otherwise an observer (`QuorumState.initialize`).
+    /// Starts this node's Raft replica from the metadata log and `quorum-state` file in `dir`
+    /// (`QuorumState.initialize`). The replica is an observer unless `is_voter` is set.
     pub(super) fn start(config: &NodeConfig, dir: &str, is_voter: bool, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let damaged = |what: String| StartError::Damaged { file: format!("{dir}/quorum-state"), what };
         let voters = config.voters.iter().map(|voter| voter.id).collect();

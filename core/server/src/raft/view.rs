@@ -76,9 +76,8 @@ impl Raft {
         self.delivered
     }
 
-    /// Emits a `RaftEvent::Committed` for each of the next batches that are below the high watermark and have not been
-    /// emitted yet. On a new leader, also emits `RaftEvent::BecameLeader` once all records of earlier epochs have been
-    /// emitted.
+    /// Emits `RaftEvent::Committed` for the next batches below the high watermark. A new leader also emits
+    /// `RaftEvent::BecameLeader` once it has delivered all records of earlier epochs.
     pub(super) fn deliver(&mut self, ctx: &mut Ctx<'_>) {
         self.has_more_to_deliver = false;
         if let Some(committed) = self.high_watermark

@@ -32,8 +32,8 @@ pub(super) struct LogCleaner {
     /// The progress of the periodic scan that finds the compacted log with the highest dirty ratio.
     walk: Walk,
     dirtiest: Option<(PartitionKey, Cleanable)>,
-    /// The partition that the cleaner chose to compact, but whose log must first be synced to disk. When that sync
-    /// completes, the cleaner immediately scans again for a log to compact.
+    /// The partition whose log must be synced before the cleaner can compact it. The cleaner scans again as soon as
+    /// that sync completes.
     awaited: Option<PartitionKey>,
     running: Option<Running>,
     /// The pause between the cleaner's scans: the current value of `log.cleaner.backoff.ms`.
@@ -285,9 +285,8 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), false)
     }
 
-    /// Call this after the log of partition `key` has been truncated. It marks the partition as changed. If the log has
-    /// been compacted, it also rewrites `cleaner-offset-checkpoint`, because truncation can lower the offset up to
-    /// which the log is clean (`maybeTruncateCheckpoint`).
+    /// Marks partition `key` as changed after its log was truncated. For a log that has been compacted, also rewrites
+    /// `cleaner-offset-checkpoint`, because truncation can lower the cleaned offset (`maybeTruncateCheckpoint`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
         if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {

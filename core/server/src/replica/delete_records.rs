@@ -115,9 +115,8 @@ impl ReplicaManager {
         Ok(leadership.low_watermark(partition.log.log_start_offset(), is_alive))
     }
 
-    /// Rechecks the delayed DeleteRecords requests that wait for partition `key`. A request stops waiting for the
-    /// partition once every live replica's log start offset has reached the requested offset, or on an error. The
-    /// request completes when it has no partition left to wait for.
+    /// Rechecks the delayed DeleteRecords requests that wait for partition `key`. The wait ends on an error, or when
+    /// every live replica has deleted up to the requested offset. A request completes once all its partitions are done.
     pub(super) fn try_complete_deletions(&mut self, image: &MetadataImage, key: PartitionKey) {
         if !self.purgatory.has_deletions() {
             return;

@@ -17,11 +17,11 @@ const STRAY_SUFFIX: &str = "-stray";
 /// The longest file name on common file systems.
 const NAME_MAX: usize = 255;
 
-/// The partition directories that were not opened at startup, because they may be copies or leftovers. Each is opened
-/// later only if the controller assigns its partition to this broker.
+/// The partition directories left unopened at startup because they may be copies or leftovers: another directory has
+/// the same topic id and partition, or no checkpoint file lists them.
 ///
-/// A directory is left unopened if another directory has the same topic id and partition, or if no checkpoint file
-/// lists it. For example, a replica created just before a crash is not listed yet.
+/// One may still be valid, such as a replica created just before a crash. It is opened if the controller assigns its
+/// partition to this broker.
 #[derive(Clone, Debug)]
 pub(super) struct Deferred {
     pub dirs: BTreeMap<String, PartitionKey>,

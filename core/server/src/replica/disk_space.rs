@@ -14,8 +14,8 @@ use super::{manager::ReplicaManager, partition::Partition};
 /// The file that is written and removed to test for free space.
 const PROBE_FILE: &str = ".probe";
 const PROBE_INTERVAL_MS: u64 = 1000;
-/// The minimum size of the test write that must succeed before a full disk counts as having space again. With a smaller
-/// size, the disk would fill again immediately, and leadership would move back and forth between brokers.
+/// A full disk counts as having space again only after a test write of at least this size succeeds. If less free space
+/// were enough, the disk would refill at once, and leadership would bounce between brokers.
 const PROBE_MIN_BYTES: usize = 1 << 20;
 /// How long a broker with a full disk waits before it asks the controller to move its leaderships. The wait lets
 /// in-sync followers fetch records that were acknowledged with `acks=1`.
@@ -26,8 +26,8 @@ const DRAIN_MAX_MS: u64 = 2000;
 #[derive(Clone, Debug)]
 pub(super) struct FullDisk {
     since: Time,
-    /// The size of the test write that checks whether the disk has free space again. The disk counts as full until this
-    /// write succeeds. The size is at least that of the largest write that failed.
+    /// The size of the test write that must succeed before the disk stops counting as full. It is at least as large as
+    /// any write that failed.
     needed_bytes: usize,
     pub next_probe: Time,
     /// Whether this broker is ready to ask the controller to move its leaderships. It is ready once the in-sync
@@ -51,11 +51,10 @@ impl ReplicaManager {
         full.needed_bytes = full.needed_bytes.max(bytes);
     }
 
-    /// Does the periodic work for a full disk. It attempts a test write at intervals, and the disk stops counting as
-    /// full once one succeeds. It also marks the broker as ready to hand over its leaderships once the in-sync
-    /// followers have caught up, or the wait for them has timed out.
+    /// Does the periodic checks while the disk is full. If a test write succeeds, the disk no longer counts as full. If
+    /// the in-sync followers have caught up, or the wait has timed out, the broker may hand over its leaderships.
     ///
-    /// Set `metadata_is_full` if the metadata log has run out of space. That also marks the disk as full.
+    /// `metadata_is_full` reports that the metadata log is out of space, which also marks the disk as full.
     pub(crate) fn check_disk_space(&mut self, ctx: &mut Ctx, metadata_is_full: bool) {
         if metadata_is_full {
             self.write_failed(ctx, &DiskError::Full, 0);
@@ -76,9 +75,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Whether this broker wants the controller to move its partition leaderships to other brokers, because its disk is
-    /// full. The broker first waits for its in-sync followers to catch up, so this is false until they have or the wait
-    /// times out.
+    /// Whether this broker's disk is full and it is ready to give up its partition leaderships. It is ready once its
+    /// in-sync followers have caught up, or the wait for them has timed out.
     pub(crate) fn wants_handover(&self) -> bool {
         self.full_disk.as_ref().is_some_and(|full| full.drained)
     }

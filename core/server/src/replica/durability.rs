@@ -13,8 +13,8 @@ use lab_storage::{
 
 use super::{PartitionKey, manager::ReplicaManager, partition::Partition};
 
-/// The log flushes in progress, by partition. One flush consists of several disk syncs, so this also maps the ID
-/// (`Token`) of each pending sync to its partition.
+/// The log flushes in progress, by partition. A flush consists of several disk syncs; `tokens` maps each pending sync
+/// to its partition.
 #[derive(Clone, Debug, Default)]
 pub struct Flushes {
     tokens: BTreeMap<Token, PartitionKey>,
@@ -64,9 +64,8 @@ impl ReplicaManager {
         Ok(())
     }
 
-    /// Writes a checkpoint file with one offset per partition to `path`. The callback `live` gives the offset for each
-    /// replica that this broker hosts. The offsets in `kept` are written unchanged: they belong to logs that were found
-    /// at startup but are not assigned to this broker yet.
+    /// Writes a checkpoint file with one offset per partition to `path`. `live` gives the offset of each hosted
+    /// replica. `kept` adds the offsets of logs that were found at startup but are not assigned to this broker yet.
     fn write_checkpoint(
         &self,
         disk: &mut dyn Disk,
@@ -81,8 +80,8 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, path, kept.chain(live), durable)
     }
 
-    /// Starts an fsync of each log that has a completed segment beyond its recovery point, and so not yet known to be
-    /// on disk. Kafka does the same when it rolls a segment (`UnifiedLog.roll`).
+    /// Starts an fsync of each log that has a completed segment not yet known to be on disk. Kafka does the same when
+    /// it rolls a segment (`UnifiedLog.roll`).
     pub(super) fn flush_complete_segments(&mut self, ctx: &mut Ctx) {
         let due = |p: &&Partition| {
             p.offline.is_none() && p.log.segment_base_offsets().last().is_some_and(|base| base > p.log.recovery_point())
@@ -123,9 +122,8 @@ impl ReplicaManager {
         self.flushes.tokens.contains_key(&token)
     }
 
-    /// Handles the completion of the disk sync identified by `token`, which was started by a log flush or by the log
-    /// cleaner. Once all syncs of a flush are done, advances the log's recovery point. If any of them failed, takes the
-    /// partition offline instead.
+    /// Handles a completed disk sync of a log flush or of the log cleaner. When all syncs of a flush are done, advances
+    /// the log's recovery point, or takes the partition offline if one failed.
     pub fn synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(key) = self.flushes.tokens.remove(&token) else { return self.cleaner_synced(ctx, token, result) };
         let Some(open) = self.flushes.open.get_mut(&key) else { return };

@@ -345,11 +345,11 @@ impl ReplicaManager {
         Ok(PartitionRead { data, bytes: read.bytes, urgent: false, is_level: false, position })
     }
 
-    /// Whether a fetch session may stop checking this partition until it changes, once the fetcher has read all of it.
-    /// `replica` is the fetching follower, or `None` for a consumer.
+    /// Whether a fetch session may skip this fully read partition until it changes. Always true for a consumer
+    /// (`replica` is `None`).
     ///
-    /// Always true for a consumer. For a follower, true only if it is in the ISR and at the log end offset, and no
-    /// DeleteRecords request is pending. Otherwise the leader needs every fetch to track the follower's progress.
+    /// A follower must be in the ISR and at the log end offset, with no DeleteRecords request pending. Otherwise the
+    /// leader needs every fetch to track that follower's progress.
     fn may_become_idle(&self, partition: &Partition, replica: Option<Replica>) -> bool {
         let Some(replica) = replica else { return true };
         let end = partition.log.log_end_offset();

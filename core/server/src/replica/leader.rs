@@ -21,9 +21,8 @@ pub struct Follower {
     pub last_caught_up: Option<Time>,
     last_fetch: Option<Time>,
     leader_end_at_last_fetch: i64,
-    /// Whether the leader must stop waiting for this follower before advancing the high watermark, even if the follower
-    /// is nearly caught up. Set when the follower leaves the ISR while its broker is still active, for example because
-    /// of a full disk. Cleared by the follower's next fetch.
+    /// Whether the high watermark ignores this follower, even if it is nearly caught up. Set when it leaves the ISR
+    /// while its broker is still active, for example because of a full disk. Cleared by its next fetch.
     withdrawn: bool,
 }
 
@@ -41,9 +40,8 @@ impl Follower {
         !self.withdrawn && self.is_caught_up(leader_end, now, lag_max_ms)
     }
 
-    /// Returns how long the follower has been behind the leader, in milliseconds. The result is 0 if the follower is at
-    /// `leader_end`, the leader's log end offset. If the follower has never caught up, the time is measured from the
-    /// start of the clock.
+    /// Returns the milliseconds since the follower was last caught up, or since time zero if it never was. Returns 0 if
+    /// the follower is at `leader_end`, the leader's log end offset.
     pub fn lag_ms(&self, leader_end: i64, now: Time) -> u64 {
         if self.log_end_offset == Some(leader_end) { 0 } else { now.ms_since(self.last_caught_up.unwrap_or_default()) }
     }
@@ -125,9 +123,8 @@ impl Leadership {
         Self { epoch_start_offset: leader_end, isr, pending: None, followers }
     }
 
-    /// Adopts the `isr` and `replicas` that the controller has confirmed without changing the leader epoch. Clears the
-    /// pending ISR change, and starts or stops tracking the followers that were added or removed. `local` is this
-    /// leader's broker id.
+    /// Applies a confirmed change of `isr` or `replicas` within the same leader epoch. Clears the pending ISR change,
+    /// and updates the set of tracked followers. `local` is this leader's broker id.
     pub fn confirm(&mut self, local: NodeId, replicas: &[NodeId], isr: Vec<NodeId>) {
         self.isr = isr;
         self.pending = None;
@@ -141,9 +138,9 @@ impl Leadership {
         }
     }
 
-    /// Makes the high watermark ignore follower `id`, which was just removed from the ISR, until that follower fetches
-    /// again. The high watermark normally waits for any caught-up follower, even one outside the ISR. Without this
-    /// call, the removed follower could hold it back for up to `replica.lag.time.max.ms`.
+    /// Stops the high watermark from waiting for follower `id`, which just left the ISR, until it fetches again. A
+    /// caught-up follower normally counts even outside the ISR, so this one could hold the high watermark back for up
+    /// to `replica.lag.time.max.ms`.
     pub(super) fn withdraw(&mut self, id: NodeId) {
         if let Some(follower) = self.followers.get_mut(&id) {
             follower.withdrawn = true;
@@ -198,9 +195,8 @@ impl Leadership {
         Some(moved)
     }
 
-    /// Whether follower `id` is in the ISR and has fetched up to `leader_end`, the leader's log end offset. Returns
-    /// false if `broker_epoch`, which comes from the follower's current request, differs from the broker epoch that the
-    /// leader has recorded for that follower. A `broker_epoch` of -1 skips this comparison.
+    /// Whether follower `id` is in the ISR and has fetched up to the leader's log end offset, `leader_end`. The
+    /// `broker_epoch` from the follower's request must also match the recorded one, unless it is -1.
     pub fn is_at_log_end(&self, id: NodeId, broker_epoch: i64, leader_end: i64) -> bool {
         self.isr.contains(&id)
             && self.followers.get(&id).is_some_and(|f| {
@@ -208,9 +204,8 @@ impl Leadership {
             })
     }
 
-    /// Records that follower `id` was caught up with this leader until the time `until`. A fetch session skips a
-    /// partition that has no new records, so those fetches do not update the follower's last caught-up time. This call
-    /// makes up for the skipped updates.
+    /// Records that follower `id` was still caught up at the time `until`. This makes up for fetches in a fetch
+    /// session, which skip an idle partition and so do not advance the last caught-up time.
     pub fn mark_caught_up_until(&mut self, id: NodeId, until: Time) {
         if let Some(f) = self.followers.get_mut(&id) {
             f.last_fetch = f.last_fetch.max(Some(until));
@@ -221,9 +216,8 @@ impl Leadership {
     /// Returns the offset to which the high watermark may advance, or `None` while the ISR is smaller than `min_isr`
     /// (`Partition.maybeIncrementLeaderHW`, KIP-966).
     ///
-    /// This is the lowest log end offset among the leader (`leader_end`), the ISR members and the followers about to
-    /// join the ISR. A follower is about to join if it was caught up within `lag_max_ms` and is eligible for the ISR
-    /// according to `active`.
+    /// This is the lowest log end offset in the ISR. A follower outside the ISR also counts if it is eligible to join
+    /// and was caught up within `lag_max_ms`.
     pub fn replicated_to(
         &self,
         leader_end: i64,

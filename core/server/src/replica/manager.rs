@@ -56,8 +56,8 @@ pub struct ReplicaManager {
     pub(super) told: PendingChanges,
     /// Logs found at startup that the metadata has not yet assigned to this broker.
     pub(super) unclaimed: BTreeMap<PartitionKey, Unclaimed>,
-    /// Maps a log's directory name to its partition, for each log in `unclaimed`. Those are the logs found at startup
-    /// that the metadata has not yet assigned to this broker.
+    /// The partition of each log in `unclaimed`, by directory name. These logs were found at startup, but the metadata
+    /// has not yet assigned them to this broker.
     pub(super) unclaimed_dirs: BTreeMap<String, PartitionKey>,
     /// Partition directories that were not opened at startup, because they may be copies or leftovers rather than this
     /// broker's replicas. Each is opened only if the controller assigns its partition to this broker.
@@ -66,8 +66,8 @@ pub struct ReplicaManager {
     pub(super) broken: BTreeMap<PartitionKey, String>,
     /// Replicas taken offline by a disk failure after they were opened.
     pub(super) offline: BTreeSet<PartitionKey>,
-    /// The offsets read from the checkpoint files at startup, for the logs that the metadata has not yet assigned to
-    /// this broker.
+    /// The offsets read from the checkpoint files at startup. A log's offsets wait here until the metadata assigns its
+    /// partition to this broker.
     pub(super) checkpointed: Checkpoints,
     pub(super) flushes: Flushes,
     pub(super) full_disk: Option<FullDisk>,
@@ -79,9 +79,8 @@ pub struct ReplicaManager {
     /// This broker's epoch, sent in Fetch and AlterPartition requests.
     pub broker_epoch: i64,
 
-    /// The partitions that changed while the broker was handling its current input, such as a request. Each maps to the
-    /// trace event that caused the change. The delayed requests on these partitions are checked once, after the input
-    /// has been handled.
+    /// The partitions that the current input, such as a request, has changed, each with the trace event that caused the
+    /// change. Their delayed requests are checked once, after the input has been handled.
     dirty: BTreeMap<PartitionKey, Option<EventId>>,
     pub(super) answers: Vec<CompletedResponse>,
 
@@ -315,9 +314,8 @@ impl ReplicaManager {
         }
     }
 
-    /// Marks partition `key` as changed, so that the next `complete_delayed_requests` checks the requests that wait on
-    /// this partition. If that leads to a response, the trace names the event being handled now as the response's
-    /// cause.
+    /// Marks partition `key` as changed, so that the next `complete_delayed_requests` rechecks the requests waiting on
+    /// it. The trace attributes any resulting response to the current event.
     pub(super) fn touch(&mut self, ctx: &Ctx, key: PartitionKey) {
         self.dirty.insert(key, ctx.out.cause());
         self.changed(key);

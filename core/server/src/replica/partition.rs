@@ -173,8 +173,8 @@ impl Partition {
         self.check_epoch(current_leader_epoch)
     }
 
-    /// Applies the controller's new state of the partition, which may make this replica (on broker `local`) the leader
-    /// or a follower, or change the ISR. Returns which of these happened (`Partition.makeLeader`, `makeFollower`).
+    /// Applies the partition's new state from the controller, and returns what changed: this replica's role, only the
+    /// ISR, or nothing. `local` is this broker's id (`Partition.makeLeader`, `makeFollower`).
     pub fn apply(
         &mut self,
         ctx: &mut Ctx,

@@ -86,8 +86,7 @@ impl PlannedBatch {
     }
 }
 
-/// What happened when the broker appended a Produce request's batches. This determines whether the response is sent
-/// immediately (`Answered`), later or never.
+/// The result of handling a Produce request: whether the response is sent immediately, later or never.
 #[derive(Clone, Debug)]
 pub enum ProduceOutcome {
     Answered(Reply, ProduceResponse),
@@ -161,9 +160,8 @@ impl ReplicaManager {
         ProduceOutcome::Parked
     }
 
-    /// Appends a batch that the group or transaction coordinator wrote to partition `key`, with the checks of
-    /// `acks=all`. Does not wait for replication. Returns the offset that the high watermark must reach for the batch
-    /// to be committed.
+    /// Appends a batch from the group or transaction coordinator to partition `key`. Applies the checks of `acks=all`,
+    /// but does not wait for replication. The batch is committed once the high watermark reaches the returned offset.
     pub fn append_own(
         &mut self,
         ctx: &mut Ctx,
@@ -391,12 +389,12 @@ fn set_error(part: &mut PartitionProduceResponse, error: ErrorCode) {
     }
 }
 
-/// Checks that a transactional `batch` may be appended, and returns it unchanged if so (KIP-890,
-/// `UnifiedLog.batchMissingRequiredVerification`). Either its transaction is already ongoing in this partition, or the
-/// coordinator must have confirmed that the partition is in the transaction. A valid `guard` is the proof of that
-/// confirmation.
+/// Rejects a transactional batch if its producer epoch is stale or its transaction is unverified (KIP-890,
+/// `UnifiedLog.batchMissingRequiredVerification`). Any other batch, including every control batch, is returned
+/// unchanged.
 ///
-/// A batch with a stale producer epoch is rejected. Control batches and non-transactional batches always pass.
+/// A transaction is verified if it is already ongoing in this partition, or if `guard` proves that the coordinator
+/// confirmed it.
 fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) -> Result<ValidBatch, Rejection> {
     let header = batch.header();
     let is_begun = !header.is_control() && header.is_transactional() && header.has_producer_id();
@@ -450,8 +448,8 @@ fn partition_error_response(index: i32, refusal: Rejection) -> PartitionProduceR
     }
 }
 
-/// Returns the addresses of the brokers that `response` names as the current leader of a partition, on the listener
-/// that received the request.
+/// Returns the address of each current leader that `response` names. The addresses are for the listener that received
+/// the request.
 fn endpoints(image: &MetadataImage, response: &ProduceResponse, reply: &Reply) -> Vec<NodeEndpoint> {
     let parts = response.responses.iter().flat_map(|topic| &topic.partition_responses);
     let leaders = parts.map(|part| NodeId(part.current_leader.leader_id)).filter(|leader| leader.0 >= 0);

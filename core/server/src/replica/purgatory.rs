@@ -92,11 +92,11 @@ pub struct Purgatory {
     /// The delayed Produce requests, sorted by (partition, required high watermark, request id). The order makes it
     /// cheap to find those that a new high watermark completes.
     until_high_watermark: BTreeSet<(PartitionKey, i64, u64)>,
-    /// An index that finds the delayed fetches to check when a partition changes. It maps (partition, request id) to
-    /// that partition's position in the fetch's partition list.
+    /// Finds the delayed fetches to check when a partition changes. The key is (partition, id of the delayed fetch),
+    /// and the value is the partition's index within that fetch.
     until_data: BTreeMap<(PartitionKey, u64), usize>,
-    /// Maps the id of an incremental fetch session to the request id of its delayed fetch. A session skips idle
-    /// partitions; when one of them changes, this map finds the delayed fetch to add it to.
+    /// The request id of each fetch session's delayed fetch, by session id. When a partition that the session was
+    /// skipping changes, it is added to that fetch.
     by_session: BTreeMap<i32, u64>,
 }
 
@@ -142,9 +142,8 @@ impl Purgatory {
         self.last_id
     }
 
-    /// Returns the ids of the delayed Produce requests whose records in partition `key` are committed, given that the
-    /// partition's high watermark is now `high_watermark`. Each id is returned only once for this partition, so the
-    /// caller must pass every one to `decide`, which ends the request's wait for the partition.
+    /// Returns the ids of the delayed Produce requests whose records in partition `key` are now below `high_watermark`.
+    /// Each id is returned only once, so the caller must call `decide` for each to end its wait on this partition.
     pub fn reached(&mut self, key: PartitionKey, high_watermark: i64) -> Vec<u64> {
         let mut reached = Vec::new();
         while let Some(&(k, required, id)) = self.until_high_watermark.range((key, i64::MIN, 0)..).next() {
@@ -162,11 +161,10 @@ impl Purgatory {
         self.until_high_watermark.range((key, i64::MIN, 0)..).next().is_some_and(|&(k, ..)| k == key)
     }
 
-    /// Stops the delayed Produce request `id` from waiting on partition `key`, provided that the offset it waits for
-    /// there is at most `up_to`. In that case, calls `decide` to write the partition's result. The callback receives
-    /// the waiting partition, the request's API version and the response.
+    /// Ends the wait of the delayed Produce request `id` on partition `key`, if the awaited offset is at most `up_to`.
+    /// `decide` then writes that partition's result into the response.
     ///
-    /// If the request now waits for no partition, removes and returns it. Otherwise returns `None`.
+    /// Removes and returns the request if it has nothing left to wait for.
     pub fn decide(
         &mut self,
         id: u64,

@@ -12,8 +12,7 @@ const PAUSE_MS: u64 = 20;
 
 #[derive(Clone, Debug)]
 pub(super) struct Walk {
-    /// The time at which a periodic scan over the broker's partitions, such as the retention check, visits its next
-    /// batch of partitions.
+    /// The time at which the scan visits its next batch of partitions.
     pub next: Time,
     /// The last partition that the current scan has visited, after which the scan will resume. `None` if a new scan
     /// will start from the first partition.
@@ -25,11 +24,11 @@ impl Walk {
         Self { next, after: None }
     }
 
-    /// Schedules the next step of a periodic scan of all partitions. The step that just ended visited `visited`
-    /// partitions, ending with `last`.
+    /// Schedules the next step of the periodic partition scan, after a step that covered `visited` partitions and ended
+    /// at `last`.
     ///
-    /// If that was a full step (`STEP` partitions), the scan continues after a short pause. Otherwise the scan is
-    /// complete, and the next one starts after `interval_ms`.
+    /// After a full step (`STEP` partitions), the scan pauses briefly and continues. A shorter step ends the scan, and
+    /// the next scan starts after `interval_ms`.
     pub(super) fn stepped(&mut self, last: Option<PartitionKey>, visited: usize, now: Time, interval_ms: u64) {
         self.after = last.filter(|_| visited == STEP);
         self.next = now.plus_ms(if self.after.is_some() { PAUSE_MS } else { interval_ms });

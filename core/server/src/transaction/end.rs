@@ -19,8 +19,8 @@ pub struct End {
     pub transaction_version: i16,
 }
 
-/// The coordinator's decision on a valid EndTxn request: end the transaction, or repeat the response to a request that
-/// has already completed.
+/// What the coordinator does with a valid EndTxn request: end the transaction, or, if the request is a retry, repeat
+/// the earlier response.
 enum Decision {
     /// The EndTxn request is a retry, and its transaction has already completed. The coordinator responds with this
     /// producer ID and epoch, and changes nothing.
@@ -66,12 +66,11 @@ impl Shard {
         Ok(())
     }
 
-    /// Starts aborting the open transaction of the transactional ID `id`, and fences its producer by bumping the
-    /// producer epoch (`prepareFenceProducerEpoch`). If the epoch has reached its limit, a new producer ID is taken
-    /// from the `ids` callback. Fails if a new ID is needed and none is available.
+    /// Starts aborting the open transaction of `id`, and fences its producer by bumping the epoch
+    /// (`prepareFenceProducerEpoch`). An exhausted epoch needs a new producer ID from `ids`; fails if none is
+    /// available.
     ///
-    /// `asker`, the originator of the abort, gets a response once the `PrepareAbort` record is replicated. If `refusal`
-    /// holds an error, the response carries that error even though the write succeeded.
+    /// Responds to `asker` once the `PrepareAbort` record is replicated, with the error `refusal` if one is given.
     pub(super) fn fence(
         &mut self,
         env: &mut Env,
@@ -154,9 +153,10 @@ fn decide(current: &Transaction, end: &End, comes_again: bool) -> Result<Decisio
     }
 }
 
-/// Decides whether an EndTxn request under transaction version 0 or 1 ends the transaction, repeats an earlier response
-/// or fails. In these versions a retry looks like a new request, so a delayed EndTxn can end the next transaction
-/// (KIP-890).
+/// Decides how to handle EndTxn under transaction version 0 or 1: end the transaction, repeat an earlier response, or
+/// fail.
+///
+/// These versions cannot tell a retry from a new request, so a delayed EndTxn can end the next transaction (KIP-890).
 fn decide_with_v1(current: &Transaction, end: &End) -> Result<Decision, ErrorCode> {
     use TransactionState::{CompleteAbort, CompleteCommit, Ongoing, PrepareAbort, PrepareCommit};
     match (current.state, end.committed) {

@@ -61,12 +61,11 @@ impl Shard {
     }
 }
 
-/// Whether an InitProducerId request may use the producer ID that it sent in `expected` (`isValidProducerId`).
-/// `current` is the metadata of the request's transactional ID.
+/// Whether the producer ID sent in an InitProducerId request (`expected`) is valid for the transaction metadata
+/// `current` (`isValidProducerId`).
 ///
-/// The transactional ID's current producer ID is valid. Its previous one is valid if the request's epoch is exhausted,
-/// because that is when a producer ID gets replaced. Any producer ID is valid if the transactional ID has never been
-/// initialized.
+/// The current producer ID is valid. So is the previous one if the request's epoch is exhausted, since exhaustion is
+/// what replaces an ID. If the transactional ID was never initialized, any ID is valid.
 fn is_valid_producer_id(current: &Transaction, expected: Producer) -> bool {
     current.producer.epoch == -1
         || expected.id == current.producer.id

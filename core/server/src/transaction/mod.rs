@@ -38,7 +38,7 @@ pub use self::{
 };
 use crate::coordinator;
 
-/// The internal topic that stores the coordinators' state.
+/// The internal topic in which transaction coordinators store the state of each transactional ID.
 pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 
 /// The `transaction.version` level from which the producer epoch is bumped after every transaction (KIP-890). It is the
@@ -60,9 +60,8 @@ impl Producer {
 #[derive(Clone, Debug)]
 pub enum Requester {
     Client(Reply),
-    /// The requester is an AddPartitionsToTxn request, which can cover several transactions and gets one response for
-    /// all of them. `gather` is the id of that pending response, and `transaction` is this transaction's index in the
-    /// request.
+    /// One of the transactions in an AddPartitionsToTxn request, which share a single response. `gather` identifies
+    /// that response, and `transaction` is the index in the request.
     Gathered {
         gather: u64,
         transaction: usize,

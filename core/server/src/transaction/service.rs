@@ -54,9 +54,8 @@ impl TransactionCoordinator {
         self.serve(ctx, image, &id, asker, |shard, env, asker| shard.end(env, asker, end, ids));
     }
 
-    /// Records that some partitions no longer need a transaction's commit or abort marker, and completes the
-    /// transaction once no partition needs one. The argument `of` identifies the transaction, and the argument `known`
-    /// lists the partitions.
+    /// Records that the partitions in `known` no longer need the transaction's commit or abort marker. Completes the
+    /// transaction once no partition needs one.
     pub fn handle_markers_written(
         &mut self,
         ctx: &mut Ctx,

@@ -122,12 +122,11 @@ impl Shard {
         }));
     }
 
-    /// Records that `partitions` no longer need the commit or abort marker of the transactional ID `id`, because the
-    /// marker was written or the partition no longer exists. Completes the transaction once no partition needs a
-    /// marker.
+    /// Records that `partitions` no longer need the transaction's commit or abort marker, because it was written or the
+    /// partition is gone. Completes the transaction once no partition needs one.
     ///
-    /// Does nothing unless the current transaction is prepared and has the producer ID and epoch in `producer`. This
-    /// ignores late responses for an earlier transaction.
+    /// To ignore late responses, does nothing unless the current transaction of `id` is prepared and belongs to
+    /// `producer`.
     pub fn handle_markers_written(
         &mut self,
         env: &mut Env,
@@ -178,8 +177,8 @@ impl CoordinatorShard for Shard {
 
     type Record = TransactionRecord;
     type Then = PendingOperation;
-    /// The key of a retry timer, which is a transactional ID. The timer retries the failed write of that ID's
-    /// `CompleteCommit` or `CompleteAbort` record.
+    /// The transactional ID whose `CompleteCommit` or `CompleteAbort` record failed to be written. The timer retries
+    /// that write.
     type Timer = String;
     type Effect = Effect;
 

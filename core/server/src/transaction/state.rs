@@ -70,8 +70,8 @@ pub struct Transaction {
     /// The transaction's start time, or -1 if none has started.
     pub start_ms: i64,
     pub last_update_ms: i64,
-    /// The transaction protocol version (`transaction.version`) of this transactional ID's latest request to add
-    /// partitions or end a transaction. From version 2, ending a transaction bumps the producer epoch.
+    /// The protocol version (`transaction.version`) that the producer last used to add partitions or end a transaction.
+    /// From version 2, ending a transaction bumps the producer epoch.
     pub version: i16,
 }
 

@@ -11,8 +11,8 @@ use super::{
     paths::{Object, PropertyArgs},
 };
 
-/// The units of work that one function call or property access counts towards an evaluation's work limit. The cost is
-/// high because many calls scan the whole cluster state.
+/// The cost of one function call or property access, charged against an evaluation's work limit. It is high because
+/// many calls scan the whole cluster state.
 const CALL_WORK: usize = 20;
 
 /// The context for evaluating a goal expression: the observed cluster state and events, the variable bindings, and the
@@ -46,9 +46,8 @@ impl Expr {
         self.value(&Scope { budget: Budget::default(), ..scope.clone() })
     }
 
-    /// Evaluates this expression as part of a larger expression, and returns its value. Evaluation has a limit on the
-    /// work it may do, and this call counts towards the larger expression's limit, which `scope` tracks. In contrast,
-    /// `eval` starts a new count.
+    /// Evaluates this expression as part of a larger one. Unlike `eval`, it shares the larger expression's work limit,
+    /// which `scope` tracks.
     pub(super) fn value(&self, scope: &Scope<'_>) -> Result<Value, GoalError> {
         eval_object(self, scope).map(Object::plain)
     }
@@ -63,8 +62,8 @@ impl Expr {
     }
 }
 
-/// Evaluates `expr` and returns a plain value or a cluster object, such as a topic. The cost counts towards the work
-/// limit in `scope`, which bounds an evaluation's time and memory. Fails if the limit is exceeded.
+/// Evaluates `expr` to a plain value or a cluster object, such as a topic. Fails if this exhausts the budget in
+/// `scope`, which limits an evaluation's time and memory.
 pub(super) fn eval_object<'a>(expr: &Expr, scope: &Scope<'a>) -> Result<Object<'a>, GoalError> {
     if matches!(expr.node, Node::Call { .. } | Node::Field(..)) {
         scope.budget.spend(CALL_WORK)?;

@@ -30,9 +30,8 @@ pub struct Evidence {
     pub learner: Learner,
     /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
     seen: u64,
-    /// The history of each condition that a goal passes to `held(condition, duration)`, kept to tell how long the
-    /// condition has been true. The key encodes the condition as text. The value is (condition, changes), and each
-    /// change is (time, new truth value).
+    /// Tracks how long each condition in a goal's `held(condition, duration)` has been true. Maps the condition's text
+    /// to the condition and its changes, each as (time, new value).
     held: BTreeMap<String, (Expr, Vec<(Time, bool)>)>,
 }
 
@@ -55,8 +54,8 @@ impl Evidence {
         self.marks.contains_key(name)
     }
 
-    /// Finds each `held(condition, duration)` call in the lesson goal `goal`, and starts tracking when its condition is
-    /// true. Evaluating the goal can then tell how long the condition has been true.
+    /// Starts tracking the condition of each `held(condition, duration)` call in `goal`, so that the goal can later
+    /// tell how long it has been true.
     pub fn watch(&mut self, goal: &Expr) {
         goal.visit(&mut |expr| {
             if let Node::Call { on: None, name, args } = &expr.node

@@ -16,8 +16,8 @@ pub(super) enum Node {
     List(Vec<Expr>),
     /// An identifier, which refers to a variable or else to a property of the cluster, such as `brokers`.
     Name(String),
-    /// A bare word in an event pattern, such as `isr` in `kind: isr`. It names a variable if one exists, and is a
-    /// string literal otherwise.
+    /// An unquoted word in an event pattern, such as `isr` in `kind: isr`. It is read as a variable if there is one
+    /// with that name, and otherwise as a string.
     Bare(String),
     Field(Box<Expr>, String),
     Index(Box<Expr>, Box<Expr>),

@@ -41,8 +41,8 @@ pub(super) struct FactType {
     /// The names of the fields that goals can read on this event. The time fields `at_ms` and `at_us` are not listed,
     /// because every event has them. A topic is a string; a partition, node or offset is a number.
     pub fields: &'static [&'static str],
-    /// Translates one trace event into zero or more events of this type, which lesson goals can match. Returns the
-    /// fields of each such event. The `Evidence` argument is the cluster's history before the trace event.
+    /// Translates a trace event into facts of this type, which lesson goals can match, and returns the fields of each
+    /// fact. `Evidence` is the cluster's history before the event.
     tell: fn(&Event, &Evidence) -> Vec<Fields>,
 }
 
@@ -55,8 +55,8 @@ macro_rules! events {
             $($field:ident: $value:expr),* $(,)?
         }
     )*) => {
-        /// All event types that the expressions in lesson goals can match. One of the cluster's trace events may
-        /// translate into several of these types. They are then recorded in the order of this list.
+        /// The event types that lesson goals can match. If one trace event matches several types, they are recorded in
+        /// this order.
         #[allow(unused_variables)]
         pub(super) const EVENTS: &[FactType] = &[$(FactType {
             name: $name,
@@ -376,16 +376,14 @@ fn names(partitions: &[TopicPartition]) -> Vec<String> {
     partitions.iter().map(ToString::to_string).collect()
 }
 
-/// The maximum number of `Delivered` events that are generated for a single read by a consumer. Up to this limit, each
-/// record read produces one event.
+/// A consumer's read produces one `Delivered` event per record, up to this many.
 const MAX_FACTS_PER_READ: i64 = 1000;
 
 fn read(from: i64, to: i64) -> impl Iterator<Item = i64> {
     from..=to.min(from.saturating_add(MAX_FACTS_PER_READ))
 }
 
-/// Whether `event` happened on a broker or controller rather than on a client. `known` is what has been observed of the
-/// cluster so far, and supplies the kind of the event's node.
+/// Whether `event` happened on a broker or controller rather than on a client. The node's kind is looked up in `known`.
 fn is_server(event: &Event, known: &Evidence) -> bool {
     known.view.kind(event.node).is_some_and(NodeKind::is_server)
 }

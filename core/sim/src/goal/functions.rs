@@ -34,11 +34,10 @@ pub(super) struct Function {
 pub(super) enum ReturnKind {
     Value,
     Cluster,
-    /// The function, as called in a lesson's goal expression, returns the same type as its first argument. An example
-    /// is `now(condition)`, which returns its argument unchanged.
+    /// The function returns the same type as its first argument, as `now(condition)` does.
     Same,
-    /// The goal function returns a recorded event if its argument is an event pattern, and a plain value if its
-    /// argument is a list. The functions `first` and `last` work this way.
+    /// The function returns an event when given an event pattern, and a plain value when given a list. Examples are
+    /// `first` and `last`.
     EventOrValue,
 }
 
@@ -189,9 +188,8 @@ impl<'a> Call<'_, 'a> {
         self.scope.budget.spend(work)
     }
 
-    /// Counts a scan of all recorded events towards the limit on work for evaluating one goal expression. Fails if the
-    /// limit is exceeded. The scan counts as only one unit per 64 events, so that goals can still be evaluated late in
-    /// a long run.
+    /// Charges a scan of all recorded events to the goal expression's work budget, and fails if the budget is exceeded.
+    /// The charge is only one unit per 64 events, so that goals still work late in a long run.
     fn spend_on_facts(&self) -> Result<(), GoalError> {
         self.spend(self.evidence().facts.len() / 64)
     }
@@ -208,9 +206,8 @@ impl<'a> Call<'_, 'a> {
         self.expr(i).items(self.scope)
     }
 
-    /// Returns the values that a call to `min` or `max` in a goal expression compares, leaving out any that are `none`.
-    /// With several arguments, these are the arguments' values. A single argument must be a list, and its items are
-    /// used.
+    /// Returns the values for a goal's `min` or `max` call to compare, omitting `none`. These are the arguments, or the
+    /// list's items if there is only one argument.
     fn present(&self) -> Result<Vec<Value>, GoalError> {
         let mut all = if self.args.len() == 1 { self.list(0)? } else { self.scope.values(self.args)? };
         all.retain(|value| *value != Value::None);
@@ -231,9 +228,9 @@ impl<'a> Call<'_, 'a> {
         Ok(self.evidence().facts.iter().filter(|fact| matches_pattern(fact, name, &wanted)).collect())
     }
 
-    /// Implements `first` and `last`, two functions of the expression language for lesson goals. Returns one of the
-    /// events or list items that the first argument yields, or `Value::None` if there are none. `wanted` receives their
-    /// count and returns the index to pick.
+    /// Implements the goal functions `first` and `last`, which pick one of the events or list items in their first
+    /// argument. `wanted` maps the number of items to the index to pick. The result is `Value::None` if there are no
+    /// items.
     fn one_of(&self, wanted: fn(usize) -> Option<usize>) -> CallResult<'a> {
         if matches!(self.expr(0).node, Node::Event { .. }) {
             let all = self.matching_facts(0)?;

@@ -71,11 +71,10 @@ pub(super) fn offsets_partitions(view: &ClusterView) -> i32 {
     paths::of_topic(view, OFFSETS_TOPIC).len() as i32
 }
 
-/// Returns the milliseconds for which the partitions that `group` reads had no consumer, summed over all partitions.
-/// Covers the time from the start of observation to `until`.
+/// Returns how many milliseconds `group`'s partitions spent without a consumer, summed over the partitions, from the
+/// start of observation to `until`. Time before a partition's first consumer is not counted.
 ///
-/// The time before a partition's first consumer is not counted. The result relies on the trace events in which
-/// consumers report their assignments, which Kafka Lab's simulated consumers emit.
+/// Relies on the assignment trace events that Kafka Lab's simulated consumers emit.
 pub(super) fn paused_ms(group: &str, until: Time, evidence: &Evidence) -> i64 {
     let mut readers: BTreeMap<String, Value> = BTreeMap::new();
     let start = evidence.marks.get("start").unwrap_or(&evidence.view);

@@ -38,8 +38,7 @@ pub(super) fn check_depth(expr: &Expr) -> Result<(), GoalError> {
     Ok(())
 }
 
-/// A counter of the work spent on evaluating one goal expression, which is limited to `MAX_WORK`. Clones share the
-/// count.
+/// Counts the work spent on evaluating one goal expression. The limit is `MAX_WORK`. Clones share the count.
 #[derive(Clone, Default)]
 pub(super) struct Budget(Arc<AtomicUsize>);
 

@@ -118,9 +118,8 @@ impl<'a> Object<'a> {
         }
     }
 
-    /// Returns this object's property called `name`, or `Plain(Value::None)` if it has no such property. For a property
-    /// that takes arguments, `name` must end in an opening parenthesis, as in `owner(`, and `asked` holds the
-    /// arguments.
+    /// Returns the property `name`, or `Plain(Value::None)` if there is none. The name of a property with arguments
+    /// ends in a parenthesis, as in `owner(`, and the arguments are in `asked`.
     pub fn property(self, name: &str, asked: &PropertyArgs<'a>) -> Self {
         if let Self::Happened(fact) = self {
             return Self::Plain(fact.field(name));

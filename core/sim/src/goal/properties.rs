@@ -33,7 +33,7 @@ pub enum Kind {
     Member,
     Link,
     Learner,
-    /// The type of an event from the cluster's observed history, such as the result of `last(LeaderElected{})`.
+    /// An event that occurred in the cluster, such as the one that the goal expression `last(LeaderElected{})` returns.
     Event,
 }
 
@@ -46,11 +46,10 @@ pub(super) struct Property {
     pub get: for<'a> fn(Object<'a>, &PropertyArgs<'a>) -> Object<'a>,
 }
 
-/// Defines `PROPERTIES`, the properties that goal expressions can read on each kind of object, such as a partition's
-/// `leader`.
+/// Defines `PROPERTIES`, the properties that goal expressions can read, such as a partition's `leader`.
 ///
-/// In a row `"name": expr`, the expression gives a plain value. In a row `"name" is Kind: expr`, it gives an `Option`
-/// of another object of that kind, such as a topic.
+/// The row `"name": expr` defines a property with a plain value. The row `"name" is Kind: expr` defines one that refers
+/// to another object, such as a topic; its `expr` must return an `Option`.
 macro_rules! properties {
     ($asked:ident; $($of:ident: $thing:pat => { $($name:literal $(is $is:ident)?: $get:expr,)* })*) => {
         /// All properties that goal expressions can read, with one slice for each kind of object, such as a broker or a

@@ -99,8 +99,8 @@ pub(super) fn dup(evidence: &Evidence, topic: &str) -> i64 {
     of_topic.map(in_partition).sum()
 }
 
-/// Whether some consumer received two records in the opposite order to the one in which they were passed to the
-/// producers. Only records with the topic and key in `filter` are compared.
+/// Whether any consumer received two records in the reverse of the order in which they were sent. Only records that
+/// match the topic and key in `filter` count.
 pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
     let sent = sending_order(evidence);
     let mut newest: BTreeMap<String, usize> = BTreeMap::new();

@@ -6,16 +6,16 @@ use super::{
     properties::{Kind, property_signatures},
 };
 
-/// One section of the reference for the expression language in which lesson goals are written. It has a heading and the
-/// names of the properties, functions or events listed under that heading.
+/// One section of the reference for the language of lesson goals: a heading, and the properties, functions or events
+/// under it.
 pub struct Words {
     /// The heading of this section of the goal language's reference, such as `the cluster`, `functions` or `events`.
     pub of: &'static str,
     pub words: Vec<String>,
 }
 
-/// Returns the sections of the goal language's reference: one with the properties of each kind of object, then one with
-/// the usage of each function, then one with each event and its fields.
+/// Returns the reference for the language of lesson goals, in sections. Each kind of object has a section with its
+/// properties. A section of functions and a section of events follow.
 pub fn vocabulary() -> Vec<Words> {
     let properties =
         KINDS.iter().map(|&(of, kind)| Words { of, words: property_signatures(kind).map(String::from).collect() });

@@ -21,8 +21,8 @@ impl Toy {
         Self { id, conn: None, usable: false, next_ms: ctx.ms() + 1000, sent: 0, answers: Vec::new(), closed: 0 }
     }
 
-    /// Builds the request that this test state machine sends as a ping: the start of a version 0 BrokerHeartbeat
-    /// header, with no body. That is enough for the simulator to recognize the frame as a request.
+    /// Builds a ping. It is only the start of a BrokerHeartbeat v0 header, which is enough for the simulator to
+    /// recognize a request.
     fn request(correlation_id: i32) -> Vec<Part> {
         let mut frame = vec![0, 63, 0, 0];
         frame.extend(correlation_id.to_be_bytes());

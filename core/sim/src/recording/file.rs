@@ -26,16 +26,15 @@ pub struct Header {
     /// The version of Kafka Lab that made the recording.
     pub made_by: String,
     pub program: Program,
-    /// The values that the node's counters had when the process started. The counters supply event ids, connection ids,
-    /// and the tokens that identify disk syncs and background jobs. A replay resumes from these values so that it
-    /// allocates the same ids. They may be nonzero, because a simulated node keeps counting across restarts.
+    /// The node's id counters when the process started, so that a replay allocates the same ids for events,
+    /// connections, disk syncs and background jobs. They may be nonzero, because a simulated node keeps counting across
+    /// restarts.
     pub numbering: Numbering,
 }
 
 impl Header {
-    /// Creates the header for a recording of `program`, which is about to start. The header saves the ID counters of
-    /// `out`, the program's output queue. A replay can then assign the same IDs to events, connections and asynchronous
-    /// operations.
+    /// Creates the header for recording `program`, which is about to start. It saves the ID counters from `out`, so
+    /// that a replay gives events, connections and asynchronous operations the same IDs.
     pub fn new(program: Program, out: &Outbox) -> Self {
         Self { made_by: VERSION.into(), program, numbering: out.numbering() }
     }
@@ -57,8 +56,8 @@ pub(super) enum Entry<I> {
     Did { errors: Vec<(u32, DiskError)>, hash: [u8; 8] },
     /// The process exited cleanly.
     End,
-    /// The file modification times that the state machine read while handling one input, in order. In a recording, this
-    /// entry comes before the `Did` entry that holds the outcome of the same input.
+    /// The file modification times that the state machine read while handling one input, in the order read. This entry
+    /// precedes that input's `Did` entry.
     FileTimes(Vec<Option<i64>>),
 }
 

@@ -37,8 +37,8 @@ enum OldInput {
     JobDone { token: Token },
 }
 
-/// The `DiskError` enum as it was defined when older recordings were written. It is needed to decode them, because a
-/// variant is encoded as its index, and adding `TooManyOpenFiles` changed the index of `Broken`.
+/// The former layout of `DiskError`, for decoding older recordings. Variants are encoded by index, and adding
+/// `TooManyOpenFiles` changed the index of `Broken`.
 #[derive(Deserialize)]
 enum OldDiskError {
     NotFound(String),
@@ -56,9 +56,8 @@ impl From<OldDiskError> for DiskError {
     }
 }
 
-/// Decodes a recording entry that an earlier release wrote. Handles only the entries whose encoding has since changed:
-/// job results, disk sync results and the outcome of handling an input (`Entry::Did`). Returns `None` for any other
-/// entry.
+/// Decodes a recording entry whose encoding has changed since an earlier release: a job result, a disk sync result or
+/// an `Entry::Did`. Returns `None` for any other entry.
 pub(super) fn decode(payload: &[u8]) -> Option<Entry<Input>> {
     match postcard::take_from_bytes(payload).ok()? {
         (OldEntry::Told { now, input: Some(OldInput::JobDone { token }) }, _result) => {

@@ -122,18 +122,18 @@ struct Replay<'a> {
     out: Outbox,
     watch: Watch,
     process: Option<Process>,
-    /// The unfinished background jobs, keyed by operation ID. A job is run again if its recorded result cannot be
-    /// decoded. Jobs are kept only if a different version of Kafka Lab made the recording; otherwise this is empty.
+    /// The unfinished background jobs, by operation ID, kept so that a job can be rerun if its recorded result cannot
+    /// be decoded. Empty unless a different version of Kafka Lab made the recording.
     jobs: BTreeMap<Token, Job>,
     done: Replayed,
 }
 
 impl Replay<'_> {
-    /// Replays one `input`, or the process start if `input` is `None`. Fails if the outcome differs from `did`, the
-    /// recorded outcome, which is (disk errors, hash of the outputs and disk changes).
+    /// Replays one `input`, or the process start if it is `None`. Fails if the outcome differs from the recorded one in
+    /// `did`: the disk errors, and a hash of the outputs and disk changes.
     ///
-    /// `did` is `None` if the recorded process died on this input. The input then runs only to reproduce the crash, and
-    /// is not compared or counted.
+    /// `did` is `None` if the process died on this input. The input then runs only to reproduce the crash, and is not
+    /// compared or counted.
     fn step(
         &mut self,
         now: Now,

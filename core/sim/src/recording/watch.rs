@@ -11,18 +11,17 @@ use lab_common::hash::Fold;
 use lab_runtime::seam::{Output, Part};
 use lab_storage::disk::{Disk, DiskError, DiskResult, FileId, SyncTarget};
 
-/// Observes a state machine while its run is recorded or replayed. Keeps a running hash of the machine's outputs and
-/// disk changes, and the disk errors that occurred while it handled the current input. Recording and replay both use
-/// this type, so that they compute the same hash.
+/// Keeps a running hash of a state machine's outputs and disk changes, and notes the disk errors during its current
+/// input. Recording and replay both use this type, so that their hashes can be compared.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Watch {
     fold: Fold,
-    /// Maps each open file to a number assigned in order of opening. A replay is checked against its recording with a
-    /// hash of the disk changes. That hash uses these numbers, because file ids differ between disk implementations.
+    /// Numbers the open files in the order in which they were opened. The hash that verifies a replay's disk changes
+    /// uses these numbers, because file ids differ between disk implementations.
     files: BTreeMap<FileId, u64>,
     opened: u64,
-    /// The number of fallible disk calls made so far while handling the state machine's current input. A recording
-    /// identifies a failed call by the value that this counter had when the call was made.
+    /// The number of fallible disk calls made so far for the current input. A recording uses this count to identify
+    /// which call failed.
     calls: Cell<u32>,
     errors: RefCell<Vec<(u32, DiskError)>>,
     /// The recorded disk errors that the replay must inject for the current input, as (index of the disk call, error).
@@ -54,9 +53,8 @@ impl Watch {
         self.times.take()
     }
 
-    /// Finishes recording one input of the state machine, by adding the resulting `outputs` to the running hash of all
-    /// outputs and disk changes. Returns two values: the disk errors caused by this input, each as (index of the disk
-    /// call, error), and the hash so far.
+    /// Finishes recording one input, by adding its `outputs` to the running hash of outputs and disk changes. Returns
+    /// the input's disk errors, each with the index of the failed disk call, and the hash so far.
     pub(super) fn end_step(&mut self, disk: &mut dyn Disk, outputs: &[Output]) -> (Vec<(u32, DiskError)>, u64) {
         for output in outputs {
             self.fold_output(disk, output);
@@ -138,8 +136,8 @@ pub(super) struct WatchedDisk<'a> {
 }
 
 impl WatchedDisk<'_> {
-    /// Runs the disk call `run`, which modifies files, and returns its result. On success, adds the operation code
-    /// `kind` and the paths in `names` to the running hash that is used to check that a replay matches its recording.
+    /// Runs a disk call that modifies files. On success, adds the operation's `kind` and its paths, `names`, to the
+    /// hash that checks a replay against its recording.
     fn change<T>(
         &mut self,
         kind: u64,

@@ -165,8 +165,8 @@ impl<'a> Arguments<'a> {
         self.parse(i, "node").map(NodeId)
     }
 
-    /// Percent-decodes the action's arguments from index `from` onwards, and returns the result of passing them to
-    /// `parse`. That callback is, for example, the parser of a consumer or admin command.
+    /// Percent-decodes the arguments from index `from` onwards, and parses them with `parse`, for example as a consumer
+    /// or admin command.
     fn command<T>(&self, from: usize, parse: fn(&[&str]) -> Result<T, String>) -> Result<T, String> {
         let words = self.0.iter().skip(from).map(|word| unescape(word)).collect::<Result<Vec<_>, _>>()?;
         parse(&words.iter().map(String::as_str).collect::<Vec<_>>())
@@ -221,8 +221,8 @@ pub(super) fn escape(text: &str) -> String {
     escaped
 }
 
-/// Decodes percent-encoded text, such as an argument of a simulator action. The error is a sentence fragment, such as
-/// "has text that is not UTF-8", for the caller to put after "the action".
+/// Decodes percent-encoded text, such as an argument of a simulator action. An error message continues the words "the
+/// action", as in "has text that is not UTF-8".
 pub fn unescape(text: &str) -> Result<String, String> {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.bytes();

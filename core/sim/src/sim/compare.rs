@@ -15,8 +15,8 @@ use super::{Outcome, timeline::Timeline};
 /// The maximum number of events that a comparison lists for each of its two timeline branches. Further events are only
 /// counted.
 const MOST_EVENTS: usize = 40;
-/// When two branches of a simulation are compared, otherwise identical events count as the same event if they are at
-/// most this many milliseconds apart. The tolerance is needed because any change shifts later events slightly.
+/// The largest time difference, in milliseconds, at which matching events in two simulation branches count as the same
+/// event. Some tolerance is needed, because any change shifts later events slightly.
 const SAME_MS: u64 = 100;
 
 /// The differences between two branches (alternative histories) of a simulation at the same simulated time, as returned
@@ -34,12 +34,12 @@ pub struct Comparison {
     pub right: Side,
 }
 
-/// The events that occurred in only one of two compared timeline branches, since the branches diverged. A comparison
-/// has one `Side` for each branch.
+/// One branch's half of a comparison of two timeline branches: the events that occurred only in this branch after the
+/// two diverged.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Side {
-    /// How many simulated milliseconds this timeline branch had to be run forward to catch up with the branch that it
-    /// is compared with. Zero for the longer of the two.
+    /// How far this timeline branch was run forward to catch up with the other branch, in simulated milliseconds. Zero
+    /// for the longer of the two.
     pub played_on_ms: u64,
     /// The significant events, such as faults, elections and ISR changes, that occurred only in this timeline branch,
     /// oldest first. Producers' batch retries are left out.

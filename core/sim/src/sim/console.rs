@@ -23,8 +23,8 @@ impl World {
         Some(TerminalCommand { number, line: line.clone(), said: said.into(), runs: node.process.is_some() })
     }
 
-    /// Handles a line typed into the simulated terminal. If a Kafka tool is running, the line is its input; otherwise
-    /// the line starts a tool on a new node, and fails if it does not name one.
+    /// Handles a line typed into the simulated terminal. If a Kafka tool is running, the line is its input. Otherwise
+    /// the line must name a tool, which is started on a new node.
     pub(super) fn type_line(&mut self, line: &str) -> Result<(), String> {
         let running = self.nodes.iter().rposition(|n| matches!(n.role, Role::Tool(_)) && n.process.is_some());
         if let Some(tool) = running {

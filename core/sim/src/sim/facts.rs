@@ -31,11 +31,11 @@ pub struct ConnFacts {
     /// Whether the last Fetch response on this connection had nothing new. If so, the next Fetch request is displayed
     /// as background traffic.
     idle: bool,
-    /// The fetch progress of each (topic id, partition) on this connection: the last high watermark sent, and the end
-    /// offset of the last records shown to the user.
+    /// For each (topic id, partition) fetched on this connection: the last high watermark sent, and the end offset of
+    /// the last records shown to the user.
     ///
-    /// Used to classify a Fetch response that only advances the high watermark. It is shown if it commits records that
-    /// the user has seen, and otherwise counts as background traffic.
+    /// A Fetch response that only advances the high watermark is normally background traffic. These offsets tell
+    /// whether it commits records that the user has seen, in which case it is shown.
     told: BTreeMap<(Uuid, i32), FetchProgress>,
 }
 

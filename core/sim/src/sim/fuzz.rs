@@ -28,9 +28,9 @@ use super::{Scenario, Session, World, check::Exemption, reach::Reach};
 /// The time at which fault injection starts, once the cluster is up. Injection ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
 const FAULTS_TO: Time = Time::from_ms(90_000);
-/// The simulated time that the cluster gets to resolve any one problem, such as a leaderless partition, after the
-/// fuzzer has undone all faults. The run fails if a problem lasts longer. The value must cover the slowest step of
-/// recovery: producers waiting `delivery.timeout.ms` to expire records for deleted partitions.
+/// How long a problem, such as a leaderless partition, may last in simulated time after the fuzzer has undone all
+/// faults. The run fails beyond that. It must exceed `delivery.timeout.ms`, because producers take that long to give up
+/// on records for deleted partitions.
 const CONVERGENCE_MS: u64 = 130_000;
 /// The longest simulated time that the fuzzer waits for the cluster to recover after undoing its faults, even if the
 /// cluster is still making progress.
@@ -48,8 +48,8 @@ const OPERATOR_MS: u64 = 60_000;
 #[derive(Clone, Debug)]
 pub struct Outcome {
     pub seed: u64,
-    /// The text of the scenario that ran. It always starts with the name of a built-in scenario. If the scenario was
-    /// randomly generated, all of its settings follow that name.
+    /// The text of the scenario that ran: the name of a built-in scenario, followed by all settings if they were
+    /// randomly generated.
     pub scenario: String,
     /// The faults and other actions applied during the fault injection phase, each with its simulated time.
     pub actions: Vec<(Time, Action)>,
@@ -75,17 +75,16 @@ pub struct Outcome {
 /// The scenario name that makes the fuzzer generate a random cluster and workload for each seed.
 pub const ANY: &str = "any";
 
-/// The scenario name that makes the fuzzer test the web page's cluster builder with random form inputs. If the builder
-/// rejects the inputs, nothing is simulated, and the run's statistics count the rejection as one fault.
+/// The name of the fuzz scenario that fills in the web page's cluster builder form at random. If the builder rejects
+/// the form, nothing is simulated, and the run is recorded as having one fault.
 pub const BUILT: &str = "built";
 
 /// The scenario name that makes the fuzzer choose by seed between a randomly generated scenario, the `sandbox` scenario
 /// and one of the consumer group scenarios in [`GROUPS`].
 pub const ALL: &str = "all";
 
-/// The scenario with which the fuzzer tests applications that use retry topics, a database and state stores. The
-/// scenario makes the application instance `T3` abort some of its transactions, because injected faults alone rarely
-/// cause aborts.
+/// The fuzzer's scenario for applications that use retry topics, a database and state stores. The application `T3`
+/// aborts some transactions on purpose, because faults alone rarely cause aborts.
 pub const PIPELINES: &str = "pipelines,T3.aborts=25";
 
 /// The scenario texts with which the fuzzer tests consumer groups. They vary the assignor, the way of committing

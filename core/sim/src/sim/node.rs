@@ -68,7 +68,7 @@ pub(super) struct Node {
     /// resumes.
     pub(super) parked: VecDeque<Input>,
     pub(super) conns: BTreeMap<ConnId, ConnKey>,
-    /// A counter that supplies the ids of events that the simulator records for this node, such as a kill or a pause.
+    /// The counter for the ids of the simulator's own events about this node, such as a kill or a pause.
     world_events: u64,
     /// The id of the last event that started, stopped or paused the node's process. The simulator records this id as
     /// the cause of resulting events, such as the process's exit.
@@ -116,9 +116,8 @@ impl Node {
         EventId::new(self.id, self.world_events)
     }
 
-    /// Stores the received request `frame`, so that an injected fault can later deliver a duplicate of it. Only
-    /// requests of the APIs in `REPEATED` are stored. Duplicating other requests is unsafe: the server might respond
-    /// only to the duplicate, and leave the real client waiting forever.
+    /// Stores a received request, so that an injected fault can later deliver it again. Only the APIs in `REPEATED` are
+    /// stored. With others, the server might answer only the duplicate and leave the real client waiting forever.
     pub(super) fn record_request(&mut self, frame: &Bytes) {
         let key = frame.get(..2).map_or(-1, |key| i16::from_be_bytes([key[0], key[1]]));
         if REPEATED.iter().any(|api| api.code() == key) {

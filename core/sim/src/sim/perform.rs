@@ -96,8 +96,7 @@ impl World {
     }
 
     /// Sends `command` to a running broker as an admin request, and discards the response. Fails if no broker can
-    /// handle the command. Also fails if the command sets an invalid topic config; that is checked here because the
-    /// broker's error would be discarded with the response.
+    /// handle it. Because the broker's errors are never seen, an invalid topic config is rejected here before sending.
     fn administer(&mut self, command: &AdminCommand) -> Result<(), String> {
         if let AdminCommand::Config { key, value, .. } = command {
             let known = table::key(Scope::Topic, key).ok_or_else(|| unknown_setting_error(key))?;
@@ -209,9 +208,8 @@ impl World {
         self.start(id)
     }
 
-    /// Adds a broker to `rack` and starts it. If `rack` is `None`, uses the rack with the fewest brokers. Fails for a
-    /// new rack: each controller's rack is derived from the set of broker racks, so a new one would change where the
-    /// controllers are.
+    /// Adds and starts a broker in `rack`, or in the rack with the fewest brokers if that is `None`. The rack must
+    /// already exist: controllers are placed according to the set of racks, so a new rack would move them.
     fn add_broker(&mut self, rack: Option<&str>) -> Result<(), String> {
         let brokers = &self.scenario.brokers;
         if brokers.len() >= MAX_BROKERS {
@@ -448,9 +446,8 @@ impl World {
         Ok(())
     }
 
-    /// Records the rate at which a producer now sends generated records to a topic, replacing its earlier rate for that
-    /// topic. Fails if the total load of all producers would exceed the simulator's limits. `key` is (producer's node
-    /// index, topic), and `load` is (records per second, bytes per record).
+    /// Records a producer's new `load` on a topic, as (records per second, bytes per record). `key` is (producer,
+    /// topic). Fails if the total load of all producers would exceed the simulator's limits.
     fn admit_load(&mut self, key: (NodeIndex, String), load: (u32, u32)) -> Result<(), String> {
         if load.0 == 0 || self.nodes[key.0].process.is_none() {
             self.loads.remove(&key);

@@ -50,8 +50,8 @@ impl Role {
     }
 }
 
-/// Returns the program, with its configuration, that node `id` runs in the given `role` of the scenario. `incarnation`
-/// counts the node's starts, so that each start derives a different random seed from `seed`.
+/// Returns the configured program that node `id` runs in `role`. `incarnation` counts the node's starts, so that each
+/// start gets a different random seed.
 pub(super) fn program(scenario: &Scenario, seed: u64, id: NodeId, role: Role, incarnation: u32) -> Program {
     let server = || Box::new(server_config(scenario, seed, id, role, incarnation));
     let seed = child_seed(seed, (u64::from(incarnation) << 32) | id.0 as u64);

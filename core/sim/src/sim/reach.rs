@@ -17,9 +17,8 @@ use lab_protocol::wire::{
 };
 use lab_runtime::trace::EventKind;
 
-/// The contents of `expected.txt`, which lists the situations that fuzzer runs should reach, one per line. A situation
-/// is an event kind, an API error code, or a case that exercises an invariant check. If no run is expected to reach a
-/// situation, its name is followed by `|` and the reason.
+/// The situations that fuzzer runs should reach, one per line: event kinds, API error codes and cases of invariant
+/// checks. One that no run is expected to reach is followed by `|` and the reason.
 const EXPECTED: &str = include_str!("reach/expected.txt");
 
 #[derive(Clone, Debug, Default)]
@@ -40,11 +39,11 @@ type PendingRequest = (i32, ApiKey, i16);
 pub struct Row {
     pub name: String,
     pub times: u64,
-    /// The reason why no fuzzer run is expected to produce this row's situation, such as an event kind or an API error
-    /// code. `None` if runs should produce it.
+    /// Why the fuzzer is not expected to reach this row's situation, such as an event kind or an API error code. `None`
+    /// if it should be reached.
     pub reason: Option<&'static str>,
-    /// Whether `expected.txt` lists the situation that this row of the coverage report counts, such as an event kind or
-    /// an API error code. That file lists the situations that the fuzzer is expected to reach.
+    /// Whether `expected.txt` lists this row's situation, such as an event kind or an error code, as one that the
+    /// fuzzer should reach.
     pub known: bool,
 }
 
@@ -62,8 +61,8 @@ impl Reach {
         }
     }
 
-    /// Adds one to the fuzzer's coverage count for the situation named `what`, such as "a replica joins the ISR".
-    /// Invariant checkers report such situations to show that their checks were exercised.
+    /// Counts one occurrence of the situation `what`, such as "a replica joins the ISR", in the fuzzer's coverage. The
+    /// counts show whether the invariant checks were exercised.
     pub(super) fn cover(&mut self, what: &str) {
         *self.times.entry(format!("promise {what}")).or_default() += 1;
     }
@@ -99,8 +98,8 @@ impl Reach {
         }
     }
 
-    /// Returns the fuzzer's coverage table, sorted by name: one row for each situation that was reached or is listed in
-    /// `expected.txt`.
+    /// Returns the fuzzer's coverage table, sorted by name. It has a row for each event kind, error code or invariant
+    /// case that was reached or is listed in `expected.txt`.
     pub fn table(&self) -> Vec<Row> {
         let rows = EXPECTED.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
         let expected: BTreeMap<&str, Option<&'static str>> =

@@ -340,9 +340,8 @@ pub fn controller_endpoint(id: NodeId) -> Endpoint {
     Endpoint { host: format!("controller-{id}"), port: 9093 }
 }
 
-/// Whether the first statement of a scenario's text, `first`, has the form of a scenario name, such as `sandbox`,
-/// rather than of an option, such as `brokers=5` or `quiet`. A name there selects the built-in scenario to extend. This
-/// does not check that such a scenario exists.
+/// Whether `first`, the first statement of a scenario, looks like the name of a built-in scenario to extend. `sandbox`
+/// does, but the options `brokers=5` and `quiet` do not. Does not check that the scenario exists.
 fn is_name(first: &str) -> bool {
     !first.contains(|c: char| c == '=' || c.is_whitespace()) && !["quiet", "static"].contains(&first)
 }

@@ -49,8 +49,8 @@ use crate::goal::{Evidence, Expr, Scope};
 /// after which Kafka's own tools time out.
 const TOOL_ENDS_WITHIN_MS: u64 = 90_000;
 
-/// Runs a test script, which alternates commands with their expected output, and returns its text with the actual
-/// output substituted. The test passes if the text is unchanged. The error names the line whose command failed.
+/// Runs a test script, in which commands alternate with their expected output. Returns the script with the actual
+/// output in place of the expected, so the test passes if nothing changed. An error names the line that failed.
 pub fn run(text: &str) -> Result<String, String> {
     let mut script = Script::default();
     let mut result = String::new();
@@ -194,9 +194,8 @@ fn check(world: &mut World, out: &mut String) {
     }
 }
 
-/// Runs one of two script commands: `mark NAME` saves the current cluster state under that name, and `goal EXPRESSION`
-/// prints the expression's value to `out`. Both use `evidence`, the cluster's history, which is first updated from
-/// `world`.
+/// Brings the cluster's history in `evidence` up to date, then runs a `mark` or `goal` script command. `mark NAME`
+/// saves the cluster's state under that name. `goal EXPRESSION` prints the expression's value.
 fn mark_or_evaluate(evidence: &mut Evidence, world: &World, line: &str, out: &mut String) -> Result<(), String> {
     evidence.observe(&world.view(), world.events_since(evidence.seen() as usize));
     match line.split_once(' ') {

@@ -23,25 +23,24 @@ const KEYFRAME_MS: u64 = 5000;
 /// The maximum number of simulation snapshots (keyframes) kept per timeline branch. Beyond it, snapshots far from the
 /// playback position are dropped first, which makes seeking there slower.
 const MAX_KEYFRAMES: usize = 24;
-/// How far before its target time a rewind starts replaying, at least, in simulated milliseconds. This applies only if
-/// the events just before the target have been evicted from memory. The replay records those events again, so that they
-/// can be displayed.
+/// The minimum simulated time, in milliseconds, that a rewind replays before its target. This applies only if the
+/// events just before the target were evicted from memory, and must be recorded again for display.
 const REPLAY_MS: u64 = 30_000;
 
 /// One alternative history of a simulation run. Branch 0 is the original; another is created when the user rewinds and
 /// acts, or reruns with a changed setting.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Branch {
-    /// The (index of the branch that this one forked from, simulated time of the fork). `None` for the original branch.
+    /// The index of the branch that this one forked from, and the simulated time of the fork. `None` for the original
+    /// branch.
     pub parent: Option<(usize, Time)>,
     /// The number of simulation events that had occurred when this branch forked from its parent.
     pub seen: u64,
     pub actions: Vec<(Time, Action)>,
-    /// The furthest simulated time that this branch of history has reached.
+    /// The latest time to which this branch of the timeline has been simulated.
     pub head: Time,
-    /// The configuration change, if this branch reruns its parent branch from the start with a different configuration;
-    /// otherwise `None`. The text is either one setting, such as `P1.acks=0`, or the summary of differences from
-    /// [`Scenario::unlike`].
+    /// What was changed, if this branch reruns its parent from the start with a different configuration. The text is
+    /// one setting, such as `P1.acks=0`, or a summary from [`Scenario::unlike`].
     pub setting: Option<String>,
 }
 
@@ -51,9 +50,10 @@ pub struct Branch {
 pub struct Timeline {
     world: World,
     branches: Vec<Branch>,
-    /// For each branch of the timeline, snapshots of the simulation in time order. A rewind restores a snapshot and
-    /// replays from there. The first snapshot is the initial state; later ones omit the event history, which is stored
-    /// only once per branch, in `memories`.
+    /// Each branch's snapshots of the simulation, oldest first. A rewind restores one and replays from there.
+    ///
+    /// The first snapshot is the initial state. Later ones omit the event history, which `memories` stores once per
+    /// branch.
     keyframes: Vec<Vec<Rc<World>>>,
     /// The past events and network frames of each timeline branch, by branch index. Snapshots of the simulation do not
     /// include these, so a rewind copies them from here into the snapshot that it restores.
@@ -62,18 +62,16 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    /// Creates a timeline from `session`, and runs the simulation up to the session's playback position. If that
-    /// position is zero, runs up to the scenario's `opens_at` time instead, by which the cluster has started. Fails if
-    /// the scenario does not parse.
+    /// Creates a timeline from `session`, and runs the simulation up to the saved playback position. A position of zero
+    /// means the scenario's `opens_at` time, when the cluster is up. Fails if the scenario does not parse.
     pub fn new(session: &Session) -> Result<Self, String> {
         let (mut timeline, cursor) = Self::at_start(session)?;
         timeline.seek(cursor);
         Ok(timeline)
     }
 
-    /// Creates a timeline from `session` without running the simulation. Also returns the time to which the caller
-    /// should run it: the session's saved playback position, or the scenario's `opens_at` time if that position is
-    /// zero. Fails if the scenario does not parse.
+    /// Creates a timeline from `session`, and returns it with the time to which the caller should run it. That time is
+    /// the saved playback position or, if it is zero, the scenario's `opens_at`. Fails if the scenario does not parse.
     pub fn at_start(session: &Session) -> Result<(Self, Time), String> {
         let scenario = Scenario::parse(&session.scenario)?;
         let cursor = if session.cursor == Time::ZERO { scenario.opens_at } else { session.cursor };
@@ -130,11 +128,10 @@ impl Timeline {
         }
     }
 
-    /// Restores the current branch's latest snapshot at or before time `at`. The caller must then run the simulation
-    /// forward to `at`.
+    /// Restores the simulation's latest snapshot at or before time `at`. The caller must then run it forward to `at`.
     ///
-    /// The events leading up to that snapshot may have been evicted from the history to save memory. In that case an
-    /// earlier snapshot is used, so that running forward records the recent events again.
+    /// If the events before that snapshot were evicted from memory, an earlier snapshot is used, so that running
+    /// forward records them again.
     fn restore(&mut self, at: Time) {
         let (frames, memory) = (&self.keyframes[self.current], &self.memories[self.current]);
         let before = |at: Time| frames.partition_point(|w| w.now() <= at).saturating_sub(1);
@@ -188,10 +185,11 @@ impl Timeline {
         Ok(())
     }
 
-    /// Starts a new branch that reruns the same seed and actions with one changed `setting`, like [`Self::vary`], but
-    /// does not run it. Returns the previous playback position, so that the caller can replay up to it incrementally.
+    /// Like [`Self::vary`], starts an alternative history with one changed `setting`, but leaves it at the start of the
+    /// run. Returns the previous playback time, so that the caller can advance to it in steps.
     ///
     /// # Errors
+    ///
     /// Fails if the setting is unknown or changes nothing.
     pub fn vary_from_start(&mut self, setting: &str) -> Result<Time, String> {
         let scenario = with_setting(self.world.scenario(), setting)?;
@@ -226,9 +224,8 @@ impl Timeline {
         now
     }
 
-    /// If the current branch is a rerun with changed settings, returns the index of the branch from which the rerun was
-    /// started, so that the two can be compared. A fork of a rerun counts as that rerun. Returns `None` for any other
-    /// branch.
+    /// Returns the index of the branch that the current one reruns with changed settings, or `None` if it is not a
+    /// rerun. A fork of a rerun counts as that rerun.
     pub fn original(&self) -> Option<usize> {
         let mut branch = &self.branches[self.current];
         while branch.setting.is_none() {
@@ -237,8 +234,8 @@ impl Timeline {
         branch.parent.map(|(original, _)| original)
     }
 
-    /// Forks the current branch at the playback position, and switches to the new branch. `done` is the number of
-    /// actions applied before the fork, which the new branch inherits. `seen` is the number of events before the fork.
+    /// Forks the current branch at the playback position, and switches to the new branch. Before the fork lie `seen`
+    /// events and `done` actions. The new branch inherits those actions.
     fn branch_off(&mut self, done: usize, seen: u64) {
         let (now, current) = (self.now(), self.current);
         let actions = self.branches[current].actions[..done].to_vec();
@@ -250,9 +247,9 @@ impl Timeline {
         self.current = self.branches.len() - 1;
     }
 
-    /// Runs the simulation to the next event that satisfies `wanted` (see [`super::visible`], [`super::interesting`]),
-    /// and returns that event. Returns `None` if there is none within `limit_ms` of simulated time; the playback
-    /// position is then unchanged, unless the simulation halted.
+    /// Runs the simulation to the next event that satisfies `wanted`, such as [`super::visible`] or
+    /// [`super::interesting`], and returns it. Returns `None` if there is none within `limit_ms` of simulated time. In
+    /// that case playback stays where it was, unless the simulation halted.
     pub fn next_event(&mut self, wanted: fn(&Event) -> bool, limit_ms: u64) -> Option<Event> {
         let (before, head) = (self.world.clone(), self.head());
         let found = self.run(self.now().plus_ms(limit_ms), &mut usize::MAX.clone(), Some(wanted));
@@ -285,9 +282,9 @@ impl Timeline {
             .or_else(|| self.replay_intervals(self.head()).find_map(|world| world.frame(event)))
     }
 
-    /// Recovers events that were evicted from the history, by replaying the current branch up to time `to`. The replay
-    /// is split into intervals between consecutive snapshots, and the newest interval comes first. For each interval,
-    /// the lazy iterator yields the simulation at the interval's end, with that interval's events.
+    /// Replays the run up to time `to`, to recover events that were evicted from the history. Lazily replays one
+    /// interval between snapshots at a time, newest first. Each item is the simulation at an interval's end, holding
+    /// that interval's events.
     fn replay_intervals(&self, to: Time) -> impl Iterator<Item = World> {
         let frames = &self.keyframes[self.current][..];
         (0..frames.partition_point(|w| w.now() < to)).rev().map(move |i| {
@@ -306,8 +303,8 @@ impl Timeline {
         self.current
     }
 
-    /// Makes the branch with index `branch` current, and moves the playback position to `at`, or to the furthest time
-    /// that branch has run if that is earlier. Fails if there is no such branch.
+    /// Switches to `branch` and moves the playback position to `at`, but no further than that branch has run. Fails if
+    /// there is no such branch.
     pub fn switch(&mut self, branch: usize, at: Time) -> Result<(), String> {
         let head = self.branches.get(branch).ok_or_else(|| format!("there is no branch {branch}"))?.head;
         self.save_history();
@@ -353,12 +350,11 @@ impl Timeline {
         Session { scenario: self.world.scenario().name.clone(), seed: self.world.seed(), actions, cursor: self.now() }
     }
 
-    /// Runs the simulation forward to time `to`, replaying the actions recorded on the timeline's current branch and
-    /// saving snapshots for rewinding. The cost of each simulator step is deducted from `budget`, and the run stops
-    /// early when the budget is used up.
+    /// Runs the simulation to time `to`, replaying the current branch's actions and saving snapshots for rewinding.
+    /// Stops early if the simulator's steps use up `budget`.
     ///
-    /// The run also stops at the first event that satisfies `wanted`, once everything else due at that simulated time
-    /// has finished. Returns that event, or `None` if there was none.
+    /// If an event satisfies `wanted`, finishes everything due at that simulated time, stops, and returns the event.
+    /// Otherwise returns `None`.
     fn run(&mut self, to: Time, budget: &mut usize, wanted: Option<fn(&Event) -> bool>) -> Option<Event> {
         while self.world.halted().is_none() {
             self.keep_keyframe();

@@ -14,21 +14,20 @@ use lab_runtime::{
 
 use super::{Draft, ExternalResponse, Line, Scenario, Session, World, scenario::TopicSpec, write};
 
-/// The deadline, in simulated time, for the trial run that verifies a scenario before the user sees it. By then the
-/// cluster must be working and serving every client.
+/// The simulated time by which a scenario's cluster must be serving every client. A trial run checks this before the
+/// user sees the scenario.
 const DEADLINE: Time = Time::from_ms(40_000);
-/// The simulated time between checks of whether the cluster in a trial run serves every client yet.
+/// How often a scenario's trial run checks whether the cluster is serving every client, in simulated milliseconds.
 const CHECK_INTERVAL_MS: u64 = 500;
-/// How long a scenario's trial run waits for a CreateTopics response, in simulated milliseconds. If one of the
-/// scenario's topics is missing, the trial run sends that request to learn why the topic cannot be created.
+/// How long to wait for a CreateTopics response, in simulated milliseconds. A scenario's trial run sends that request
+/// to find out why one of its topics is missing.
 const RESPONSE_TIMEOUT_MS: u64 = 5000;
-/// The maximum number of simulator steps that a trial run may take to show that a scenario's cluster works. This many
-/// steps take a few seconds in a browser.
+/// The maximum number of simulator steps in the trial run that checks whether a scenario works. This many steps take a
+/// few seconds in a browser.
 const MOST_STEPS: usize = 400_000;
 
-/// The hint shown when a scenario that the user built does not give a working cluster, and no single setting is found
-/// to be the cause. The fuzzer reports a failure if it ever sees this hint, because an error should say what to change.
-/// That has not happened so far.
+/// The fallback hint for a user's scenario that does not work, when no single setting is to blame. Errors should say
+/// what to change, so the fuzzer fails if it ever sees this hint.
 pub(super) const NO_CHOICE: &str = "No single setting is the cause: start again from a preset";
 
 /// Checks that the scenario in `text` gives a working cluster, by running it once without its scheduled faults. Returns

@@ -98,8 +98,8 @@ impl World {
         }
     }
 
-    /// Saves a snapshot of node `ix`'s displayed state (for a tool, its output) before its process exits or is paused,
-    /// so that it can still be shown.
+    /// Saves what the page shows of node `ix`, so that it can still be shown after the node's process exits or is
+    /// paused. For a command-line tool, this is its output.
     pub(super) fn save_last_view(&mut self, ix: NodeIndex) {
         let belief = self.live_node_view(ix);
         let node = &mut self.nodes[ix];

@@ -5,8 +5,8 @@ use lab_runtime::{command::AdminCommand, seam::Time, view::Action};
 
 use super::{Outcome, Scenario, Session, World, scenario::normalize, timeline::Timeline};
 
-/// How much simulated time each run continues for after its last action, in an experiment that compares runs with and
-/// without a changed setting. This lets broker sessions expire and new leaders be elected before the runs are compared.
+/// How long each run of a what-if experiment continues after its last action, in simulated time. This lets broker
+/// sessions expire and new leaders be elected before the runs are compared.
 const AFTERMATH_MS: u64 = 20_000;
 
 /// An experiment that runs a scenario with and without one changed setting. Both runs replay a session's actions at the
@@ -16,8 +16,8 @@ pub struct WhatIf {
     as_it_is: Scenario,
     changed: Scenario,
     actions: Vec<(Time, Action)>,
-    /// The actions for the what-if run, which has one setting changed. They are a copy of `actions`, except that any
-    /// action that sets the same setting now sets it to the new value.
+    /// The actions for the run with the changed setting. They equal `actions`, except that an action that changes the
+    /// same setting uses the new value.
     overruled: Vec<(Time, Action)>,
     until: Time,
 }
@@ -48,8 +48,8 @@ impl WhatIf {
     }
 }
 
-/// Returns a copy of `actions` in which no action undoes `setting`, a config given as `KEY=VALUE`. Any action that sets
-/// the same key, such as a `kafka-configs --add-config` command, is changed to set it to `VALUE`.
+/// Returns a copy of `actions` that cannot undo `setting`, given as `KEY=VALUE`. Any action that sets `KEY`, such as
+/// `kafka-configs --add-config`, is rewritten to use `VALUE`.
 pub(super) fn override_in_actions(actions: &[(Time, Action)], setting: &str) -> Vec<(Time, Action)> {
     let setting = normalize(setting);
     let Some((key, new)) = setting.split_once('=') else { return actions.to_vec() };

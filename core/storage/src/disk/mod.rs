@@ -16,7 +16,7 @@ pub use self::mem::MemDisk;
 pub enum SyncTarget {
     /// Syncs the contents of an open file, but not its directory entry.
     File(FileId),
-    /// Syncs the file at this path, such as one written by [`Disk::replace`]. Its contents are synced first, then its
+    /// The file at this path, such as one written by [`Disk::replace`]. The file's contents are synced first, then its
     /// directory entry.
     Path(String),
 }
@@ -58,12 +58,13 @@ pub trait Disk {
     fn read_at(&self, file: FileId, position: u64, len: usize) -> DiskResult<Bytes>;
     /// Shortens the file to `len` bytes, which invalidates every `FileSlice` taken from it earlier.
     ///
-    /// A power loss may undo the truncation. It then also undoes any later file creation, because the file system
-    /// journals these operations in order. The log relies on that order, as Kafka does.
+    /// If a power loss undoes the truncation, it also undoes any later file creation, because the file system journals
+    /// both in order. The log relies on this, as Kafka does.
     fn truncate(&mut self, file: FileId, len: u64) -> DiskResult<()>;
-    /// Preallocates space by padding the file with zeros to `len` bytes. A `len` of 0 removes the padding. While the
-    /// file is open, its length and reads exclude the padding; after a crash, the padding appears as content. Does
-    /// nothing on a disk that would not benefit.
+    /// Pads the file with zeros to `len` bytes, or removes the padding if `len` is 0. Does nothing on a disk that would
+    /// not benefit.
+    ///
+    /// While the file is open, its length and reads exclude the padding. After a crash, the padding appears as content.
     fn preallocate(&mut self, _file: FileId, _len: u64) -> DiskResult<()> {
         Ok(())
     }
@@ -86,8 +87,7 @@ pub trait Disk {
     fn rename(&mut self, from: &str, to: &str) -> DiskResult<()>;
     /// Removes a file, or a directory recursively. A missing path is not an error.
     fn remove(&mut self, path: &str) -> DiskResult<()>;
-    /// Returns the sorted names (not paths) of the entries directly in `dir`, or an empty list if `dir` does not exist.
-    /// A directory counts as existing only while it contains a file at some depth, so the result never includes an
-    /// empty subdirectory.
+    /// Returns the sorted names (not paths) of the entries directly in `dir`. Subdirectories with no file at any depth
+    /// are left out. The list is empty if `dir` does not exist.
     fn list(&self, dir: &str) -> DiskResult<Vec<String>>;
 }

@@ -79,9 +79,8 @@ impl AbortedTxns {
         &self.path
     }
 
-    /// Adds an aborted transaction to the segment's index, and writes it to the `.txnindex` file. If the write fails,
-    /// such as on a full disk, the entry stays in memory. It is then written together with the next entry, or recovered
-    /// when the index is rebuilt from the segment.
+    /// Adds an aborted transaction to the segment's `.txnindex` file. A failed write is ignored, and the entry stays in
+    /// memory. It reaches the file with the next entry, or when the index is rebuilt.
     pub(super) fn push(&mut self, disk: &mut dyn Disk, aborted: AbortedTxn) {
         self.entries.push(aborted);
         let _ = self.write(disk);

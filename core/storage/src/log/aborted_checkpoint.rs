@@ -16,9 +16,9 @@ impl Log {
         if text.is_empty() { Ok(()) } else { disk.replace(&self.aborted_checkpoint(), text.as_bytes(), false) }
     }
 
-    /// Returns the base offset of the first segment whose transaction index must be rebuilt, or `None` if there is
-    /// none. An index must be rebuilt if it lacks an abort marker that the `aborted-checkpoint` file lists. That file
-    /// may still list a marker that compaction has removed, which causes one unnecessary rebuild.
+    /// Returns the base offset of the first segment whose transaction index must be rebuilt, because it lacks an abort
+    /// marker listed in `aborted-checkpoint`. A listed marker that compaction has since removed causes one needless
+    /// rebuild.
     pub(super) fn first_incomplete_txn_index(&self, disk: &dyn Disk) -> Option<i64> {
         let bytes = disk.read(&self.aborted_checkpoint()).ok()?;
         let markers = std::str::from_utf8(&bytes).ok()?.lines().filter_map(|line| line.parse().ok());

@@ -12,8 +12,8 @@ use super::{
 };
 use crate::disk::{Disk, DiskError};
 
-/// The number of sample lookups that `Log::audit` makes to test the indexes: by offset in each segment, and by
-/// timestamp in the whole log.
+/// The maximum number of sample lookups with which `Log::audit` tests an index. The limit applies per segment for
+/// offset lookups, and to the whole log for timestamp lookups.
 const LOOKUPS: usize = 16;
 
 /// The offset range, size in bytes and largest timestamp of one log segment.
@@ -114,8 +114,8 @@ impl Log {
         Ok(())
     }
 
-    /// Checks the lookup by timestamp on a sample of `batches`, the log's batch headers. Each lookup must land in the
-    /// first batch whose largest timestamp is at least the one requested.
+    /// Checks that looking up an offset by timestamp finds the right batch: the first whose largest timestamp is at
+    /// least the requested one. The timestamps to try are sampled from `batches`, the log's batch headers.
     fn audit_timestamp_lookups(&self, disk: &dyn Disk, batches: &[BatchHeader]) -> Result<(), Mismatch> {
         // The newest record of a batch may be gone if the batch was compacted or straddles the log start offset.
         let is_whole = |batch: &BatchHeader| {

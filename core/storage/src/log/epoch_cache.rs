@@ -81,11 +81,10 @@ impl EpochCache {
         Some(self.entries[at.checked_sub(1)?].0)
     }
 
-    /// Records that leader epoch `epoch` starts at offset `start`. Existing entries are removed unless both their epoch
-    /// and their start offset are lower.
+    /// Records that leader epoch `epoch` starts at offset `start`. First removes every entry whose epoch or start
+    /// offset is the same or higher.
     ///
-    /// Does nothing if `epoch` is negative. Also does nothing if `epoch` is already the latest epoch and starts at or
-    /// before `start`.
+    /// Does nothing if `epoch` is negative, or if it is already the latest epoch and starts at or before `start`.
     pub(super) fn assign(&mut self, disk: &mut dyn Disk, epoch: i32, start: i64) -> DiskResult<()> {
         if epoch < 0 || self.entries.last().is_some_and(|&(last, from)| last == epoch && start >= from) {
             return Ok(());

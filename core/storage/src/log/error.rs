@@ -125,8 +125,8 @@ impl ReadError {
 /// The reason why a search for an offset by timestamp in a partition log failed.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 pub enum LookupError {
-    /// A batch in the log cannot be decoded. Such a batch can get into the log because, as in Kafka, an append does not
-    /// validate every part of a compressed record. A lookup by timestamp does read the unvalidated parts.
+    /// A batch in the log cannot be decoded. As in Kafka, an append validates only part of a compressed record, so the
+    /// damage may first show in a lookup by timestamp.
     #[error("unreadable batch: {0}")]
     Unreadable(#[from] BatchError),
     #[error(transparent)]

@@ -71,7 +71,7 @@ impl Log {
         }
     }
 
-    /// Creates the log's files if they do not exist yet, which is deferred until the first write. If creating them
+    /// Creates the log's files if they do not exist yet. A new log has no files until its first write. If creation
     /// fails, the next write tries again.
     pub(super) fn make_files(&mut self, disk: &mut dyn Disk) -> DiskResult<()> {
         if self.has_files {
@@ -166,12 +166,10 @@ impl Log {
         self.producers.get(producer_id).is_some_and(|entry| producer_epoch < entry.producer_epoch)
     }
 
-    /// Registers a pending transaction verification (KIP-890), and returns a token to pass to [`Self::is_verified`]
-    /// before appending. The caller must then ask the coordinator whether this partition is in the producer's
-    /// transaction.
+    /// Starts verifying that this partition is part of the producer's transaction (KIP-890). The caller asks the
+    /// transaction coordinator, then passes the returned token to [`Self::is_verified`] before appending.
     ///
-    /// `base_sequence` is the batch's first sequence number. `epoch_bump` says whether the producer bumps its epoch for
-    /// each transaction.
+    /// `epoch_bump` says whether the producer bumps its epoch for each transaction.
     pub fn verify_transaction(
         &mut self,
         producer_id: i64,
@@ -182,10 +180,9 @@ impl Log {
         self.producers.transactions.verify(producer_id, producer_epoch, base_sequence, epoch_bump)
     }
 
-    /// Whether this partition is known to be in the transaction of `batch`, so that the batch may be appended. That is
-    /// true if the transaction is already open here, or if `guard` is still valid.
-    ///
-    /// `guard` is the token that `verify_transaction` returned. It becomes invalid once the transaction ends.
+    /// Whether `batch` may be appended because this partition is known to be in its transaction. Either the transaction
+    /// is already open here, or `guard` is still valid. A guard comes from `verify_transaction`, and is valid until the
+    /// transaction ends.
     pub fn is_verified(&self, batch: &BatchHeader, guard: Option<u64>) -> bool {
         self.has_ongoing_transaction(batch.producer_id, batch.producer_epoch)
             || (guard.is_some()

@@ -74,12 +74,11 @@ impl ProducerEntry {
         self.batches.back().map_or(NO_SEQUENCE, |batch| batch.last_sequence)
     }
 
-    /// Checks that a transaction marker may be appended for this producer (`ProducerAppendInfo.appendEndTxnMarker`).
-    /// Fails if the marker's producer epoch or coordinator epoch is stale.
+    /// Checks that a transaction marker's producer epoch and coordinator epoch are not stale
+    /// (`ProducerAppendInfo.appendEndTxnMarker`).
     ///
-    /// If `origin` gives transaction version 2 or later, the marker must also have a higher producer epoch than the
-    /// current one. An equal epoch is accepted only if no transaction is open (as with a retried marker), or if the
-    /// epoch is already `i16::MAX`.
+    /// From transaction version 2, the marker must also raise the producer epoch. The exceptions are when no
+    /// transaction is open (as with a retried marker), and when the epoch is already `i16::MAX`.
     fn check_marker(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, current, found) = (header.producer_id, self.producer_epoch, header.producer_epoch);
         let has_own_epoch = matches!(origin, Origin::Marker { transaction_version: 2.. });
@@ -134,11 +133,11 @@ impl ProducerStates {
         self.entries.is_empty()
     }
 
-    /// Checks a batch's producer epoch, sequence number and transaction state before the leader appends it. Follows
-    /// `ProducerAppendInfo` and `UnifiedLog.analyzeAndValidateProducerState` in Kafka 4.3.1.
+    /// Checks a batch's producer epoch, sequence number and transaction state before the leader appends it (Kafka
+    /// 4.3.1: `ProducerAppendInfo`, `UnifiedLog.analyzeAndValidateProducerState`).
     ///
-    /// A retry of a batch older than the producer's last five fails as out of order. Early Kafka versions returned
-    /// `DUPLICATE_SEQUENCE_NUMBER`.
+    /// Only a producer's last five batches are recognized as duplicates. A retry of an older one fails as out of order,
+    /// where early Kafka versions returned `DUPLICATE_SEQUENCE_NUMBER`.
     pub(super) fn check(&self, header: &BatchHeader, records: &Bytes, origin: Origin) -> Result<(), AppendError> {
         if !header.has_producer_id() {
             return Ok(());
@@ -185,15 +184,12 @@ impl ProducerStates {
         }
     }
 
-    /// Applies extra sequence number checks to a client batch while the coordinator is being asked whether this
-    /// partition is in the producer's transaction (`ProducerAppendInfo.checkSequence`). If no such verification is
-    /// pending, any batch passes.
+    /// Checks a client batch's sequence number while its transaction is being verified with the coordinator
+    /// (`ProducerAppendInfo.checkSequence`). At other times, any batch passes.
     ///
-    /// The batch is out of order if one with a lower sequence number arrived during the verification. Also, a producer
-    /// that bumps its epoch for each transaction must start at 0 if it has no earlier sequence number in this
-    /// partition.
-    ///
-    /// `last` is that earlier sequence number, or `NO_SEQUENCE` if there is none.
+    /// The batch is rejected if a lower sequence number arrived during the verification. A producer that bumps its
+    /// epoch for each transaction must also start at 0 if it is new to this partition. `last` is the producer's
+    /// previous sequence number here, or `NO_SEQUENCE`.
     fn check_verified(&self, header: &BatchHeader, last: i32, origin: Origin) -> Result<(), AppendError> {
         let (producer_id, found) = (header.producer_id, header.base_sequence);
         match self.transactions.verification(producer_id).filter(|_| origin == Origin::Client) {

@@ -27,9 +27,8 @@ struct Run {
     flushed: i64,
     /// Whether the log was truncated since the last flush, in which case a power loss may restore truncated data.
     truncated: bool,
-    /// Whether the log's producer state was built by replaying every batch. False if it may have come from a snapshot,
-    /// which holds only each producer's last batch. The test compares the full producer state across a crash only if
-    /// this is true.
+    /// Whether the log's producer state was built from every batch, and not from a snapshot, which holds only each
+    /// producer's last batch. Only then does the test compare the full producer state across a crash.
     all_seen: bool,
 }
 

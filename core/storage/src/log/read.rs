@@ -43,12 +43,11 @@ pub enum Backlog {
 }
 
 impl Log {
-    /// Counts the bytes available to a delayed fetch in the offset range `offset..end`, without reading any records
-    /// (`DelayedFetch.tryComplete`). Returns `SpansSegments` instead if `end` lies in a later segment than the one in
-    /// which the fetch waits.
+    /// Counts the bytes that a delayed fetch could read from offsets `offset..end` (`DelayedFetch.tryComplete`).
+    /// Returns `SpansSegments` instead if `end` is in a later segment than the fetch position.
     ///
-    /// Set `was_at_end` if `offset` was the log end offset when the fetch began to wait. Such a fetch still counts as
-    /// waiting in the previous segment if a new segment has since started at `offset`.
+    /// Set `was_at_end` if the fetch began waiting at the log end. Its position then stays in the old segment, even if
+    /// a new one has since started at `offset`.
     pub fn backlog(&self, disk: &dyn Disk, offset: i64, end: i64, was_at_end: bool) -> DiskResult<Backlog> {
         let Some((segment, start)) = self.find(disk, offset)?.filter(|_| offset < end) else {
             return Ok(Backlog::Bytes(0));
@@ -62,10 +61,11 @@ impl Log {
         Ok(Backlog::Bytes(bound.saturating_sub(start)))
     }
 
-    /// Reads from the batch that contains `offset`, returning a slice of one segment file. As in Kafka, the slice is
-    /// cut at `max_bytes`, even within a batch. It excludes offsets at or after `upper_bound_offset` (the high
-    /// watermark for consumers, the log end offset for followers). With `min_one`, the first batch is returned in full
-    /// even if it exceeds `max_bytes` (KIP-74).
+    /// Returns a slice of one segment file, starting at the batch that contains `offset`. The slice ends before
+    /// `upper_bound_offset`, which is the high watermark for consumers and the log end offset for followers.
+    ///
+    /// As in Kafka, the slice is cut at `max_bytes`, even within a batch. With `min_one`, the first batch is always
+    /// returned in full (KIP-74).
     pub fn read(
         &self,
         disk: &dyn Disk,
@@ -239,15 +239,15 @@ impl Log {
     }
 }
 
-/// Selects how much of a compressed batch a lookup by timestamp decodes. Only a full decode detects corrupt records
-/// after the matching one.
+/// Whether a lookup by timestamp decodes a whole compressed batch, or stops at the matching record. Stopping early
+/// misses any corrupt records after the match.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DecodeMode {
     /// A lookup by timestamp decodes the whole batch, even after it has found its record. Kafka's
     /// `DefaultRecordBatch.iterator` does the same.
     All,
-    /// A lookup by timestamp stops decoding the batch as soon as it has found its record. Kafka's
-    /// `DefaultRecordBatch.streamingIterator` does the same.
+    /// Stop decoding the batch at the record that was looked for, as Kafka's `DefaultRecordBatch.streamingIterator`
+    /// does.
     UpToIt,
 }
 

@@ -104,12 +104,11 @@ impl Log {
         Ok((log, recovery))
     }
 
-    /// Opens the log's segments in order, and returns a summary of the recovery. `bases` lists each segment as (base
-    /// offset, whether its index files exist). The parameter `from` holds the log's checkpoints.
+    /// Opens and validates the log's segments in order, and returns a recovery summary. At the first invalid batch,
+    /// truncates the log and deletes all later segments.
     ///
-    /// Validation is skipped for a segment that has valid indexes and is known to be durable, because the shutdown was
-    /// clean or the segment ends before the recovery point. Every other segment is validated in full. At the first
-    /// invalid batch, the log is truncated and later segments are deleted.
+    /// A segment with valid indexes skips validation if the shutdown was clean or it ends before the recovery point.
+    /// `bases` lists the segments as (base offset, has index files).
     fn open_segments(&mut self, disk: &mut dyn Disk, bases: &[(i64, bool)], from: &OpenFrom) -> DiskResult<Recovery> {
         let mut recovery = Recovery::default();
         // Set once a segment is truncated, because later segments no longer continue it.

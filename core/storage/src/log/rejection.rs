@@ -42,9 +42,8 @@ impl Rejection {
         Self::new(ErrorCode::UnknownServerError, message)
     }
 
-    /// Marks this rejection as an error from the log append, so that the Produce response includes the log start
-    /// offset. Leaves it unmarked if Kafka returns this error without the log start offset, as for `CORRUPT_MESSAGE`
-    /// and `MESSAGE_TOO_LARGE`.
+    /// Makes the Produce response include the log start offset, by marking this rejection as raised by the log append.
+    /// Errors that Kafka returns without that offset, such as `CORRUPT_MESSAGE` and `MESSAGE_TOO_LARGE`, stay unmarked.
     #[must_use]
     pub fn by_log(self) -> Self {
         let without = [
@@ -121,11 +120,9 @@ pub fn is_transactional(records: &Bytes) -> Result<bool, Rejection> {
     Ok(batch_len(records)?.is_some() && records[16] as i8 == MAGIC && attributes(records) & TRANSACTIONAL != 0)
 }
 
-/// Returns a rejection if one partition's `records` have a defect that makes Kafka fail the whole Produce request.
-/// `version` is the request's version.
-///
-/// There are two such defects. One is an unknown compression codec before version 7 (`ProduceRequest.validateRecords`).
-/// The other is a batch too short to contain a producer id (`ReplicaManager.handleProduceAppend`).
+/// Returns a rejection if one partition's `records` make Kafka fail the whole Produce request. That happens for an
+/// unknown compression codec before request version 7 (`ProduceRequest.validateRecords`), and for a batch too short to
+/// hold a producer id (`ReplicaManager.handleProduceAppend`).
 pub fn request_level_rejection(records: &Bytes, version: i16) -> Option<Rejection> {
     const PRODUCER_ID_END: usize = 51;
     let is_batch = matches!(batch_len(records), Ok(Some(_))) && records[16] as i8 == MAGIC;

@@ -28,8 +28,8 @@ pub(super) struct Segment {
     pub(super) times: TimeIndex,
     pub(super) aborted: AbortedTxns,
     pub(super) tail: Tail,
-    /// The largest timestamp in the segment, or -1 if no record has one. The field `offset_of_max_timestamp` locates
-    /// it, by giving the last offset of the first batch that has this timestamp.
+    /// The largest timestamp in the segment, or -1 if no record has one. `offset_of_max_timestamp` is the last offset
+    /// of the first batch with this timestamp.
     pub(super) max_timestamp: i64,
     pub(super) offset_of_max_timestamp: i64,
     /// The first batch's timestamp, from which the segment's age is measured.
@@ -127,11 +127,11 @@ impl Segment {
         disk.modified_ms(self.file)
     }
 
-    /// Returns the segment's age in milliseconds, for comparison with `segment.ms` (`LogSegment.timeWaitedForRoll`).
-    /// Returns `None` if the segment is empty or a needed time is unknown.
+    /// Returns the segment's age in milliseconds, to compare with `segment.ms` (`LogSegment.timeWaitedForRoll`).
+    /// Returns `None` if the segment is empty or its age is unknown.
     ///
-    /// The age is the maximum timestamp of `batch` minus the timestamp of the segment's first batch. If the first batch
-    /// has no timestamp, the age is the time from the segment's creation to `now_ms`.
+    /// The age runs from the first batch's timestamp to the maximum timestamp of `batch`. If the first batch has no
+    /// timestamp, it runs from the segment's creation to `now_ms`.
     fn time_waited_for_roll(&self, batch: &BatchHeader, now_ms: Option<i64>) -> Option<i64> {
         match self.first_timestamp? {
             first @ 0.. => Some(batch.max_timestamp.saturating_sub(first)),
@@ -201,10 +201,9 @@ impl Segment {
         Ok(())
     }
 
-    /// Updates the segment's end offset and timestamps for the batch stored at byte `position`.
-    ///
-    /// `index_interval` is `index.interval.bytes`, or `None` to leave the indexes unchanged. As in `LogSegment.append`,
-    /// the batch is indexed if more than that many bytes were written since the last index entry.
+    /// Updates the segment's end offset and timestamps for the batch at byte `position`. Indexes the batch if more than
+    /// `index_interval` bytes (`index.interval.bytes`) were written since the last index entry, as in
+    /// `LogSegment.append`. `None` disables indexing.
     fn track_batch(&mut self, disk: &mut dyn Disk, header: &BatchHeader, position: u64, index_interval: Option<u32>) {
         let entry = OffsetEntry { last_offset: self.relative(header.last_offset()), position: position as u32 };
         self.first_timestamp.get_or_insert(header.max_timestamp);

@@ -384,13 +384,13 @@ impl World {
         Ok(out)
     }
 
-    /// Runs the script command `append`, which appends one batch to the current log. Returns the batch's offset range
-    /// or the error.
+    /// Runs the script command `append`, which appends one batch and returns its offset range or the error.
     ///
-    /// The syntax is `append epoch=1 a b c [pid=7 pepoch=0 seq=0] [codec=gzip] [txn] [ts=5] [step=1]`. The plain words,
-    /// here `a b c`, are the record values. `epoch` is the leader epoch, and `pid`, `pepoch` and `seq` are the producer
-    /// ID, producer epoch and first sequence number. Timestamps start at `ts` and increase by `step`. With the flag
-    /// `keyed`, `a:1` is a key and value, and `a:null` is a tombstone.
+    /// In `append epoch=1 a b c`, `epoch` is the leader epoch and the plain words are record values. With the flag
+    /// `keyed`, `a:1` is a key and value, and `a:null` a tombstone.
+    ///
+    /// The other options are `txn`, `codec`, `pid`, `pepoch` and `seq` (producer ID, epoch and first sequence), and
+    /// `ts` and `step` (first timestamp and increment).
     fn append(&mut self, words: &CommandArgs<'_>) -> String {
         let mut batch = BatchBuilder::new();
         if let Some(pid) = words.number("pid") {

@@ -104,11 +104,11 @@ fn a_file_that_ends_at_any_byte_is_made_anew() {
     );
 }
 
-/// Tests that opening a log rebuilds its indexes, producer snapshots and checkpoints of aborted transactions after
-/// combinations of these files have been deleted.
+/// Deletes combinations of a log's index files, producer snapshots and aborted transaction checkpoints. Checks that
+/// opening the log rebuilds them.
 ///
-/// Operators often try `rm *index` as a repair, after which Kafka 4.3.1 rebuilds all three indexes. Kafka does not
-/// detect the loss of `.txnindex` alone.
+/// Operators often try `rm *index` as a repair, and Kafka 4.3.1 then rebuilds all three indexes. It does not notice if
+/// only `.txnindex` is lost.
 #[test]
 fn whatever_kinds_of_files_are_taken_away_they_are_made_anew() {
     const KINDS: [&str; 5] = [".index", ".timeindex", ".snapshot", ".txnindex", "aborted-checkpoint"];

@@ -27,8 +27,8 @@ pub(super) struct Verification {
     /// Whether the producer bumps its epoch for each transaction (transaction version 2). If so, each of its
     /// transactions starts at sequence number 0.
     pub epoch_bump: bool,
-    /// Whether the next periodic expiry check will remove this transaction verification as abandoned. A check sets the
-    /// flag on each verification that it keeps, and a new request from the producer clears the flag.
+    /// Whether this verification has gone unused since the last periodic expiry check. If so, the next check removes
+    /// it. A new request from the producer clears the flag.
     is_old: bool,
 }
 
@@ -74,11 +74,11 @@ impl Transactions {
         }
     }
 
-    /// Notes that the broker is asking the transaction coordinator whether this partition is part of the producer's
-    /// transaction. Updates that verification if one is already pending. Returns a number that identifies the
-    /// verification, which the caller must pass when it appends the batch.
+    /// Starts a verification, or updates the pending one, and returns its guard: a number that the caller must pass
+    /// when appending the batch. A verification asks the transaction coordinator whether this partition is in the
+    /// producer's transaction.
     ///
-    /// `sequence` is the batch's first sequence number. `epoch_bump` says whether the producer bumps its epoch for each
+    /// `sequence` is the batch's first sequence number. `epoch_bump` is true if the producer bumps its epoch for each
     /// transaction.
     pub fn verify(&mut self, producer_id: i64, producer_epoch: i16, sequence: i32, epoch_bump: bool) -> u64 {
         let guard = self.last_guard + 1;
@@ -105,12 +105,12 @@ impl Transactions {
         self.verifications.get(&producer_id)
     }
 
-    /// Removes a producer's pending transaction verification after one of its batches was appended
-    /// (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch if the batch is a transaction
-    /// marker, and `None` otherwise.
+    /// Drops a producer's pending transaction verification after one of its batches is appended
+    /// (`UnifiedLog.updateProducers`). `marker_epoch` is the batch's producer epoch, given only for a transaction
+    /// marker.
     ///
-    /// The verification is kept if the producer bumps its epoch for each transaction and the verification's epoch
-    /// equals `marker_epoch`. Such a verification belongs to the next transaction, not to the one that the marker ends.
+    /// If the producer bumps its epoch for every transaction, a verification with the marker's epoch is kept, because
+    /// it belongs to the next transaction.
     pub fn appended(&mut self, producer_id: i64, marker_epoch: Option<i16>) {
         let is_of_next = |asked: &Verification| asked.epoch_bump && Some(asked.producer_epoch) == marker_epoch;
         if self.verifications.get(&producer_id).is_some_and(|asked| !is_of_next(asked)) {

@@ -81,11 +81,11 @@ impl ValidBatch {
         Ok(Self { header: batch.header, records: batch.records_bytes(), origin })
     }
 
-    /// Stamps a batch that this broker created with the current time, if the topic uses `LogAppendTime`. Returns any
-    /// other batch unchanged.
+    /// Applies `LogAppendTime` to a batch that the broker created itself, such as a transaction marker, if the topic
+    /// uses that timestamp type. Other batches are returned unchanged.
     ///
-    /// Kafka does this in `LogValidator`. Here it is a separate step, because the broker's own batches, such as
-    /// transaction markers, skip [`validate`].
+    /// Kafka does this in `LogValidator`. Here it is a separate step, because the broker's own batches skip
+    /// [`validate`].
     pub fn with_timestamp_type(mut self, rules: &RecordRules) -> Self {
         if rules.log_append_time && self.origin != Origin::Client {
             self.header.set_max_timestamp(true, rules.now_ms, &self.records);

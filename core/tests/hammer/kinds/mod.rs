@@ -15,8 +15,8 @@ mod requests;
 mod responses;
 mod snapshots;
 
-/// The number of fuzzed inputs in a block. All inputs of a block are generated from one seed and go to the same cluster
-/// or state machine. Each block gets a new one.
+/// The number of inputs that the fuzzer generates from one seed. Each such block of inputs goes to its own fresh
+/// cluster or state machine.
 pub const BLOCK: u64 = 64;
 
 pub const NAMES: [&str; 5] = ["requests", "responses", "batches", "snapshots", "files"];

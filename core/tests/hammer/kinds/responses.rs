@@ -22,9 +22,8 @@ use super::{
 
 type Decode = fn(i16, &Bytes);
 
-/// The fixed part of the limit on the memory that handling one fuzzed response may allocate, in bytes. The rest of the
-/// limit grows with the response's size. The fixed part is generous because the receiving node or client keeps data
-/// from responses.
+/// The bytes that handling one fuzzed response may allocate, on top of an allowance that grows with the response's
+/// size. It is generous because the receiver keeps data from responses.
 const BASE: usize = 8 << 20;
 
 pub fn blocks() -> Box<dyn FnMut(u64)> {
@@ -52,9 +51,8 @@ pub fn blocks() -> Box<dyn FnMut(u64)> {
     })
 }
 
-/// Sends a random response to one of the pending requests of `lone`, the state machine under test, or occasionally
-/// closes that connection instead. Asserts that memory use stays bounded. If no request is pending, fires the machine's
-/// next timer.
+/// Gives `lone`, the state machine under test, a random response to a pending request, and asserts that memory use
+/// stays bounded. Occasionally closes the connection instead. If no request is pending, fires the next timer.
 fn respond(rng: &mut Rng, lone: &mut IsolatedMachine, palette: &random::Palette) {
     if lone.asked.is_empty() {
         return lone.wake();

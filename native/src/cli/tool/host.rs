@@ -29,11 +29,10 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
-    /// Returns the bootstrap addresses that a Kafka tool should connect to. These are `named`, the addresses in the
-    /// tool's own arguments. If `named` is empty, they are the bootstrap list of the cluster that `kafka-lab` selects.
+    /// Returns the bootstrap addresses for a Kafka tool: those `named` in its own arguments, or else those of the
+    /// cluster that `kafka-lab` selects.
     ///
-    /// Fails if the `--bootstrap` or `--dir` option of `kafka-lab` selects a cluster, and `named` has an address that
-    /// is not in that cluster's bootstrap list.
+    /// Fails if a named address is not among the bootstrap addresses selected with `--bootstrap` or `--dir`.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String> {
         let parse = |address: &&str| {
             let endpoint = admin::endpoints(address).ok().and_then(|mut all| all.pop());

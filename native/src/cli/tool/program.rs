@@ -58,8 +58,8 @@ struct Program {
     /// The output streams (standard output or error) that can no longer be written, for example after a broken pipe.
     /// Output to them is discarded.
     closed: Vec<Stream>,
-    /// This program's own warnings and errors, as opposed to the Kafka tool's output, that are waiting to be written to
-    /// standard error.
+    /// Warnings and errors waiting to be written to standard error. They come from this wrapper, not from the Kafka
+    /// tool that it runs.
     notes: String,
     /// The exit status (128 plus the signal number) of the first termination signal received, and the time it arrived.
     signal: Option<(u8, Instant)>,

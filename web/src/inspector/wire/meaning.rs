@@ -49,9 +49,8 @@ pub fn parent(path: &str) -> &str {
     path.rsplit_once('.').map_or("message", |(parent, _)| parent)
 }
 
-/// Returns a rank for the protocol field at `path`: higher for a more important field, and 0 for one without a
-/// description. When a request and its response are shown side by side, each one's highest-ranked field is highlighted
-/// initially.
+/// Returns the importance of the protocol field at `path`, or 0 if it has no description. The side-by-side view of a
+/// request and its response starts with the most important field of each highlighted.
 pub fn weight(path: &str) -> usize {
     let leaf = leaf(path);
     MEANINGS.iter().position(|(name, _)| *name == leaf).map_or(0, |at| MEANINGS.len() - at)

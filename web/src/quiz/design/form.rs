@@ -14,13 +14,13 @@ use super::{
 use crate::{lesson::filled, quiz::interview::use_heading};
 
 thread_local! {
-    /// The learner's last result for each system-design exercise, by exercise name. It is kept outside the component,
-    /// so that it survives when the learner opens a run in the Sandbox and returns.
+    /// The learner's last result for each system-design exercise, by exercise name. It is kept outside the UI
+    /// component, so that it survives a visit to another page.
     static LAST_RUNS: RefCell<BTreeMap<&'static str, LastRun>> = RefCell::default();
 }
 
-/// The design that was simulated last, as the index of the selected option for each design decision, and its result: a
-/// report of which requirements held, or the reason why the simulation could not run.
+/// The learner's last simulated design, and its result. The design is the index of the option chosen for each decision.
+/// The result reports which requirements held, or says why the simulation could not run.
 type LastRun = (Vec<usize>, Result<Rc<Report>, String>);
 
 #[derive(Properties, PartialEq)]

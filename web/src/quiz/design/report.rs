@@ -17,7 +17,7 @@ pub(super) struct ResultsProps {
     /// The number of times that the learner has simulated a design since the page opened. Whenever it increases, the
     /// result's heading gets the keyboard focus.
     pub run_count: usize,
-    /// Called when the learner wants to return to the form.
+    /// Called when the learner leaves the results to change their design.
     pub on_change: Callback<()>,
 }
 

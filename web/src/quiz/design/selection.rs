@@ -11,8 +11,8 @@ use crate::{
     storage::Storage,
 };
 
-/// The learner's selections. An exercise consists of design decisions, each with several options. This maps a
-/// decision's index to the index of its selected option, and omits decisions not made yet.
+/// The index of the option that the learner selected for each decision of a system design exercise, by decision index.
+/// Decisions not made yet have no entry.
 pub(super) type Selection = BTreeMap<usize, usize>;
 
 /// Loads the selection for the exercise called `name`. Unreadable data, and unknown choices and options, are ignored.

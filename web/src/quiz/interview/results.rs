@@ -115,8 +115,10 @@ fn details(sitting: &Sitting, outcome: &Outcome) -> Html {
     }
 }
 
-/// Renders the "Review next" list of a practice interview: links to at most `limit` lessons that cover the learner's
-/// most recently missed points. Adds a note that the results are saved if `is_kept` is true and browser storage works.
+/// Renders the "Review next" list of a practice job interview. It links to at most `limit` lessons, chosen by the
+/// learner's latest mistakes.
+///
+/// If `is_kept` is true and browser storage works, a note says that the results are saved.
 fn review(outcomes: &[Outcome], limit: usize, is_kept: bool) -> Html {
     let mut rows: Vec<(&Outcome, &Entry)> = Vec::new();
     for outcome in outcomes.iter().filter(|outcome| !outcome.is_complete()) {

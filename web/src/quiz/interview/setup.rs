@@ -123,8 +123,8 @@ fn set<T: Clone + 'static, E>(state: &UseStateHandle<T>, value: T) -> Callback<E
     Callback::from(move |_| state.set(value.clone()))
 }
 
-/// Renders a radio button or checkbox as a tile labelled `name`. `kind` and `group` are the input's `type` and `name`
-/// attributes. `detail` is a subtitle, which is also its accessible description.
+/// Renders a radio button or checkbox as a tile labelled `name`, with `detail` as its subtitle and accessible
+/// description. `kind` becomes the HTML `type` attribute, and `group` the `name` attribute.
 fn choice(
     kind: &'static str,
     group: &'static str,

@@ -22,8 +22,8 @@ use crate::{
     },
 };
 
-/// A consumer that is drawn inside its group's box. Kafka Lab's own consumers are drawn whenever they are running. A
-/// consumer that is down, paused or an external client is drawn only while the coordinator counts it as a member.
+/// A consumer that is drawn inside its group's box. A running Kafka Lab consumer is always drawn. Any other consumer
+/// (down, paused or external) is drawn only while the coordinator counts it as a member.
 pub(super) struct Member<'a> {
     pub consumer: &'a ConsumerView,
     /// The partitions that the consumer reads. For a consumer that is down, paused or external to Kafka Lab, this holds
@@ -50,9 +50,8 @@ pub(super) fn members<'a>(cx: &'a Cx<'_>, id: &str, group: Option<&'a GroupView>
 }
 
 impl Member<'_> {
-    /// Returns the rectangle of the first row of the partition list drawn inside this member's box, relative to that
-    /// box. The list has one row per assigned partition. Returns `None` if the list does not fit or the diagram uses
-    /// its narrow layout.
+    /// Returns the rectangle of the first row in this group member's list of partitions, relative to the member's box.
+    /// Returns `None` if the list does not fit or the diagram uses its narrow layout.
     fn lines(&self, cx: &Cx<'_>) -> Option<Rect> {
         let height = ((self.card.h - HEADER - STATUS - 4.0) / self.partitions.len().max(1) as f64).min(42.0);
         (height >= 24.0 && !cx.is_narrow()).then(|| rect(14.0, HEADER + 4.0, self.card.w - 28.0, height))

@@ -228,11 +228,11 @@ fn markers(cx: &Cx<'_>, progress: &Progress<'_>, axis: &Axis, card: Rect) -> Htm
     }
 }
 
-/// Draws the line from partition `name` to the member of `group` that owns it, and animates fetched records along the
-/// line. `card` is the partition's box.
+/// Draws the line from the box (`card`) of partition `name` to its owner in `group`, and animates fetched records along
+/// it.
 ///
-/// `is_focus` is true if the diagram shows this group's offsets. If the partition has no running owner, a broken line
-/// is drawn when `is_focus` is true, and no line otherwise.
+/// `is_focus` says whether the diagram shows this group's offsets. Only then does a partition without a running owner
+/// get a line, which is drawn broken.
 fn wire(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, name: &TopicPartition, card: Rect, is_focus: bool) {
     let (members, area) = (&group.members, group.area);
     let from = (card.right(), card.center().1);

@@ -57,12 +57,9 @@ fn server_default(key: &ConfigKey) -> &'static str {
     }
 }
 
-/// Adds a definition of the config setting `name` to the reference page's `articles`, creating the setting's article if
-/// necessary. `default` is the default value, `text` the description, and `label` the level at which the setting
-/// applies, such as `Topic`.
-///
-/// If the article already has a definition with the same default and description, only `label` is added to that
-/// definition.
+/// Adds a definition of the setting `name` to its article on the reference page, creating the article if necessary.
+/// `label` is the level at which the setting applies, such as `Topic`. Levels with the same default and description
+/// share one definition.
 fn add(articles: &mut Vec<Article>, name: &'static str, label: &str, default: &str, text: String) {
     let default = readable(name, default).map_or_else(|| default.into(), |short| format!("{default} ({short})"));
     let new = Definition { label: label.into(), default: Some(default), text };

@@ -32,8 +32,8 @@ pub(super) fn articles() -> Vec<Article> {
     glossary::words().iter().map(article).collect()
 }
 
-/// Returns the other names of the glossary entry `word`: its synonyms and abbreviations. If the entry describes a Kafka
-/// request type, returns only the two-letter abbreviation that labels such requests in the cluster diagram.
+/// Returns the synonyms and abbreviations of the glossary entry `word`. For a Kafka request type, returns only its
+/// two-letter label in the cluster diagram.
 pub(crate) fn aliases(word: &Word) -> Vec<&'static str> {
     if !word.is_message {
         return word.aliases();

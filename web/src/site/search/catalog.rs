@@ -43,8 +43,8 @@ impl Kind {
         }
     }
 
-    /// Returns the percentage by which the scores of search results of this kind are multiplied. Lessons have the
-    /// highest, so they rank first among equal matches.
+    /// Returns the weight of this kind of search result, as a percentage that scales its score. Lessons weigh the most,
+    /// so they rank first among equal matches.
     pub(super) fn weight(self) -> u32 {
         match self {
             Self::Lesson => 100,
@@ -61,12 +61,12 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Source {
     Title = 100,
-    /// The text is an alternative name under which the item can be found. For a lesson, this is a key term that it
-    /// teaches. For a glossary term, setting or error, it is an alias.
+    /// Another name under which search finds the item: a key term that a lesson teaches, or an alias of a glossary
+    /// term, setting or error.
     Term = 85,
     Keyword = 50,
-    /// The text describes the searchable item but does not name it, so a match has the lowest weight. Examples are a
-    /// setting's description, and the name of the course module that contains a lesson.
+    /// Text that describes a search result without naming it, such as a setting's description or the name of a lesson's
+    /// course module. A match in such text has the lowest weight.
     Context = 25,
 }
 

@@ -65,9 +65,8 @@ impl Index {
         hits
     }
 
-    /// Returns the alternative queries to search for when the user has entered the words `typed`. The first alternative
-    /// is the user's query with typos corrected. Each further alternative is the corrected query with one phrase
-    /// replaced by a synonym. Stop words such as "the" are removed from all of them.
+    /// Returns the queries to search for when the user has entered `typed`. The first is the input with typos
+    /// corrected, and each of the others also replaces one phrase with a synonym. Stop words such as "the" are removed.
     fn variants(&self, typed: &[Token]) -> Vec<Vec<Token>> {
         let topical = without_stop_words(typed);
         let correct = |token: &Token| topical.contains(token).then(|| self.correction(token)).flatten();

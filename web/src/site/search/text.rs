@@ -3,8 +3,8 @@
 /// Words that carry no topic. They are dropped from a query that has other words.
 const STOP_WORDS: &str = "a about against an and apache are between can difference do does explain for how i in is it \
                           kafka my of on or the to versus vs what when which why with work works";
-/// Two-word names, such as "Kafka Connect", that start with a stop word (a common word that search normally ignores).
-/// The stop word stays in a query when it starts one of these names.
+/// Two-word names, such as "Kafka Connect", whose first word search would normally ignore as too common. A query keeps
+/// both words.
 const NAMES: [(&str, &str); 3] = [("kafka", "connect"), ("kafka", "streams"), ("in", "sync")];
 const SUFFIXES: [&str; 6] = ["ing", "ed", "ion", "ence", "ent", "e"];
 const MIN_STEM: usize = 4;

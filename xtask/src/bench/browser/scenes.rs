@@ -23,8 +23,8 @@ const SCENES: [(&str, &str); 6] = [
 ];
 const QUESTIONS: [&str; 4] =
     ["kill-the-leader/next-leader", "kill-the-leader/returns", "followers-pull/steps", "min-insync/printed"];
-/// A scenario with eight applications, for the web page's free-play Sandbox. It takes the four applications of the
-/// `pipelines` scenario, and adds four that each write to that scenario's `invoices` table.
+/// A Sandbox scenario with eight applications: the four of the `pipelines` scenario, and four more that write to its
+/// `invoices` table.
 const EIGHT_APPLICATIONS: &str = "pipelines,application T5 steps=\"upsert invoices\",application T6 steps=\"upsert invoices\",\
     application T7 steps=\"upsert invoices\",application T8 steps=\"upsert invoices\"";
 const TARGET_OPEN_MS: u64 = 300;

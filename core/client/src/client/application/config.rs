@@ -79,16 +79,14 @@ impl ApplicationConfig {
         Topology::new(self)
     }
 
-    /// Whether the application uses transactions, which is so if it is configured for exactly-once and commits consumer
-    /// offsets. It commits none if its source is not a topic, or if it rereads its input from the beginning at every
-    /// start.
+    /// Whether the application uses transactions. It does if it is configured for exactly-once, reads from topics, and
+    /// does not reread them from the beginning at every start.
     pub fn uses_transactions(&self) -> bool {
         self.exactly_once && self.topology.source == Source::Topics && !self.topology.replays
     }
 
-    /// Returns the effective config of the consumer that reads the application's input. The consumer also subscribes to
-    /// the application's retry topics, and to any topic that the input is joined with. The config has no group ID if
-    /// the application reads no topic, or if it rereads its input from the beginning at every start.
+    /// Returns the config of the consumer that reads the application's input, including retry topics and joined topics.
+    /// It has no group ID if the application reads no topic, or rereads its input at every start.
     pub fn main_consumer(&self) -> ConsumerConfig {
         if self.topology.is_default() {
             return self.consumer.clone();

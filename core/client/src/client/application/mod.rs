@@ -66,8 +66,8 @@ pub struct Application {
     /// The consumer offsets that were added to the current transaction. They become the group's committed offsets if it
     /// commits.
     read_to: BTreeMap<TopicPartition, OffsetAndEpoch>,
-    /// The number of records that the producer had failed to deliver as of the last poll. If that count is higher after
-    /// a flush, some output from processing the polled records was not delivered.
+    /// The producer's count of failed records at the last poll. A higher count after a flush means that some output for
+    /// that poll was not delivered.
     failed_before: u64,
     /// The number of simulated side effects outside Kafka, such as charging a payment. It increases each time a record
     /// is processed, including when the same record is processed again.
@@ -87,8 +87,7 @@ pub struct Application {
 
     /// The current attempt to process a record, or else the last one.
     run: Option<Run>,
-    /// Whether the current record has already been delayed by the `wait` processor that it has reached. If so, the
-    /// record moves on to the next processor when processing resumes.
+    /// Whether the current record has served its delay at a `wait` processor, and so moves on when processing resumes.
     has_waited: bool,
     /// The response for which the current processor was waiting, from the database, queue broker or schema registry.
     /// The processor takes it when processing of the current record resumes.
@@ -97,8 +96,8 @@ pub struct Application {
     links: [Link; 3],
     /// The schema id that the registry returned for each `encode` processor, by the processor's index.
     registered: BTreeMap<usize, u32>,
-    /// The schemas with which input records were written, by schema id. Holds those fetched from the schema registry so
-    /// far.
+    /// The schemas fetched from the schema registry so far, by schema id. They are the ones that the input records were
+    /// written with.
     schemas: BTreeMap<u32, Schema>,
 
     /// The numbers of (successful, failed) attempts to process a record, by the topic that the record was read from.
@@ -122,9 +121,8 @@ pub struct Application {
     restore_consumer: Option<Consumer>,
     restoration: Option<Restoration>,
 
-    /// The offset of the last record read from the application's source, or -1 if none has been read. If the source is
-    /// a database table, the offset is the sequence number of a change. If it is a message queue, the offset is the
-    /// sequence number of a message.
+    /// The offset of the last record read from the application's source, or -1 if none has been read. For a database
+    /// table or a message queue, this is the sequence number of the change or message.
     given_to: i64,
     /// The earliest time for the next read of the source table, or the next subscription to the source queue.
     read_at_ms: u64,
@@ -138,9 +136,8 @@ pub struct Application {
     requeues: bool,
     /// The unprocessed requests that a user or a scenario sent directly to the application, each converted to a record.
     requests: VecDeque<FetchedRecord>,
-    /// The number of application-level requests (not Kafka requests) that a user or scenario has submitted and this
-    /// application has accepted. Each one becomes an input record, and this count is the offset of the next such
-    /// record.
+    /// The number of requests (not Kafka requests) that this application has accepted from a user or scenario. Each
+    /// becomes an input record, so this is also the next such record's offset.
     received: i64,
 }
 

@@ -30,9 +30,9 @@ const RETRY_AT: &str = "retry-at";
 #[derive(Clone, Debug, Default)]
 pub(super) struct Failures {
     count: u32,
-    /// The exception from a record's last allowed attempt, kept across the transaction abort that this failure caused.
-    /// The abort is needed only if the attempt had already written output. The next transaction then forwards or skips
-    /// the record without running the processors again (`DefaultAfterRollbackProcessor`).
+    /// The exception from a record's last allowed attempt, if that attempt had written output and so aborted the
+    /// transaction. The next transaction forwards or skips the record without processing it again
+    /// (`DefaultAfterRollbackProcessor`).
     rolled_back: Option<String>,
 }
 
@@ -47,9 +47,8 @@ impl Application {
         self.failures.get(&(record.partition.clone(), record.offset))?.rolled_back.clone()
     }
 
-    /// Returns the number of the next attempt to process `record`, where the first attempt is number 1. For a record
-    /// from one of this application's retry topics or from its source queue, numbering continues from the count in the
-    /// record's `attempts` header.
+    /// Returns the number of the next attempt to process `record`, counting from 1. If the record comes from this
+    /// application's retry topics or source queue, the earlier attempts in its `attempts` header count too.
     pub(super) fn next_attempt(&self, record: &FetchedRecord) -> u32 {
         let config = &self.topology.config;
         let is_own = config.retry_topics.contains(&record.partition.topic) || matches!(config.source, Source::Queue(_));
@@ -57,9 +56,8 @@ impl Application {
         earlier.unwrap_or(0).saturating_add(self.failures_in_place(record)).saturating_add(1)
     }
 
-    /// Handles a failure to process the current input record. `run` is the failed attempt. Depending on the settings,
-    /// the record is retried, sent to a retry or dead-letter topic, returned to its queue or skipped, or else the
-    /// application stops.
+    /// Handles `run`, a failed attempt to process an input record. The settings decide what follows: retry the record,
+    /// send it to a retry or dead-letter topic, return it to its queue, skip it, or stop the application.
     pub(super) fn recover(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let FetchedRecord { partition, offset, key, .. } = run.input.clone();
         let failures = self.failures_in_place(&run.input).saturating_add(1);
@@ -131,11 +129,11 @@ impl Application {
         Record { topic: topic.into(), key: input.key.clone(), value: input.value.clone(), headers, ..Record::default() }
     }
 
-    /// Schedules another attempt, after the back-off, to process the record that failed in `run`.
+    /// Schedules a retry of the failed record, after the back-off.
     ///
-    /// If the application reads topics, its consumer seeks back to the failed record (`SeekUtils.seekOrRecover`), and
-    /// the offsets of the earlier records are committed. But if the failed attempt has already written output in a
-    /// transaction, the transaction is aborted and nothing is committed.
+    /// With a topic as the source, the consumer seeks back to that record and commits the offsets before it
+    /// (`SeekUtils.seekOrRecover`). If the failed attempt wrote output in a transaction, that transaction is aborted
+    /// instead of committed.
     fn retry(&mut self, ctx: &mut Ctx<'_>, run: &Run) {
         let retry_at = ctx.ms() + self.topology.config.backoff_ms;
         if self.topology.config.source != Source::Topics && self.closing {
@@ -160,9 +158,9 @@ impl Application {
         self.finish(ctx, !run.has_written);
     }
 
-    /// Removes from the polled `records` the retry-topic records whose retry delay has not elapsed, and all later
-    /// records of the same partitions. Each such partition is rewound and paused until the delay has elapsed
-    /// (`KafkaConsumerBackoffManager`).
+    /// Holds back retries that are not due yet (`KafkaConsumerBackoffManager`). Removes each such record from
+    /// `records`, along with the later records of its partition. The partition is rewound to that record, and paused
+    /// until the retry is due.
     pub(super) fn hold_back_retries(&mut self, ctx: &mut Ctx<'_>, records: &mut Vec<FetchedRecord>) {
         let mut held = BTreeSet::new();
         records.retain(|record| {

@@ -60,7 +60,7 @@ pub(super) struct Item {
 
 /// The reason why an attempt to process a record stopped before the last processor: it has to wait, or it failed.
 pub(super) enum Interruption {
-    /// A `wait` processor pauses the attempt for this many milliseconds.
+    /// A `wait` processor pauses the processing of this record for this many milliseconds.
     Wait(u64),
     /// A processor has sent a request to this external system, and is waiting for the response.
     Call(ExternalKind),
@@ -156,9 +156,8 @@ impl Run {
 }
 
 impl Application {
-    /// Runs the application's processors on one input record, continuing from where `run` left off. Returns an
-    /// `Interruption` if a processor has to wait or fails. Call this function again to resume after any interruption
-    /// except an exception.
+    /// Runs the processors on one input record, continuing from where `run` left off. Returns an `Interruption` if a
+    /// processor has to wait or fails. Unless that was an exception, call again to resume.
     pub(super) fn run_processors(&mut self, ctx: &mut Ctx<'_>, run: &mut Run) -> Result<(), Interruption> {
         let topology = self.topology.clone();
         while let Some(item) = run.items.front() {
@@ -245,9 +244,9 @@ impl Application {
         Ok(())
     }
 
-    /// Makes a request to an external system, such as the database, in two calls. The first call sends `request` and
-    /// returns `Interruption::Call`, which suspends the record's processing. The second call, made after the response
-    /// has arrived, returns the response, or `Interruption::Exception` if the response is an error.
+    /// Sends `request` to an external system, such as the database, and suspends the record's processing with
+    /// `Interruption::Call`. When called again after the response has arrived, returns it. An error response becomes
+    /// `Interruption::Exception`.
     fn call(&mut self, ctx: &mut Ctx<'_>, kind: ExternalKind, request: Request) -> Result<Response, Interruption> {
         match self.reply.take() {
             Some(Response::Error(error)) => Err(exception(error)),

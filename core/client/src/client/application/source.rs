@@ -49,8 +49,8 @@ impl Application {
         Some(entries.get(table).and_then(|position| position.parse().ok()).unwrap_or(0))
     }
 
-    /// Queues a key and value that a user or a scenario has sent directly to the application, to be processed like an
-    /// input record. Ignores them unless the application's source is `Requests`, or if the queue is full.
+    /// Queues a key and value sent directly to the application, to be processed like an input record. Drops them if the
+    /// queue is full or the application's source is not `Requests`.
     pub(super) fn accept_request(&mut self, ctx: &Ctx<'_>, key: Option<String>, value: String) {
         if self.topology.config.source == Source::Requests && self.requests.len() < MAX_REQUESTS {
             // The time keeps ids distinct across restarts.
@@ -81,9 +81,8 @@ impl Application {
         Some(record)
     }
 
-    /// Asks the database for the next changes to `table`, the application's source, and returns whether the request was
-    /// sent. Before that, if the flush interval has elapsed, saves the application's position in the table's changes to
-    /// the changelog topic.
+    /// Asks the database for the next changes to the source `table`, and returns whether a request was sent. If the
+    /// flush interval has elapsed, first saves the read position to the changelog topic.
     pub(super) fn poll_table(&mut self, ctx: &mut Ctx<'_>, table: &str) -> bool {
         if ctx.ms() < self.read_at_ms {
             return false;
@@ -128,11 +127,11 @@ impl Application {
         }
     }
 
-    /// Finishes with the last polled records of an application that reads a database table or a message queue.
-    /// `is_done` says whether the records were processed and their output was acknowledged.
+    /// Settles the last poll of a database table or a message queue. `is_done` means that its records were processed
+    /// and their output was acknowledged.
     ///
-    /// For a table, the read position advances if `is_done` is true. For a queue, the message is returned to the queue
-    /// if `is_done` is false or the error handler chose to requeue it, and is acknowledged otherwise.
+    /// If so, the table's read position advances, or the queue's message is acknowledged. The message is requeued
+    /// instead if it is not done or the error handler asked for that.
     pub(super) fn settle(&mut self, ctx: &mut Ctx<'_>, is_done: bool) {
         self.failures.clear();
         let requeue = std::mem::take(&mut self.requeues) || !is_done;

@@ -13,8 +13,7 @@ use crate::client::{Consumer, ConsumerConfig, FetchedRecord, Record};
 
 /// The maximum number of entries in one state store. The limit bounds the memory that snapshots of the simulation use.
 pub(super) const MAX_ENTRIES: usize = 10_000;
-/// The name of the changelog record header that holds the state store's stream time (the largest record timestamp
-/// seen), so that the stream time is restored with the store.
+/// The changelog record header that lets a state store restore its stream time, the largest record timestamp seen.
 const STREAM_TIME: &str = "stream-time";
 
 #[derive(Clone, Debug, Default)]
@@ -22,9 +21,8 @@ pub(super) struct Store {
     pub(super) entries: BTreeMap<String, String>,
     /// The largest record timestamp that a windowed aggregation has seen.
     pub(super) stream_time: Option<i64>,
-    /// The latest consumer group generation in which this application instance was assigned the store's partition. If
-    /// there has since been a generation in which it was not, another instance may have changed the state, so this
-    /// store is discarded.
+    /// The last consumer group generation in which this instance owned the store's partition. If the instance misses a
+    /// generation, the store is discarded, because another instance may have changed the state.
     generation: i32,
 }
 
@@ -63,8 +61,7 @@ pub(super) struct Restoration {
     /// For each changelog partition that is being restored: (the end offset to read up to, the number of records read
     /// so far).
     partitions: BTreeMap<TopicPartition, (i64, u64)>,
-    /// Whether restoration of the state store has reached its reading phase. That phase begins once the end offsets of
-    /// the changelog topic have been looked up.
+    /// Whether the changelog topic's end offsets have been looked up, so that reading has begun.
     is_reading: bool,
 }
 
@@ -76,9 +73,9 @@ impl Application {
         assigned.map(|name| name.partition).filter(|task| *task == 0 || self.source_table().is_none()).collect()
     }
 
-    /// Creates a state store for each newly assigned task (an input partition number, as in Kafka Streams), and drops
-    /// the stores that may be outdated. Returns `true` if it started restoring the new stores from the changelog topic.
-    /// That must finish before any record is processed.
+    /// Creates a state store for each newly assigned input partition (a task in Kafka Streams), and drops stores that
+    /// may be outdated. Returns `true` if the new stores must be restored from the changelog topic before processing,
+    /// and starts that restoration.
     pub(super) fn update_tasks(&mut self, ctx: &mut Ctx<'_>) -> bool {
         let tasks = self.tasks();
         let Some((_, generation, ..)) = self.consumer.ownership().filter(|_| !tasks.is_empty()) else { return false };
@@ -141,8 +138,8 @@ impl Application {
         true
     }
 
-    /// Returns (task number, store entries) for each state store of a task that is currently assigned to this
-    /// application instance. Task N processes input partition N.
+    /// Returns the task number and state store contents of each task assigned to this instance. Task N processes input
+    /// partition N.
     pub fn stores(&self) -> impl Iterator<Item = (i32, &BTreeMap<String, String>)> {
         let tasks = self.tasks();
         self.stores.iter().filter(move |(task, _)| tasks.contains(task)).map(|(task, store)| (*task, &store.entries))

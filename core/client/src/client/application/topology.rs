@@ -23,13 +23,14 @@ pub struct Topology {
     pub(super) is_copier: bool,
 }
 
-/// A route that records take through one application, from an input to an output. `from` and `to` each name a topic,
-/// table or queue. For requests that users send directly to the application, `from` is the application's own name.
+/// A route that records take through an application, from one topic, table or queue to another. For requests that users
+/// send directly to the application, `from` is the application's name.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Edge {
     pub from: String,
     pub to: String,
-    /// Whether every record on this route is delayed, by a `wait` processor or by a retry topic.
+    /// Whether every record that takes this path through the application is delayed, either by a `wait` processor or by
+    /// a retry topic.
     pub is_delayed: bool,
 }
 
@@ -59,9 +60,8 @@ impl Topology {
 
     /// Returns the topics to which the application's consumer subscribes.
     ///
-    /// If the application's input is a database table, only one of its instances should read that table. To choose one,
-    /// all instances subscribe to the application's changelog topic, and the one that is assigned partition 0 is the
-    /// reader.
+    /// An application that reads a database table subscribes to its changelog topic, just to elect a reader. Only the
+    /// instance that is assigned partition 0 reads the table.
     pub(super) fn subscription(&self) -> Vec<String> {
         match self.config.source {
             Source::Topics => distinct(self.inputs.iter().chain(&self.config.retry_topics).cloned()),
@@ -91,9 +91,8 @@ impl Topology {
         })
     }
 
-    /// Returns the subscribed topics whose records are used to read or update a state store. Each partition number has
-    /// its own store, which these topics share. If the application reads a database table instead of topics, returns
-    /// its changelog topic.
+    /// Returns the subscribed topics whose records read or update a state store. These topics share one store per
+    /// partition number. For an application that reads a database table, returns its changelog topic.
     pub fn stateful_topics(&self) -> Vec<String> {
         let is_stateful = |topic: &String| {
             matches!(self.config.source, Source::Table(_))
@@ -169,9 +168,9 @@ impl Topology {
         })
     }
 
-    /// Returns the application's output topics and tables, including the dead-letter topic, if every input record is
-    /// guaranteed to reach at least one of them. Returns `None` if there is no such guarantee, for example because the
-    /// application filters records. Also returns `None` if the application runs the default processors.
+    /// Returns the output topics and tables, including the dead-letter topic, if every input record must reach at least
+    /// one of them. Returns `None` if records may be dropped, as by a filter, or if the application runs the default
+    /// processors.
     pub fn destinations(&self) -> Option<Vec<String>> {
         let is_write =
             |step: &Step| matches!(step.processor, Processor::Write { upsert: false, .. }) || step.output().is_some();

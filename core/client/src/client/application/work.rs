@@ -266,9 +266,8 @@ impl Application {
         true
     }
 
-    /// Seeks each partition back to the first record that the last poll returned for it, so that those records are
-    /// processed again. It uses offsets that it remembered locally instead of fetching the committed ones, because a
-    /// former group coordinator could return stale values.
+    /// Seeks each partition back to the first record of the last poll, so that those records are processed again. Uses
+    /// locally remembered offsets, because a former group coordinator could return stale committed ones.
     fn rewind(&mut self, ctx: &mut Ctx<'_>) {
         for (partition, offset) in std::mem::take(&mut self.given_from) {
             // The seek fails for a revoked partition, which another member will process.

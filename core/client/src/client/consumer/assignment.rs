@@ -51,9 +51,8 @@ impl Consumer {
         self.positions.get(partition)?.position()
     }
 
-    /// Returns whether the application is inside `poll()` and, if not, when it last polled. If the application calls
-    /// `poll()` itself instead of using the built-in loop, a closing consumer counts as inside `poll()`, because the
-    /// application has finished processing.
+    /// Returns whether the application is inside `poll()` and, if not, when it last polled. When the application runs
+    /// its own poll loop, closing the consumer also counts as being inside `poll()`.
     pub(super) fn poll_state(&self) -> Poll {
         match &self.application {
             Some(application) => Application::poll(application),

@@ -69,8 +69,7 @@ pub struct Consumer {
     /// Partitions with buffered records, in order of arrival.
     ready: VecDeque<TopicPartition>,
     application: Option<Application>,
-    /// Whether a call to `Consumer::poll` is in progress. Ignored if the consumer simulates an application's `poll()`
-    /// loop itself, instead of being polled by a caller.
+    /// Whether a call to `Consumer::poll` is in progress. Ignored if the consumer runs its own simulated `poll()` loop.
     polling: bool,
     polled_ms: u64,
     /// The records that the built-in, simulated `poll()` loop has consumed since the last call to `take_records`.
@@ -154,8 +153,8 @@ impl Consumer {
         self.failed.as_deref()
     }
 
-    /// Describes the error that is currently making the consumer retry, such as a partition without a leader. Returns
-    /// `None` once the consumer has recovered, unlike `ConsumerView::last_error`.
+    /// Describes the error that is making the consumer retry, such as a partition without a leader. Unlike
+    /// `ConsumerView::last_error`, this is `None` again once the consumer has recovered.
     pub fn retry_cause(&self) -> Option<String> {
         let group = self.membership.as_ref().and_then(Membership::retry_cause).map(str::to_owned);
         let partition = self.positions.iter().find_map(|(name, position)| {

@@ -54,9 +54,8 @@ impl Pool {
         self.tasks.iter_mut().take(config.workers.max(1)).map(start).min()
     }
 
-    /// Marks as processed the record whose simulated processing ends at the time `done_ms`, and returns its partition
-    /// and offset. If several end at that time, takes the first. `done_ms` must be a time that [`Self::start_records`]
-    /// returned.
+    /// Marks the first record whose simulated processing ends at `done_ms` as processed, and returns its partition and
+    /// offset. `done_ms` must be a time that [`Self::start_records`] returned.
     pub(super) fn finish_record(&mut self, done_ms: u64) -> (TopicPartition, i64) {
         let index = self.tasks.iter().position(|task| task.done_ms == Some(done_ms));
         let task = index.and_then(|index| self.tasks.remove(index)).expect("a record is finished at this time");

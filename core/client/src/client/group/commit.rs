@@ -54,9 +54,9 @@ impl Membership {
         }
     }
 
-    /// Sends the offset commit that the application requested, if one is pending. The commit fails without a request if
-    /// the group is rebalancing or has removed this member, because the partitions may have a new owner
-    /// (`CommitFailedException`, `RebalanceInProgressException`).
+    /// Sends the application's pending offset commit, if any. If the group is rebalancing or has removed this member,
+    /// the partitions may have a new owner, so the commit fails without being sent (`CommitFailedException`,
+    /// `RebalanceInProgressException`).
     pub(super) fn send_manual_commit(&mut self, ctx: &mut Ctx<'_>, coordinator: Peer) {
         if self.committing || self.not_before_ms > ctx.ms() {
             return;

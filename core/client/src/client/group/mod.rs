@@ -61,8 +61,8 @@ pub(super) enum Poll {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCommitCounts {
     pub sent: u64,
-    /// The number of the last OffsetCommit request that the coordinator accepted, counting requests from 1, or 0 if it
-    /// has accepted none. If this equals `sent`, the number of requests sent, then the latest commit succeeded.
+    /// The number of the last OffsetCommit request that the coordinator accepted, counting from 1, or 0 if none. It
+    /// equals `sent` if the latest commit succeeded.
     pub accepted: u64,
     /// The generation in which the last commit was sent.
     pub generation: i32,
@@ -131,8 +131,8 @@ pub(super) struct Membership {
     /// The partitions that the member owned before its last eager revocation, and the generation in which it owned
     /// them. The member reports both in JoinGroup, so that the sticky assignor can give it the same partitions again.
     had: (Vec<TopicPartition>, i32),
-    /// The partition count of each topic, by name, from which this member computed the group's assignment. If a count
-    /// changes, the member triggers a rebalance. `None` unless this member is the group leader.
+    /// The partition count of each topic at the time this member computed the group's assignment. A change triggers a
+    /// rebalance. `None` unless this member is the group leader.
     shared_out: Option<BTreeMap<String, i32>>,
 
     /// Owned partitions whose committed offsets have not been fetched yet.

@@ -31,8 +31,9 @@ impl Membership {
         self.config.partition_assignment_strategy.iter().all(|a| a.is_cooperative())
     }
 
-    /// Whether an eager member is about to rejoin. If so, its partitions are pending revocation, and `poll()` returns
-    /// no more of their records (KAFKA-14196, `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`).
+    /// Whether this member is about to rejoin its group with the eager protocol, which revokes all its partitions. If
+    /// so, `poll()` returns no more records from them (KAFKA-14196,
+    /// `ConsumerCoordinator.maybeMarkPartitionsPendingRevocation`).
     pub(in crate::client) fn is_pending_revocation(&self) -> bool {
         self.rejoin && self.stage == Stage::Stable && self.coordinator.is_some() && !self.is_cooperative()
     }
@@ -139,10 +140,11 @@ impl Membership {
         self.links.send_with_timeout(ctx, coordinator, version, &request, Tag::Sync, patience_ms);
     }
 
-    /// Computes the group's assignment as group leader, and returns each member's share for the SyncGroup request
-    /// (`ConsumerCoordinator.onLeaderElected`). Returns an empty list if the coordinator says to skip the assignment,
-    /// which it does when the leader is a static member that has rejoined (KIP-814). Also stores each subscribed
-    /// topic's partition count, to detect later changes.
+    /// Computes each member's assignment as the group leader (`ConsumerCoordinator.onLeaderElected`). Also stores the
+    /// topics' partition counts, to detect later changes.
+    ///
+    /// Returns an empty list if the coordinator says to skip the assignment, as it does when a static leader rejoins
+    /// (KIP-814).
     fn perform_assignment(
         &mut self,
         assignor: Assignor,
@@ -205,10 +207,11 @@ impl Membership {
         self.next_heartbeat_ms = ctx.ms() + self.config.heartbeat_interval_ms;
     }
 
-    /// Applies the assignment received from SyncGroup, and revokes the partitions that this member no longer owns
-    /// (`ConsumerCoordinator.onJoinComplete`). Call this only inside `poll()`. If the application commits offsets
-    /// before giving up partitions, this call only starts the commit of `positions`, and a call after that commit
-    /// applies the assignment.
+    /// Applies the assignment from SyncGroup, revoking the partitions that this member has lost
+    /// (`ConsumerCoordinator.onJoinComplete`). Call only inside `poll()`.
+    ///
+    /// If `positions` must be committed before the revocation, only starts that commit. A later call then applies the
+    /// assignment.
     pub(super) fn take_assignment(&mut self, ctx: &mut Ctx<'_>, positions: &BTreeMap<TopicPartition, OffsetAndEpoch>) {
         let Some(given) = &self.given else { return };
         let revoked: Vec<TopicPartition> = self.owned.difference(given).cloned().collect();

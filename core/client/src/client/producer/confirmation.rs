@@ -32,9 +32,11 @@ impl Producer {
         }
     }
 
-    /// Fails `acks=0` batches, without a retry, because their connection closed before the producer could confirm that
-    /// the broker had read them. A broker closes the connection when an `acks=0` request fails
-    /// (`KafkaApis.handleProduceRequest`). Each entry of `batches` is (topic, partition, `Batch::serial`).
+    /// Fails `acks=0` batches whose connection closed before the broker was known to have read them. They are not
+    /// retried. Closing the connection is how a broker reports a failed `acks=0` request
+    /// (`KafkaApis.handleProduceRequest`).
+    ///
+    /// Each entry of `batches` is (topic, partition, `Batch::serial`).
     pub(super) fn unconfirmed(&mut self, ctx: &mut Ctx<'_>, batches: Vec<(String, i32, u64)>) {
         for (topic, partition, serial) in batches {
             if let Some(batch) = self.queue(&topic, partition).and_then(|queue| queue.take_in_flight(serial)) {

@@ -57,9 +57,9 @@ enum Tag {
     /// A Produce request. Holds the topic, partition and producer-internal ID (`Batch::serial`) of each batch in the
     /// request.
     Produce(Vec<(String, i32, u64)>),
-    /// An ApiVersions request sent after an `acks=0` Produce request, which gets no response of its own. A broker
-    /// handles a connection's requests in order, so the ApiVersions response shows that it has handled the Produce
-    /// request. Holds the topic, partition and `Batch::serial` of each batch to confirm.
+    /// An ApiVersions request that follows an `acks=0` Produce request, since Produce then gets no response. A broker
+    /// handles requests in order, so this response confirms that it has handled the Produce. Holds each batch's topic,
+    /// partition and `Batch::serial`.
     Confirmation(Vec<(String, i32, u64)>),
 }
 

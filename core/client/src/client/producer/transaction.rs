@@ -15,8 +15,8 @@ pub(super) struct Transactions {
     phase: Phase,
     /// Whether any part of the transaction was sent to a broker. If so, ending the transaction requires EndTxn.
     is_known: bool,
-    /// Whether the application last asked to begin this transaction or to end it, by calling `begin` or `end`. `None`
-    /// if it called neither, in which case the transaction ends automatically after `ProducerConfig::transaction_ms`.
+    /// Which of `begin` and `end` the application called last for this transaction. If it called neither (`None`), the
+    /// transaction ends automatically after `ProducerConfig::transaction_ms`.
     by_hand: Option<ManualTransaction>,
     ended: u64,
     /// The result of the last transaction: `Some(true)` if it committed, and `Some(false)` if not. `None` if there is
@@ -126,9 +126,8 @@ impl Producer {
         }
     }
 
-    /// Returns the next time at which the producer has work to do on its transaction, if any. This is when the
-    /// transaction has been open for `transaction_ms` and is due to end, or when a request to a coordinator may be
-    /// retried.
+    /// Returns when the transaction next needs attention, if ever: when it is due to end after `transaction_ms`, or
+    /// when a request to a coordinator may be retried.
     pub(super) fn transaction_deadline_ms(&self) -> Option<u64> {
         match self.transactions.phase {
             Phase::Open { since_ms } if self.transactions.by_hand.is_none() => {
@@ -279,11 +278,11 @@ impl Producer {
         self.find_coordinator(ctx, CoordinatorType::Transaction, &transactional_id)
     }
 
-    /// Aborts the transaction if a partition's sequence numbers have a gap. Recovering from a gap needs a new producer
-    /// epoch, and a transactional producer gets one only by ending its transaction.
+    /// Aborts the transaction if a partition's sequence numbers have a gap. Recovery needs a new producer epoch, which
+    /// only ending the transaction provides.
     ///
-    /// Also switches idle partitions to `identity`, the current (producer ID, epoch), if they do not use it yet. Their
-    /// sequence numbers restart at 0.
+    /// Also moves idle partitions that are not yet on `identity`, the current (producer ID, epoch), to it. They restart
+    /// at sequence 0.
     pub(super) fn resolve_in_transaction(&mut self, identity: (i64, i16)) {
         let mut has_gap = false;
         for queue in self.topics.values_mut().flat_map(|topic| &mut topic.partitions) {

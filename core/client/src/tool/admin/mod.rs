@@ -26,10 +26,11 @@ pub trait Transport {
     /// The error returned when a request gets no response.
     type Error;
 
-    /// Sends a request that depends on the API version, and returns the response. The closure `request` receives the
-    /// negotiated version, which is at most `limit`. The function `error` extracts the response's error code, so that
-    /// transient errors can be retried. `call` is the Java admin client's name for the operation, such as
-    /// `describeConfigs`, and is used in error messages.
+    /// Builds a request for the negotiated API version, which is at most `limit`, then sends it and returns the
+    /// response.
+    ///
+    /// `error` extracts the response's error code, so that transient errors can be retried. `call` is the Java admin
+    /// client's name for the operation, such as `describeConfigs`, for error messages.
     fn request_with<R: Request>(
         &mut self,
         limit: i16,
@@ -106,9 +107,8 @@ fn check<E>(code: i16, message: Option<String>, context: impl FnOnce() -> String
     if code == 0 { Ok(()) } else { Err(AdminError::Rejected { context: context(), code, message }) }
 }
 
-/// Returns the first entry of `results`, for a request that asked about only one resource. If `results` is empty,
-/// returns the error from `Transport::missing_result`, or a default value if that gives no error. `subject` is the kind
-/// of resource, such as `topic`, for the error message.
+/// Returns the result for the only resource that a request named. If there is none, `Transport::missing_result` decides
+/// between an error and a default value. `subject` is the kind of resource, such as `topic`, for the error message.
 fn single<C: Transport, T: Default>(results: Vec<T>, subject: Option<&str>) -> Result<T, C::Error> {
     match results.into_iter().next() {
         Some(result) => Ok(result),

@@ -27,7 +27,7 @@ pub type Offsets = BTreeMap<TopicPartition, i64>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnPartitionError {
     Fail,
-    /// Omits the partition that has the error from the result, instead of failing the whole call.
+    /// Leaves the failed partition out of the result, instead of failing the whole call.
     Skip,
 }
 

@@ -138,9 +138,10 @@ fn quote(text: &[u8]) -> String {
     format!("{}{ellipsis}", String::from_utf8_lossy(&text[..text.len().min(QUOTED_BYTES)]))
 }
 
-/// Returns the fixed text that `regex` matches, such as `|` for `\|`. This is needed because Kafka treats
-/// `headers.separator` as a regular expression. Fails if `regex` is empty or is more than escaped fixed text; the error
-/// names the property `key`.
+/// Returns the fixed text that `regex` matches, such as `|` for `\|`. Kafka treats `headers.separator` as a regular
+/// expression, but only fixed text is supported here.
+///
+/// An empty or more complex pattern is an error, reported for the property `key`.
 fn literal(key: &str, regex: &str) -> Result<String, Stop> {
     let reject = || invalid(key, regex, "a fixed text, with a backslash before each regular expression operator");
     let (mut text, mut chars) = (String::new(), regex.chars());

@@ -100,8 +100,8 @@ fn partitions_to_search(
     Ok(all)
 }
 
-/// Asks the transaction coordinators where they will still write a commit or abort marker for the producers in `open`.
-/// Returns those partitions for each producer ID. An open transaction in any other partition is hanging.
+/// Returns, for each producer ID in `open`, the partitions to which its coordinator will still write a commit or abort
+/// marker. An open transaction in any other partition is hanging.
 fn pending_markers(
     open: &[Open],
     cluster: &mut Cluster<'_, '_>,

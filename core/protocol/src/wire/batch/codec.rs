@@ -47,8 +47,8 @@ impl Codec {
         Self::ALL.into_iter().find(|codec| codec.name() == name)
     }
 
-    /// Returns the encoded `records` of a batch, compressed with this codec. For zstd it uses the fastest level of a
-    /// pure-Rust encoder, whose output Kafka can read but is larger than Kafka's own.
+    /// Compresses a batch's encoded `records` with this codec. For zstd, it uses a pure-Rust encoder at its fastest
+    /// level, so the output is compatible with Kafka's but larger.
     pub fn compress(self, records: &[u8]) -> Vec<u8> {
         match self {
             Self::None => records.to_vec(),

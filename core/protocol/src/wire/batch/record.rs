@@ -7,7 +7,8 @@ use super::{
     varint::{VarintError, put_varint, put_varlong, read_varint, read_varlong, varint_len, varlong_len},
 };
 
-/// One record, with its absolute offset and time. Keys and values share the memory of their batch.
+/// One record, with its absolute offset and timestamp. The key and value point into the batch's buffer and are not
+/// copied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     pub offset: i64,
@@ -121,8 +122,8 @@ impl<'a> BorrowedRecord<'a> {
         Self::parse_body(body, len)
     }
 
-    /// Parses a record from `body`, which must be exactly the bytes after the record's length prefix. `len` is the
-    /// record's size including that prefix. It is stored in the result but not used for parsing.
+    /// Parses a record from `body`, exactly the bytes after its length prefix. `len`, the size including the prefix, is
+    /// only copied into the result.
     pub(super) fn parse_body(body: &'a [u8], len: usize) -> Result<Self, BatchError> {
         const CUT: BatchError = BatchError::Record("cut short");
         let mut body = body.get(1..).ok_or(CUT)?; // Attributes: none are defined.

@@ -38,8 +38,8 @@ impl Writer {
         self.lenient
     }
 
-    /// Returns the encoded frame as pieces to send in order: slices of the writer's buffer, with the uncopied record
-    /// data between them.
+    /// Returns the encoded frame as pieces to send in order. Record data is in pieces of its own, so that it need not
+    /// be copied.
     pub fn into_parts(self) -> Vec<Part> {
         let buffer = Bytes::from(self.buffer);
         if self.parts.is_empty() && !buffer.is_empty() {

@@ -12,14 +12,13 @@ use crate::group::{
     Caller, Continuation, Env, UNKNOWN_MEMBER_ID, effect::StaticRejoin, record::GroupRecord, timer::GroupTimerKind,
 };
 
-/// The first JoinGroup version in which a new dynamic member is first given a member id, with MEMBER_ID_REQUIRED, and
-/// must then send JoinGroup again with that id (KIP-394).
+/// From this JoinGroup version on, a new dynamic member joins in two steps (KIP-394). It gets its member id with the
+/// error MEMBER_ID_REQUIRED, and then sends JoinGroup again with that id.
 const KNOWN_MEMBER_ID_SINCE: i16 = 4;
 /// The first JoinGroup version whose response can tell the group leader not to compute a new assignment (KIP-814).
 const SKIP_ASSIGNMENT_SINCE: i16 = 9;
-/// The longest time that a new member may wait for its first JoinGroup response before the coordinator removes it. For
-/// a new member, this timeout applies instead of the session timeout, which could expire before the rebalance
-/// completes.
+/// How long a new member may wait for its first JoinGroup response before it is removed. This replaces the session
+/// timeout, which could expire before the rebalance completes.
 const NEW_MEMBER_JOIN_TIMEOUT_MS: u64 = 5 * 60 * 1000;
 
 impl ClassicGroup {
@@ -148,9 +147,8 @@ impl ClassicGroup {
         self.fail_join_on_error(env, &request.member_id, begun);
     }
 
-    /// Fails the member's pending JoinGroup with UNKNOWN_SERVER_ERROR if `begun` is an error, and does nothing
-    /// otherwise. `begun` is the result of trying to start the group's next generation. After a failure, the member
-    /// still counts as having joined the rebalance.
+    /// If starting the next generation failed (`begun` is an error), answers the member's JoinGroup with
+    /// UNKNOWN_SERVER_ERROR. The member still counts as having joined the rebalance.
     fn fail_join_on_error(&mut self, env: &mut Env, member_id: &str, begun: Result<(), MalformedSubscription>) {
         if begun.is_err()
             && let Some(reply) = self.take_join(member_id)
@@ -241,9 +239,8 @@ impl ClassicGroup {
         rejoin
     }
 
-    /// Responds to a static member's JoinGroup once the coordinator has finished writing the member's new id to
-    /// `__consumer_offsets`. If the write failed, restores the member's old id and settings, which `rejoin` holds, and
-    /// responds with the error.
+    /// Responds to a static member's JoinGroup once its new id is written to `__consumer_offsets`. If the write failed,
+    /// restores the old id and settings from `rejoin`, and responds with the error.
     pub(in crate::group) fn static_rejoined(
         &mut self,
         env: &mut Env,

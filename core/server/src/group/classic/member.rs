@@ -27,8 +27,8 @@ pub struct Member {
     /// The response handle of the member's SyncGroup request, held until the leader's assignment has been written to
     /// `__consumer_offsets`. `None` if no SyncGroup is waiting.
     pub awaiting_sync: Option<Reply>,
-    /// Whether the member is new, meaning that it is still waiting for its first JoinGroup to complete. A pending
-    /// JoinGroup keeps an established member alive, but a new member is removed if the request times out.
+    /// Whether the member is still waiting for its first JoinGroup to complete. Such a member is removed if that
+    /// request times out, whereas a pending JoinGroup keeps any other member alive.
     pub is_new: bool,
 }
 

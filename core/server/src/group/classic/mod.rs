@@ -240,9 +240,8 @@ impl ClassicGroup {
 
     /// Returns the protocols (assignors) that every member supports.
     ///
-    /// As in Kafka, a protocol qualifies if it is listed exactly as many times as there are members. A protocol that
-    /// one member lists twice is therefore left out. If no protocol qualifies, Kafka never responds to the members,
-    /// whereas this method tries again with duplicate listings ignored.
+    /// As in Kafka, a protocol must be listed exactly as often as there are members, so one that a member lists twice
+    /// is left out. If that leaves none, this method ignores the duplicates, whereas Kafka would never respond.
     fn candidates(&self) -> Vec<&str> {
         let supported = self.supported_protocols();
         let all: Vec<&str> =
@@ -394,9 +393,9 @@ impl ClassicGroup {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MalformedSubscription;
 
-/// Returns the subscribed topic names from a member's `metadata`, an encoded `ConsumerProtocolSubscription`
-/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). As in Kafka, the result is `Ok(None)` if the data ends
-/// before a fixed-size field is complete. An invalid length field is an error.
+/// Returns the topic names in a member's encoded subscription
+/// (`ConsumerProtocol.deserializeConsumerProtocolSubscription`). As in Kafka, data that ends inside a fixed-size field
+/// gives `Ok(None)`, but an invalid length is an error.
 fn subscription_topics(metadata: &Bytes) -> Result<Option<Vec<String>>, MalformedSubscription> {
     let mut reader = Reader::new(metadata);
     // Ignore the version: every version starts with the fields of version 0.

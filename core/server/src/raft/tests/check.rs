@@ -13,9 +13,8 @@ use lab_runtime::seam::Time;
 
 use super::world::Node;
 
-/// A request that a node has received and not yet responded to. The first field is the API version. For a Vote request
-/// that is not a pre-vote, the second field is (epoch, candidate), so that the checker can record the vote if it is
-/// granted.
+/// A request that a node has not responded to yet, as (API version, vote requested). The vote is (epoch, candidate),
+/// and is `None` for pre-votes and for APIs other than Vote.
 struct PendingRequest(i16, Option<(i32, NodeId)>);
 
 fn vote_of(head: &RequestHead, body: &Bytes) -> Option<(i32, NodeId)> {
@@ -75,8 +74,8 @@ impl Checker {
         assert!(fresh.is_none(), "correlation id {} came twice to {id}", head.correlation_id);
     }
 
-    /// Checks the frame `bytes` that node `id` sent on `conn`. A response must match a pending request. A vote, whether
-    /// granted to another node or requested by the node for itself, must be the node's only vote in that epoch.
+    /// Checks the frame `bytes` that node `id` sent on `conn`. A response must match a pending request. A node may vote
+    /// for only one candidate per epoch, and asking for votes counts as voting for itself.
     pub(super) fn sent(&mut self, id: NodeId, conn: ConnId, bytes: &Bytes) {
         if conn.is_outbound() {
             let (head, body) = frame::parse_request(bytes).expect("nodes send whole requests");

@@ -70,9 +70,8 @@ enum ScheduledEvent {
         from: NodeId,
         to: End,
     },
-    /// A power loss of `node`, followed by an immediate restart. It is scheduled just after the node votes, to test
-    /// that the node never forgets a vote that it has sent. `life` is the number of times the node had started by then;
-    /// the event is skipped if the node has restarted since.
+    /// Cuts the power of `node` just after it votes and restarts it, to test that it remembers its vote. Skipped if the
+    /// node has restarted in the meantime, that is, if its start count is no longer `life`.
     Ambush {
         node: NodeId,
         life: u32,

@@ -88,11 +88,11 @@ impl ReplicaManager {
         }
     }
 
-    /// Applies one partition's part (`data`) of a leader's Fetch response: appends its records, truncates a diverging
-    /// log, or handles its error (`AbstractFetcherThread.processFetchRequest`).
+    /// Applies one partition of a leader's Fetch response: appends its records, truncates a diverging log, or handles
+    /// its error (`AbstractFetcherThread.processFetchRequest`).
     ///
-    /// `asked` holds the fetch offset and leader epoch that the request sent for this partition. `data` is ignored if
-    /// the partition's leader, leader epoch or log end offset has changed since the request was sent.
+    /// The `data` is ignored if the leader, leader epoch or log end offset has changed since the request. `asked` holds
+    /// the epoch and offset that the request sent.
     fn process_partition_data(
         &mut self,
         ctx: &mut Ctx,

@@ -35,8 +35,8 @@ pub(super) struct Session {
     order: BTreeMap<u64, Cached>,
     index: BTreeMap<CacheKey, u64>,
     last_order: u64,
-    /// The partitions that the next fetch in this session must read, each given by its key in the `order` map. The
-    /// client has caught up on the session's other partitions, so they are skipped until they change.
+    /// The partitions that the next fetch must read, as keys of `order`. The client has caught up on the others, so
+    /// they are skipped until they change.
     awake: BTreeSet<u64>,
     resting: BTreeMap<PartitionKey, u64>,
 }
@@ -80,9 +80,8 @@ impl Session {
         (planned.topic_id, name, planned.index)
     }
 
-    /// Adds a partition to the fetch session or, if it is already there, updates its fetch position. Either way, the
-    /// next fetch reads the partition. Returns the partition's key if the session had been skipping it as idle, and
-    /// `None` otherwise.
+    /// Adds a partition to the fetch session, or updates its fetch position, so that the next fetch reads it. Returns
+    /// the partition's key only if the session had been skipping it as idle.
     pub(super) fn put(&mut self, planned: PlannedPartition) -> Option<PartitionKey> {
         let key = self.key(&planned);
         if let Some(&order) = self.index.get(&key)
@@ -138,9 +137,9 @@ impl Session {
         self.order.get(&order).map(|cached| &cached.planned)
     }
 
-    /// Records `asker`, the sender and API version of the session's latest Fetch request. A different sender or version
-    /// may be allowed to read records that the previous one could not. So if either has changed, the partitions that
-    /// the session was skipping as idle are made active again, and are returned.
+    /// Records the sender and API version (`asker`) of the session's latest Fetch request. If either has changed,
+    /// reactivates the session's idle partitions and returns them. The new sender or version may be able to read
+    /// records that the old one could not.
     pub(super) fn wake_for(&mut self, asker: Requester) -> Vec<PartitionKey> {
         if self.asker == asker {
             return Vec::new();

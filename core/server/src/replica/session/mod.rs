@@ -35,9 +35,9 @@ const FINAL_EPOCH: i32 = -1;
 /// The first Fetch version that identifies topics by id.
 const BY_ID_SINCE: i16 = 13;
 
-/// Whether Apache Kafka would accept `session_id`. Kafka divides its fetch session cache into shards, each with a range
-/// of ids, and fails a fetch whose id is in no range, such as one near `i32::MAX`. Kafka Lab has no shards, but rejects
-/// the same ids (`FetchSessionCache.getCacheShard`).
+/// Whether Apache Kafka would accept `session_id`. Kafka gives each shard of its session cache a range of ids, and
+/// rejects ids outside them, such as `i32::MAX` (`FetchSessionCache.getCacheShard`). Kafka Lab has no shards, but
+/// rejects the same ids.
 pub fn has_shard(session_id: i32) -> bool {
     const SHARDS: i32 = 8;
     const RANGE: i32 = i32::MAX / SHARDS;
@@ -65,19 +65,16 @@ pub struct Requester {
 pub struct Sessions {
     rng: fastrand::Rng,
     sessions: BTreeMap<i32, Session>,
-    /// The idle partitions of all fetch sessions, as (partition, session id). A partition is idle in a session once the
-    /// session's consumer or follower has caught up on it, and fetches then skip it. When a partition changes, this
-    /// index finds the sessions that must read it again.
+    /// The partitions that fetch sessions skip because the fetcher has caught up, as (partition, session id). When a
+    /// partition changes, this finds the sessions that must read it again.
     resting: BTreeSet<(PartitionKey, i32)>,
-    /// Pending updates to the followers' last caught-up times, drained by `take_caught_up`. A fetch session skips idle
-    /// partitions, so their caught-up times are not updated. When the session stops skipping a partition, an update is
-    /// queued here.
+    /// Pending updates to the followers' last caught-up times, drained by `take_caught_up`. These times do not advance
+    /// while a fetch session skips an idle partition, so an update is queued when the skipping ends.
     level: Vec<CaughtUp>,
 }
 
-/// Tells the leader that `follower` was still caught up on partition `key` at the time `until`. Within a fetch session,
-/// fetches leave out idle partitions. Without this report, the follower's last caught-up time for such a partition
-/// would not advance.
+/// A report to the leader that `follower` was still caught up on partition `key` at the time `until`. A fetch session
+/// skips idle partitions, so their last caught-up time would otherwise stop advancing.
 #[derive(Clone, Copy, Debug)]
 pub struct CaughtUp {
     pub key: PartitionKey,
@@ -95,9 +92,9 @@ impl Sessions {
         }
     }
 
-    /// Creates, updates or closes the fetch session that `request` refers to (Kafka: `FetchManager.newContext`).
-    /// Returns the session to report in the response, and the partitions to read. For an incremental fetch, the list
-    /// leaves out the partitions on which the consumer or follower has caught up and that have not changed since.
+    /// Creates, updates or closes the fetch session of `request` (Kafka: `FetchManager.newContext`). Returns the
+    /// session to report in the response, and the partitions to read. An incremental fetch skips unchanged partitions
+    /// that the fetcher has already read to the end.
     pub fn new_context(
         &mut self,
         request: FetchRequest,
@@ -154,12 +151,11 @@ impl Sessions {
         Ok((SessionContext { id: session_id, incremental: true }, erroneous_last(awake, by_follower)))
     }
 
-    /// Returns whether the Fetch response must include the partition `planned`. A full response includes every
-    /// partition. An incremental response includes only those with records, an error, a diverging epoch or changed
-    /// offsets.
+    /// Whether the Fetch response must include partition `planned`. A full response always does. An incremental one
+    /// does only for records, an error, a diverging epoch or changed offsets.
     ///
-    /// `answer` identifies the fetch session, `data` is the partition's response entry, and `bytes` is the size of its
-    /// records. This call also saves the offsets from `data` in the session, to detect changes at the next fetch.
+    /// Also saves the offsets from the response entry `data` in the session, to detect changes next time. `bytes` is
+    /// the size of the entry's records.
     pub fn must_respond(
         &mut self,
         answer: &SessionContext,
@@ -171,9 +167,8 @@ impl Sessions {
         session.maybe_update_response_data(planned, data, bytes) || !answer.incremental
     }
 
-    /// Marks the partition `planned` as idle in the fetch session that `answer` identifies, because the session's
-    /// consumer or follower has caught up on it. Later fetches in the session skip the partition until [`Self::wake`]
-    /// is called for it.
+    /// Marks a partition as idle in a fetch session, because the fetcher has caught up on it. Later fetches in the
+    /// session skip the partition until [`Self::wake`] is called for it.
     pub fn mark_idle(&mut self, answer: &SessionContext, planned: &PlannedPartition) {
         if let (Some(session), Ok(key)) = (self.sessions.get_mut(&answer.id), planned.key)
             && session.mark_idle(planned, key)
@@ -182,8 +177,8 @@ impl Sessions {
         }
     }
 
-    /// Makes every session that was skipping partition `key` as idle read it again, because it has changed. Returns the
-    /// id of each such session, with its fetch parameters for the partition.
+    /// Marks partition `key` as changed, so that the sessions that were skipping it as idle read it again. Returns each
+    /// such session's id and its fetch parameters for the partition.
     pub fn wake(&mut self, key: PartitionKey) -> Vec<(i32, PlannedPartition)> {
         let ids: Vec<i32> = self.resting.range((key, i32::MIN)..=(key, i32::MAX)).map(|&(_, id)| id).collect();
         let woken = ids.into_iter().filter_map(|id| {
@@ -201,8 +196,8 @@ impl Sessions {
         self.level.extend(follower.map(|follower| CaughtUp { key, follower, until }));
     }
 
-    /// Removes and returns the pending updates to the followers' last caught-up times. They cover the partitions that
-    /// fetches skipped as idle. The caller applies them to the leader's follower state.
+    /// Removes and returns pending updates to the times at which followers were last caught up. They are for idle
+    /// partitions, which fetches skip. The caller applies them to the leader's record of each follower.
     pub fn take_caught_up(&mut self) -> Vec<CaughtUp> {
         std::mem::take(&mut self.level)
     }
@@ -224,8 +219,8 @@ impl Sessions {
         self.sessions.get(&id).into_iter().flat_map(Session::idle_partitions)
     }
 
-    /// Whether the high watermark and log start offset in `data` are the same as those last sent to the client for the
-    /// partition `planned`. `answer` identifies the client's fetch session.
+    /// Whether the fetch session `answer` last sent the same high watermark and log start offset as in `data` for the
+    /// partition `planned`.
     #[cfg(debug_assertions)]
     pub fn was_sent(&self, answer: &SessionContext, planned: &PlannedPartition, data: &PartitionData) -> bool {
         self.sessions.get(&answer.id).is_some_and(|session| session.was_sent(planned, data))
@@ -283,12 +278,11 @@ fn planned(topic: &Arc<str>, topic_id: Uuid, p: FetchPartition) -> PlannedPartit
     }
 }
 
-/// Looks up the partition `planned` in the metadata, and stores its key or an error in `planned.key`. `by_id` is set if
-/// the request identifies topics by id.
+/// Looks up `planned` in the metadata, and stores its key or an error in `planned.key`. `by_id` says whether the
+/// request uses topic ids.
 ///
-/// A topic id is resolved to a name only once per fetch session. If the topic is then deleted and recreated, that name
-/// has a new id, so the lookup fails with `INCONSISTENT_TOPIC_ID` (`FetchSession.CachedPartition`,
-/// `KafkaApis.handleFetchRequest`).
+/// A fetch session remembers each id's topic name, so a topic that was deleted and recreated gives
+/// `INCONSISTENT_TOPIC_ID` (`FetchSession.CachedPartition`, `KafkaApis.handleFetchRequest`).
 fn resolve(planned: &mut PlannedPartition, by_id: bool, image: &MetadataImage) {
     if by_id
         && planned.topic.is_empty()

@@ -62,9 +62,8 @@ impl Acked {
         order.keep_last(10_000);
     }
 
-    /// Checks that a newly elected leader has every batch that was acknowledged with acks=all, and adds any violation
-    /// to `found`. `changed` lists the replicas on broker `id` that have changed. Only those that have just become
-    /// leader are checked.
+    /// Checks that each replica in `changed` that has just become leader on broker `id` has every batch acknowledged
+    /// with acks=all. Adds any violation to `found`.
     pub(super) fn check(
         &mut self,
         id: NodeId,

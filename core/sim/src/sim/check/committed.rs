@@ -35,15 +35,13 @@ pub(super) struct Committed {
     /// Used to recognize acknowledgements that were in flight when a topic was recreated.
     former: BTreeMap<TopicPartition, Vec<PartitionKey>>,
     logs: BTreeMap<PartitionKey, CommittedLog>,
-    /// Maps each partition name to the key (topic id and index) of the partition that has it now. Clients identify
-    /// partitions by name only.
+    /// The topic id and index that each partition name currently stands for. Clients identify partitions by name only.
     names: BTreeMap<TopicPartition, PartitionKey>,
     /// Maps each (broker, partition) to the offset up to which that replica has been compared with the committed
     /// history. The next check resumes there.
     compared: BTreeMap<(NodeId, PartitionKey), i64>,
-    /// The (broker, partition) pairs of the replicas that were leaders at their last check. Only a leader may extend
-    /// the committed history. This set lets the checker accept a leader that advanced its high watermark and then
-    /// stepped down between two checks.
+    /// The replicas that were leaders at their last check. Only a leader may commit new records, but it may have
+    /// stepped down by the time the checker sees them.
     led: BTreeSet<(NodeId, PartitionKey)>,
     pub(super) verdicts: Verdicts,
     /// The output records of consume-transform-produce applications whose transactions have ended, queued for the
@@ -72,8 +70,7 @@ struct CommittedLog {
     has_lost: bool,
 }
 
-/// References to the state of other checkers, which this checker consults when it checks a committed batch. An example
-/// is the record of what unclean elections have lost.
+/// The state of other checkers that is needed to check a committed batch, such as what unclean elections have lost.
 #[derive(Clone, Copy)]
 pub(super) struct CheckContext<'a> {
     pub(super) losses: &'a Losses,
@@ -174,9 +171,8 @@ impl Committed {
         std::mem::take(&mut self.outputs)
     }
 
-    /// Starts tracking each partition in `changed` that has not been seen before. Returns the names of the new
-    /// partitions that have the same name as a deleted one, so that the other checkers can discard their data about the
-    /// deleted partition.
+    /// Starts tracking the new partitions in `changed`. Returns those that reuse the name of a deleted partition, so
+    /// that the other checkers can forget the deleted one.
     pub(super) fn register_partitions(&mut self, changed: &[&Partition]) -> Vec<TopicPartition> {
         let mut again = Vec::new();
         for partition in changed {
@@ -295,12 +291,11 @@ impl Committed {
         }
     }
 
-    /// Checks that the batch in `delivery`, which was acknowledged with acks=all, is in the committed history at
-    /// `base_offset` (`DelayedProduce`). Adds a violation to `found` if the batch is missing, unless an unclean
-    /// election or a topic deletion may have removed it.
+    /// Checks that the batch in `delivery`, acknowledged with acks=all, is committed at `base_offset`
+    /// (`DelayedProduce`). A missing batch is a violation, unless an unclean election or a topic deletion explains it.
     ///
-    /// Returns whether the caller should go on to check the batch's durability and order. The result is false if the
-    /// batch is missing, or if the leader had lost the producer's state when it appended the batch.
+    /// Returns true if the batch's durability and order should be checked next: the batch is present, and the leader
+    /// had not lost the producer's state when appending it.
     pub(super) fn acknowledged(
         &self,
         delivery: &Delivery,
@@ -330,8 +325,9 @@ impl Committed {
         false
     }
 
-    /// Replaces the committed history with the log of `partition`, the new leader after an unclean election. Returns
-    /// the committed offsets that were lost as (start, exclusive end), or `None` if none were.
+    /// After an unclean election, replaces this checker's copy of the committed log with the new leader's log,
+    /// `partition`. Returns the range of committed offsets that were lost as (start, exclusive end), or `None` if none
+    /// were.
     pub(super) fn lose(&mut self, partition: &Partition, disk: &MemDisk, found: &mut Findings) -> Option<(i64, i64)> {
         let log = self.logs.get_mut(&partition.key)?;
         let mut at = partition.log.log_start_offset();
@@ -470,9 +466,9 @@ impl CommittedLog {
         }
     }
 
-    /// Truncates the checker's record of this partition's committed batches to offset `from`, after an unclean
-    /// election. It then rebuilds the producers' sequence numbers from the batches since `start`, the new leader's log
-    /// start offset. Earlier batches are ignored, because the new leader may not know their producers.
+    /// Forgets the committed batches from offset `from` on, after an unclean election. Rebuilds the producers' sequence
+    /// numbers from the batches since `start`, the new leader's log start offset. That leader may not know the
+    /// producers of earlier batches.
     fn lose(&mut self, from: i64, start: i64) {
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);
@@ -494,9 +490,8 @@ impl CommittedLog {
         }
     }
 
-    /// Updates the epoch that the checker tracks for a producer, from a batch that has no sequence number. Such a batch
-    /// is a transaction marker, or a coordinator's transactional write. If the epoch has changed, the tracked sequence
-    /// number is reset.
+    /// Tracks the producer epoch of a batch that has no sequence number: a transaction marker or a coordinator's
+    /// transactional write. A changed epoch resets the producer's tracked sequence number.
     fn without_sequence(&mut self, header: &BatchHeader) {
         let (epoch, last) = self.sequences.entry(header.producer_id).or_insert((header.producer_epoch, -1));
         if *epoch != header.producer_epoch {

@@ -16,8 +16,8 @@ use super::{Exemption, Findings, committed::Committed, shared_map::SharedMap};
 #[derive(Clone, Debug, Default)]
 pub(super) struct Compaction {
     histories: BTreeMap<PartitionKey, History>,
-    /// Maps each (broker, partition) to the offset up to which that replica was compacted at its last check, or `None`
-    /// if it was not compacted. A change triggers the compaction checks.
+    /// How far each replica had been compacted at its last check, by (broker, partition). `None` means not compacted.
+    /// The compaction checks run when this offset changes.
     cleaned: BTreeMap<(NodeId, PartitionKey), Option<i64>>,
 }
 
@@ -33,11 +33,11 @@ struct History {
     /// Maps each broker to the offsets of the tombstones in its replica after the last compaction. Used to check that a
     /// deleted value does not outlive its tombstone.
     tombstones: BTreeMap<NodeId, Vec<i64>>,
-    /// The last unclean election that lost records of this partition, as (new leader epoch, first offset that may be
-    /// lost), or `None` if there was none.
+    /// The last unclean election that lost records of this partition, if any, as (new leader epoch, first offset that
+    /// may be lost).
     ///
-    /// Records below that offset are no longer checked. Compaction may have removed such a record because its key had a
-    /// newer value, and the election may then have lost that newer value.
+    /// Earlier records are no longer checked: compaction may have removed one in favor of a newer value that the
+    /// election then lost.
     cut: Option<(i32, i64)>,
 }
 
@@ -102,11 +102,10 @@ impl Compaction {
         }
     }
 
-    /// Tells the compaction checker that an unclean election lost the records of partition `key` from offset `from`
-    /// onwards. `leader_epoch` is the new leader's epoch.
+    /// Notes that an unclean election to `leader_epoch` lost partition `key`'s records from offset `from` onwards.
     ///
-    /// The checker then discards its history of the partition, and checks only records from `from` onwards. It does so
-    /// only if that history includes a lost record, or was already discarded after an earlier election.
+    /// If the checker's history of the partition includes a lost record, or was reset by an earlier election, it is
+    /// reset to start at `from`. Earlier records are then no longer checked.
     pub(super) fn lose(&mut self, key: PartitionKey, leader_epoch: i32, from: i64, found: &mut Findings) {
         if let Some(history) = self.histories.get_mut(&key).filter(|it| from < it.end || it.cut.is_some()) {
             found.waive(Exemption::CompactedBeforeLoss, true);

@@ -20,9 +20,9 @@ pub(super) struct Deletions {
     /// The DeleteGroups and OffsetDelete requests that have no response yet, by broker and connection. They are kept so
     /// that the checker can tell what a successful response deleted.
     requests: BTreeMap<(NodeId, ConnId), Request>,
-    /// The successful deletions of committed offsets, kept to check that those offsets do not reappear. The key is
-    /// (group, partition), with `None` as the partition if the whole group was deleted. The value is where the group's
-    /// `__consumer_offsets` log ended when the request arrived; commits before that point are deleted.
+    /// The successful deletions of committed offsets, by (group, partition); a partition of `None` means the whole
+    /// group. The value is the end of the group's `__consumer_offsets` log when the request arrived. Commits before
+    /// that position must not reappear.
     done: BTreeMap<(String, Option<TopicPartition>), Position>,
 }
 
@@ -34,9 +34,8 @@ struct Request {
     groups: BTreeMap<String, Position>,
 }
 
-/// The state of a group's `__consumer_offsets` partition when a DeleteGroups or OffsetDelete request arrives. It tells
-/// the checker which offset commits came before the request: those below `log_end_offset`. If the request succeeds, the
-/// ones that it deleted must never reappear.
+/// The state of a group's `__consumer_offsets` partition when a DeleteGroups or OffsetDelete request arrives. Commits
+/// below `log_end_offset` came before the request, so they must never reappear once it has deleted them.
 #[derive(Clone, Copy, Debug)]
 struct Position {
     leader_epoch: i32,

@@ -11,8 +11,8 @@ use lab_server::broker::Broker;
 
 use super::{Checks, Exemption, Findings, losses::Losses, shared_map::SharedMap};
 
-/// A result record that a consume-transform-produce application wrote, with the consumer group, partition and offset of
-/// the input record that it came from.
+/// An output record of a consume-transform-produce application. `group`, `input` and `offset` identify the input record
+/// that it came from.
 #[derive(Clone, Debug)]
 pub(super) struct Output {
     group: String,
@@ -64,19 +64,17 @@ impl Outputs {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
-    /// The output record that was committed for each input record, used to detect duplicate and missing output. For
-    /// each (group, input partition), it maps an input offset to the output record's (partition, offset).
+    /// For each group and input partition, maps an input offset to the partition and offset of its committed output
+    /// record. Used to detect duplicate and missing output.
     done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
-    /// Maps each (group, input partition) to the lowest input offset that the group has processed, even in a
-    /// transaction that later aborted. The check that every input record has a committed output record starts at that
-    /// offset.
+    /// The lowest offset that each group has processed in each input partition, counting aborted transactions too. From
+    /// this offset on, every input record must have a committed output record.
     first: BTreeMap<(String, TopicPartition), i64>,
-    /// Maps each consumer group to the partitions that its applications wrote output to, each paired with the producer
-    /// id that wrote there. Used to decide whether an unclean election affects the group.
+    /// For each consumer group, the (output partition, producer id) pairs with which its applications have written.
+    /// Used to decide whether an unclean election affects the group.
     writers: BTreeMap<String, BTreeSet<(TopicPartition, i64)>>,
-    /// The input records that are exempt from the exactly-once checks, because an unclean election may have lost the
-    /// state of the transaction that processed them. Maps each (group, input partition) to the offset after the last
-    /// such record.
+    /// For each (group, input partition), the offset after the last record that is exempt from the exactly-once checks.
+    /// A record is exempt if an unclean election may have lost the state of the transaction that processed it.
     in_lost_epochs: BTreeMap<(String, TopicPartition), i64>,
     /// The names of topics that were deleted and recreated. A recreated topic reuses offsets, so a new record could be
     /// mistaken for one that was processed twice. Duplicates that involve these topics are therefore not reported.
@@ -122,10 +120,9 @@ impl ExactlyOnce {
         }
     }
 
-    /// Returns the offset in the partition `input` below which the exactly-once checks are skipped for `group`, or 0 if
-    /// none are skipped. The checks are skipped for records that an unclean election may have affected. Such an
-    /// election may have lost input records, output records, the group's committed offsets or the state of its
-    /// producers' transactions.
+    /// Returns the offset in `input` from which the exactly-once checks apply to `group`, normally 0. Earlier records
+    /// are exempt because an unclean election may have lost their input, output, committed offsets or transaction
+    /// state.
     fn exempt_end(&self, group: &str, input: &TopicPartition, losses: &Losses) -> i64 {
         let is_used = |lost: &TopicPartition| {
             let mut writers = self.writers.get(group).into_iter().flatten();
@@ -147,9 +144,8 @@ impl ExactlyOnce {
         self.rewound.insert(group.to_owned());
     }
 
-    /// Checks that each exactly-once application has produced output for exactly the input records before its group's
-    /// committed offset. Covers the groups that `broker` coordinates, and adds any violation to `found`. Call only once
-    /// the cluster is quiescent.
+    /// Checks that each exactly-once application has output for every input record below its committed offset, and for
+    /// no others. Covers the groups that `broker` coordinates. Call only once the cluster is quiescent.
     pub(super) fn check_quiescent(&self, broker: &Broker, checks: &Checks, found: &mut Findings) {
         let Checks { committed, groups, reads, losses, .. } = checks;
         for (_, context) in broker.groups().contexts().filter(|(_, context)| context.is_active()) {

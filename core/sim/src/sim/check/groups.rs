@@ -28,9 +28,8 @@ pub(super) struct Groups {
     /// Maps each (group, generation, partition) to the member id of the consumer first seen to own that partition. A
     /// second owner in the same generation is a violation.
     owners: BTreeMap<(String, i32, TopicPartition), String>,
-    /// Maps each (group, partition) to (leader epoch of the group's coordinator, highest committed offset whose commit
-    /// has been replicated). A coordinator in that leader epoch or a later one must never have a lower committed
-    /// offset.
+    /// The highest committed offset that has been replicated for each (group, partition), as (coordinator's leader
+    /// epoch, offset). From that epoch on, no coordinator may have a lower offset.
     committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
     /// The partitions whose committed offsets may decrease, because a consumer seeked in them or their topic was
     /// recreated.
@@ -44,8 +43,8 @@ pub(super) struct Groups {
     /// Maps each group to the newest generation in which a member received an assignment. Used to detect offset commits
     /// accepted from an older generation.
     newest: BTreeMap<String, i32>,
-    /// Maps each consumer to (number of offset commits it has sent, its group's newest generation when it sent the last
-    /// one). Used to check that the coordinator rejects that commit if the commit carries an older generation.
+    /// For each consumer: how many offset commits it has sent, and its group's newest generation at the last one. If
+    /// that commit carries an older generation, the coordinator must reject it.
     sent: BTreeMap<NodeId, (u64, i32)>,
     /// Maps each consumer to a hash of its generation, member id and assignment. Partition ownership is checked again
     /// only when that hash changes.
@@ -110,8 +109,8 @@ impl Groups {
         self.owners.retain(|(g, of, _), _| g != group || *of + 8 > generation);
     }
 
-    /// Records that the process of the consumer on node `id` has exited. Discards the count of offset commits that it
-    /// sent, and marks it as not yet having rejoined its group.
+    /// Records that the consumer on node `id` has exited: forgets its count of sent commits, and notes that it has yet
+    /// to rejoin its group.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.sent.remove(&id);
         self.returned.insert(id, None);
@@ -197,8 +196,8 @@ impl Groups {
     }
 }
 
-/// Returns the fields that must be equal in a coordinator's in-memory group and in the same group replayed from the
-/// log: (generation, protocol name, leader's member id, assignment by member id).
+/// Returns the group's generation, protocol name, leader and member assignments. These must be the same in the
+/// coordinator's memory and in a replay of its log.
 fn group_summary(group: &ClassicGroup) -> (i32, Option<&str>, Option<&str>, BTreeMap<&str, &Bytes>) {
     let members = group.members().map(|m| (m.id.as_str(), &m.assignment)).collect();
     (group.generation(), group.protocol(), group.leader(), members)

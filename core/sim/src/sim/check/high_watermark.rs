@@ -29,9 +29,10 @@ struct ReplicaState {
     leads_in: Option<i32>,
     high_watermark: i64,
     log_end: i64,
-    /// Whether this replica's log end offset has changed while it was a follower, since its process started. Until that
-    /// happens, the leader may still rely on a fetch offset from before the restart. The checker therefore does not yet
-    /// require the replica to have all records below the leader's high watermark.
+    /// Whether this replica's log end offset has moved as a follower since its process started.
+    ///
+    /// Until then, the leader may be using a fetch offset from before the restart. So the replica is not yet required
+    /// to have every record below the high watermark.
     has_copied: bool,
 }
 

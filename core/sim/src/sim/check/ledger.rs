@@ -52,9 +52,9 @@ pub(super) struct Ledger {
     /// Maps each registered broker's id to (whether it is fenced, whether it is in controlled shutdown). Used to decide
     /// which brokers may be elected.
     brokers: BTreeMap<i32, (bool, bool)>,
-    /// The broker that is unfenced by the metadata batch being replayed, if any. That batch is allowed to elect this
-    /// broker as a leader even if the broker is in controlled shutdown. Kafka makes such an election after a delayed
-    /// heartbeat (`brokerToAdd` of `ReplicationControlManager.generateLeaderAndIsrUpdates`).
+    /// The broker that the current metadata batch unfences, if any. The batch may elect this broker even if it is in
+    /// controlled shutdown, as Kafka does after a delayed heartbeat (`brokerToAdd` of
+    /// `ReplicationControlManager.generateLeaderAndIsrUpdates`).
     unfenced: Option<i32>,
     /// Maps each topic name to its changes of `min.insync.replicas`, as (metadata offset, new value or `None` if
     /// unset). The empty name holds the cluster default.

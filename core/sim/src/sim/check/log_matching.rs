@@ -21,9 +21,9 @@ pub(super) struct LogMatching {
 }
 
 impl LogMatching {
-    /// Checks log matching for the new batches in replica `id`'s log, which spans offsets `start..end`. `what` names
-    /// the log in violation messages. `read` returns the batches from an offset onwards, or none if they cannot be
-    /// read.
+    /// Checks that replica `id`'s new batches match those seen in other logs at the same offset and leader epoch. The
+    /// log spans offsets `start..end`, and `what` names it in violation messages. `read` returns the batches from an
+    /// offset onwards, or none if they are unreadable.
     pub(super) fn check(
         &mut self,
         what: &dyn Display,

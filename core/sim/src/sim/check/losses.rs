@@ -27,12 +27,11 @@ pub(in crate::sim) struct Losses {
     /// Maps a partition to the leader epoch of an unclean election whose losses are not known yet. The entry is removed
     /// once the checkers have seen the new leader's log.
     pending: BTreeMap<PartitionKey, i32>,
-    /// Maps each partition to its unclean elections, each as (new leader epoch, first offset that may have been lost).
-    /// An election can lose only records from earlier leader epochs. The other checkers use this to permit those
-    /// losses.
+    /// Each partition's unclean elections, as (new leader epoch, first offset that may have been lost). The other
+    /// checkers allow records to be lost from that offset on, if they belong to earlier leader epochs.
     cuts: BTreeMap<PartitionKey, Vec<(i32, i64)>>,
-    /// The same unclean elections as in the field `cuts`, but keyed by topic name and partition index rather than by
-    /// topic id. The checks of clients and coordinators need this, because they know a partition only by name.
+    /// The unclean elections of `cuts`, keyed by topic name and partition instead of topic id. The client and
+    /// coordinator checks know partitions only by name.
     lost: BTreeMap<TopicPartition, Vec<Loss>>,
     progress: Progress,
     /// The number of partitions of `__consumer_offsets`, used to find the partition that stores a group.
@@ -47,17 +46,16 @@ pub(in crate::sim) struct Losses {
     pub(super) asked_for: bool,
 }
 
-/// How far the cluster has progressed: the greatest high watermarks, group generations and producer epochs seen so far.
-/// A copy is saved at each unclean election. The election may lose only state that existed by then, so only that state
-/// is exempt from the invariant checks.
+/// The greatest high watermarks, group generations and producer epochs seen so far.
+///
+/// A copy is saved at each unclean election, to record what that election may lose. Losing anything newer is a bug.
 #[derive(Clone, Debug, Default)]
 struct Progress {
     high_watermarks: BTreeMap<TopicPartition, i64>,
     /// The highest generation that each consumer group has reached, by group id.
     generations: BTreeMap<String, i32>,
-    /// The highest epoch that each transactional producer may have reached, by producer id. It is one above the epoch
-    /// in the transaction coordinator's state, because the next epoch bump may already be in the log without having
-    /// been applied.
+    /// The highest epoch that each transactional producer may have reached, by producer id. This is the coordinator's
+    /// epoch plus one, because a bump may be in the log but not applied yet.
     producer_epochs: BTreeMap<i64, i16>,
 }
 
@@ -68,9 +66,8 @@ struct Loss {
     leader_epoch: i32,
     /// The lowest offset whose record may have been lost in the unclean election.
     from: i64,
-    /// Limits what this unclean election exempts from the invariant checks. Only offsets, generations and producer
-    /// epochs up to these values are exempt. The values are those that the cluster had reached at the election, and are
-    /// updated if the deposed leader keeps writing.
+    /// The offsets, generations and producer epochs that the cluster had reached at this unclean election. The election
+    /// excuses invariant violations only up to these values. They advance if the deposed leader keeps writing.
     scope: Progress,
 }
 
@@ -82,9 +79,9 @@ fn raise<K: Ord + Clone, V: Ord + Copy>(highest: &mut BTreeMap<K, V>, key: &K, v
 }
 
 impl Losses {
-    /// Records how far the cluster has progressed, which limits what an unclean election can be blamed for losing.
-    /// Stores the high watermark of each partition in `changed` that `broker` leads. For `__consumer_offsets` it also
-    /// stores the broker's group generations, and for `__transaction_state` the producer epochs.
+    /// Updates the record of what an unclean election may lose, from the partitions in `changed` that `broker` leads.
+    /// Stores their high watermarks, plus the group generations for `__consumer_offsets` and the producer epochs for
+    /// `__transaction_state`.
     pub(super) fn broker(&mut self, broker: &Broker, changed: &[&Partition]) {
         for partition in changed.iter().filter(|partition| partition.leadership().is_some()) {
             raise(&mut self.progress.high_watermarks, &partition.name, partition.high_watermark());
@@ -160,9 +157,8 @@ impl Losses {
         self.lost.get(partition).into_iter().flatten()
     }
 
-    /// Returns the offset in partition `input` below which an unclean election may have affected the processing of
-    /// records. Only elections in partitions for which `matches` returns true are considered. The result is the high
-    /// watermark that `input` had at the last of them, or 0 if there was none.
+    /// Returns the high watermark that `input` had at the last unclean election in any partition that `matches`
+    /// accepts, or 0 if there was none. Such an election may have affected the processing of records below this offset.
     pub(super) fn end_at_loss(&self, input: &TopicPartition, matches: impl Fn(&TopicPartition) -> bool) -> i64 {
         let losses = self.lost.iter().filter(|(name, _)| matches(name)).flat_map(|(_, losses)| losses);
         losses.filter_map(|loss| loss.scope.high_watermarks.get(input).copied()).max().unwrap_or(0)
@@ -173,17 +169,15 @@ impl Losses {
         TopicPartition::new(OFFSETS_TOPIC, partition_for(group, self.offsets_partitions))
     }
 
-    /// Whether an unclean election may have lost the coordinator's record of `generation` of `group`. This is possible
-    /// if the group's `__consumer_offsets` partition had such an election after the group reached that generation. The
-    /// coordinator may then use the generation number a second time.
+    /// Whether the group's `__consumer_offsets` partition had an unclean election after the group reached `generation`.
+    /// If so, the coordinator may have forgotten that generation, and may use its number again.
     pub(super) fn affects_generation(&self, group: &str, generation: i32) -> bool {
         let mut losses = self.of(&self.offsets_partition(group));
         losses.any(|loss| loss.scope.generations.get(group).is_some_and(|&reached| generation <= reached))
     }
 
-    /// Whether an unclean election may have lost the records that the coordinator of `group` wrote in `leader_epoch`.
-    /// This is true if the group's `__consumer_offsets` partition had an unclean election that started a later leader
-    /// epoch.
+    /// Whether records that `group`'s coordinator wrote in `leader_epoch` may have been lost. This is the case if the
+    /// group's `__consumer_offsets` partition has had an unclean election since that epoch.
     pub(super) fn affects_group_write(&self, group: &str, leader_epoch: i32) -> bool {
         self.of(&self.offsets_partition(group)).any(|loss| leader_epoch < loss.leader_epoch)
     }
@@ -195,10 +189,9 @@ impl Losses {
         Some(TopicPartition::new(TRANSACTION_STATE_TOPIC, partition_for(id, self.transaction_partitions)))
     }
 
-    /// Whether an unclean election may have lost the transaction coordinator's state for this producer id and epoch.
-    /// True if the producer's `__transaction_state` partition had an unclean election when the producer was already at
-    /// this epoch or a later one. The coordinator may then have forgotten the epoch's transaction, or may hand out the
-    /// epoch again.
+    /// Whether the transaction coordinator may have forgotten this producer epoch, and so may lose its transaction or
+    /// hand out the epoch again. True if the producer's `__transaction_state` partition had an unclean election after
+    /// the producer reached this epoch.
     pub(in crate::sim) fn affects_transaction(&self, (producer_id, epoch): (i64, i16)) -> bool {
         let had_reached = |loss: &Loss| loss.scope.producer_epochs.get(&producer_id).is_some_and(|&it| epoch <= it);
         !self.lost.is_empty() && self.transaction_partition(producer_id).is_some_and(|it| self.of(&it).any(had_reached))
@@ -209,9 +202,8 @@ impl Losses {
         self.transactional_ids.entry(producer_id).or_insert_with(|| transactional_id.to_owned());
     }
 
-    /// Whether partition `key` had an unclean election whose losses the checkers have not determined yet. Only
-    /// elections in leader epoch `epoch` or earlier count. If there was one, the checkers adopt the log of the leader
-    /// in `epoch` as the partition's committed history.
+    /// Whether partition `key` had an unclean election, in leader epoch `epoch` or earlier, whose data loss has not
+    /// been determined yet. If so, the invariant checkers take the log of that epoch's leader as the committed history.
     pub(super) fn is_first_after_unclean(&self, key: PartitionKey, epoch: i32) -> bool {
         self.pending.get(&key).is_some_and(|&unclean| unclean <= epoch)
     }
@@ -228,8 +220,8 @@ impl Losses {
         self.cuts.get(&key).is_some_and(|cuts| cuts.iter().any(|&(unclean, at)| epoch < unclean && offset >= at))
     }
 
-    /// Whether an unclean election may have lost a record at `offset` of this partition, in any leader epoch. Always
-    /// true while the leader chosen by an unclean election has not been observed yet.
+    /// Whether an unclean election may have lost a record at `offset` of this partition, in any leader epoch. After
+    /// such an election, this is true for every offset until the checker has seen the new leader.
     pub(super) fn may_have_lost(&self, key: PartitionKey, offset: i64) -> bool {
         self.pending.contains_key(&key) || self.covers(key, -1, offset)
     }

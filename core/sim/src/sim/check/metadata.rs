@@ -24,8 +24,8 @@ pub(super) struct MetadataCheck {
     end: i64,
     /// For each node, the offset up to which its metadata log has been compared with the committed batches.
     compared: BTreeMap<NodeId, i64>,
-    /// The newest quorum epoch whose leader was checked for having every committed batch. This limits the check to once
-    /// per epoch.
+    /// The newest quorum epoch whose leader has been checked to hold every committed batch. Each epoch is checked only
+    /// once.
     led: i32,
     images: SharedMap<i64, MetadataImage>,
     /// Maps each node to the offset of its metadata image at its last check. Used to skip unchanged images, and to
@@ -34,9 +34,8 @@ pub(super) struct MetadataCheck {
 }
 
 impl MetadataCheck {
-    /// Checks that the new batches in node `id`'s metadata log agree with the other nodes' logs (Raft's log matching
-    /// property) and with the batches already known to be committed. Returns the committed batches that the checker had
-    /// not seen committed before, in offset order.
+    /// Checks the new batches in node `id`'s metadata log against the other nodes' logs (Raft's log matching property)
+    /// and the known committed batches. Returns the newly committed batches, in offset order.
     pub(super) fn log(&mut self, id: NodeId, raft: &Raft, disk: &MemDisk, found: &mut Findings) -> Vec<Batch> {
         let mut committed = Vec::new();
         let (start, end) = (raft.log_start_offset(), raft.log_end_offset());

@@ -214,16 +214,15 @@ impl Checks {
         }
     }
 
-    /// Returns the metadata log's high watermark if its durability still needs checking, and `None` if it was already
-    /// checked or `controller` is not the quorum leader. The caller must pass the offset to `quorum_disks`, which
-    /// checks that a majority of the voters have the log on disk up to there.
+    /// Returns the metadata log's high watermark, if `controller` leads the quorum and that offset has not been checked
+    /// yet. Pass it to `quorum_disks`, which checks that a majority of voters have the log on disk up to there.
     pub fn quorum_committed(&mut self, controller: &Controller) -> Option<i64> {
         let raft = controller.raft();
         raft.high_watermark().filter(|_| raft.is_leader()).filter(|&offset| self.durability.is_new(offset))
     }
 
-    /// Checks that the metadata log is synced up to the committed `offset` on a majority of the `voters`' disks. Adds
-    /// any violation to `found`.
+    /// Checks that a majority of `voters` have synced the metadata log to disk up to the committed `offset`. Adds any
+    /// violation to `found`.
     pub fn quorum_disks<'a>(
         &mut self,
         offset: i64,
@@ -308,9 +307,9 @@ impl Checks {
         changed
     }
 
-    /// Updates the checkers for each replica in `changed` that has just become leader on broker `id` through an unclean
-    /// election. From now on, the checkers treat that replica's log as the partition's committed history. Committed
-    /// records missing from the log are reported in `found` as permitted losses, not as violations.
+    /// Accepts the data loss if a replica in `changed`, on broker `id`, has just won an unclean election. The checkers
+    /// then treat its log as the partition's committed history. Committed records that it lacks go into `found` as
+    /// permitted losses, not violations.
     fn accept_unclean_losses(&mut self, id: NodeId, changed: &[&Partition], disk: &MemDisk, found: &mut Findings) {
         for p in changed.iter().filter(|p| p.leadership().is_some()) {
             let leader_epoch = p.leader_epoch();
@@ -370,11 +369,10 @@ impl Checks {
         self.delivered(id, delivery, producer.acks_all(), found);
     }
 
-    /// Checks that a batch acknowledged to producer `id` is in the committed log, and adds any violation to `found`.
-    /// `delivery` is the producer's report on that batch. The batch is also remembered, to check that every later
-    /// leader has it.
+    /// Checks that a batch acknowledged to producer `id` is in the committed log, and remembers it so that later
+    /// leaders can be checked too. Violations go into `found`.
     ///
-    /// Does nothing unless `acks_all` is set and the batch succeeded with a known offset.
+    /// Does nothing unless `acks_all` is set and `delivery` reports success with a known offset.
     pub fn delivered(&mut self, id: NodeId, delivery: &Delivery, acks_all: bool, found: &mut Findings) {
         // -1 marks a duplicate whose original offset the broker no longer knows.
         let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
@@ -506,9 +504,8 @@ impl Checks {
         self.acked.check_leader_logs(id, broker, disk, &self.ledger, found);
     }
 
-    /// Runs the final checks on broker `id`, and adds any violations to `found`. The broker's logs must equal the
-    /// committed history. Its retention, storage, group state and exactly-once results are checked too. Call only once
-    /// producers have stopped and all replicas have caught up.
+    /// Runs the final checks on broker `id`: its logs, retention, storage, group state and exactly-once results. Adds
+    /// any violations to `found`. Call only once producers have stopped and all replicas have caught up.
     pub fn converged(&mut self, id: NodeId, broker: &Broker, disk: &MemDisk, found: &mut Findings) {
         self.committed.check_quiescent(id, broker, disk, found);
         self.retention.check_quiescent(id, broker, disk, found);

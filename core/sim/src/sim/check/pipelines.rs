@@ -15,9 +15,9 @@ use super::{Exemption, Findings};
 use crate::{program::Process, sim::World};
 
 impl World {
-    /// Checks the end-to-end invariants of the running applications that are built from processors, and adds any
-    /// violation to `found`. No input record may be lost, state stores must hold correct counts, and a database table
-    /// with a unique key must have no duplicates. Call only once all applications have caught up.
+    /// Checks that running applications with processors have lost no input record and hold correct counts in their
+    /// state stores. Also checks that database tables with a unique key have no duplicates. Call only once all
+    /// applications have caught up.
     pub(in crate::sim) fn check_pipelines(&self, found: &mut Findings) {
         for config in self.scenario.topologies() {
             let Some(Process::Application(application)) = self.process(config.consumer.id) else { continue };
@@ -94,9 +94,9 @@ impl World {
         }
     }
 
-    /// Returns the offset in the partition `input` below which records are excluded from the application's end-to-end
-    /// checks, or 0 if no records are excluded. `config` identifies the application. Records are excluded if an unclean
-    /// leader election may have lost the application's records, committed offsets or transactions.
+    /// Returns the offset in `input` at which the end-to-end checks of this application start, normally 0. Earlier
+    /// records are exempt, because an unclean election may have lost the application's records, committed offsets or
+    /// transactions.
     fn exempt_end(&self, config: &ApplicationConfig, input: &TopicPartition) -> i64 {
         let Some(losses) = self.checks.as_ref().map(|checks| &checks.losses) else { return 0 };
         let (view, consumer) = (config.topology().view(), config.main_consumer());

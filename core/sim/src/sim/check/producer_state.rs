@@ -15,19 +15,17 @@ use lab_server::replica::partition::Partition;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ProducerStateHistory {
-    /// Maps each broker to its replica's log end offset at the last check. If the offset has decreased at the next
-    /// check, the checker concludes that the replica reloaded its producer state. A restart also reloads that state, so
-    /// the entry is set to `i64::MAX` when the broker exits.
+    /// Each broker's log end offset at the last check. A decrease means that the replica reloaded its producer state.
+    /// When a broker exits, its entry is set to `i64::MAX`, so that the restart counts as a reload too.
     ends: BTreeMap<NodeId, i64>,
     /// Maps each broker to the log start offset that its replica had when it last reset its log or reloaded its
     /// producer state. The replica may have forgotten any producer whose records are all below that offset.
     begins: BTreeMap<NodeId, i64>,
-    /// Maps each broker to its replica's log end offset when the replica last reloaded its producer state. Of the
-    /// batches below that offset, the replica may know only each producer's last one, because that is all that a
-    /// producer snapshot stores (`UnifiedLog.rebuildProducerState`).
+    /// Each replica's log end offset when it last reloaded its producer state. Below that offset, the replica may know
+    /// only each producer's last batch, since a snapshot stores no more (`UnifiedLog.rebuildProducerState`).
     reloads: BTreeMap<NodeId, i64>,
-    /// The base offsets of batches that a leader appended when it had lost its state for the batch's producer. Without
-    /// that state the leader cannot check sequence numbers, so ordering is not guaranteed for these batches.
+    /// The base offsets of batches that a leader appended after losing their producer's state. The leader could not
+    /// check their sequence numbers, so their order is not guaranteed.
     failed_at: BTreeSet<i64>,
 }
 
@@ -55,9 +53,9 @@ impl ProducerStateHistory {
         leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
     }
 
-    /// Returns the offset below which broker `leader` may have forgotten its producers, because it reset its log or
-    /// reloaded its producer state. A producer that wrote only below that offset may be unknown to the broker. Returns
-    /// `None` if the broker's producer state covers the whole log, or if `leader` is `None`.
+    /// Returns the offset at which the producer state of broker `leader` begins, or `None` if it covers the whole log
+    /// or there is no leader. After a log reset or a reload of that state, the broker may not know producers that wrote
+    /// only below this offset.
     pub(super) fn begin(&self, leader: Option<NodeId>) -> Option<i64> {
         self.begins.get(&leader?).copied().filter(|begin| *begin > 0)
     }

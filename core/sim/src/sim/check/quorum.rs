@@ -16,8 +16,7 @@ use super::Findings;
 pub(super) struct Quorum {
     leaders: BTreeMap<i32, NodeId>,
     votes: BTreeMap<(NodeId, i32), i32>,
-    /// Maps each voter to the (quorum epoch, candidate it voted for) last seen on its disk. Used to check that both
-    /// survive a restart or power loss.
+    /// Each voter's quorum epoch and vote, as last seen on its disk. Both must survive a restart or power loss.
     held: BTreeMap<NodeId, (i32, Option<NodeId>)>,
 }
 

@@ -28,9 +28,8 @@ pub(super) struct Reads {
 }
 
 impl Reads {
-    /// Whether `record` may come from an earlier topic of the same name that has since been deleted. This is the case
-    /// if the record's timestamp is from before the topic was recreated. If so, also forgets the position up to which
-    /// consumer `id` had read in that partition.
+    /// Whether `record` is timestamped before its topic was recreated, and so may come from the deleted topic of the
+    /// same name. If so, also forgets consumer `id`'s read position in that partition.
     pub(super) fn is_from_deleted_topic(&mut self, id: NodeId, record: &FetchedRecord) -> bool {
         let is_older = self.made.get(&record.partition).is_some_and(|&made| record.timestamp < made);
         if is_older {
@@ -90,14 +89,14 @@ impl Reads {
         }
     }
 
-    /// Returns the offset before which this partition's records may have been deleted, so that consumers may skip them.
-    /// Returns 0 if none were.
+    /// Returns the offset below which the partition's records may have been deleted, or 0 if none were. Consumers are
+    /// allowed to skip those records.
     pub(super) fn first_kept(&self, partition: &TopicPartition) -> i64 {
         self.deleted.get(partition).copied().unwrap_or(0)
     }
 
-    /// Discards the reads of a partition whose topic was deleted and then recreated at `now_ms`. The time is kept to
-    /// recognize records of the old topic, which consumers may still deliver.
+    /// Forgets what consumers have read from `partition`, whose topic was deleted and then recreated at `now_ms`. The
+    /// time is kept to recognize records of the old topic, which consumers may still deliver.
     pub(super) fn topic_recreated(&mut self, partition: &TopicPartition, now_ms: i64) {
         self.lose(partition, 0);
         self.deleted.remove(partition);

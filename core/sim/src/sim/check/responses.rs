@@ -71,9 +71,9 @@ impl Server<'_> {
 }
 
 impl Responses {
-    /// Stores the request `frame` that server `id` received on `conn`, so that its response can be checked later. Only
-    /// OffsetCommit, Heartbeat, AlterPartition and Vote are stored. A LeaveGroup is instead reported to `sessions`, the
-    /// checker of group members' sessions.
+    /// Remembers an OffsetCommit, Heartbeat, AlterPartition or Vote request that server `id` received, so that its
+    /// response can be checked later. Reports a LeaveGroup to `sessions`, which checks group members' sessions. Ignores
+    /// other requests.
     pub(super) fn on_request(
         &mut self,
         (id, process): (NodeId, &Process),

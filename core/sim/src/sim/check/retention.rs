@@ -19,9 +19,8 @@ use lab_storage::disk::MemDisk;
 
 use super::{Findings, committed::Committed};
 
-/// How much longer than a broker's retention check interval the invariant checker waits before it reports that expired
-/// records were not deleted. The extra time is needed because the broker may have to wait for a running log cleaner
-/// pass.
+/// The extra time that a broker gets to delete expired records, on top of its retention check interval. The broker may
+/// have to wait for a log cleaner pass to finish.
 const GRACE_MS: u64 = 5000;
 /// The time allowed for one log cleaner pass, which syncs each segment that it writes, before the cleaner counts as
 /// stalled.

@@ -59,10 +59,10 @@ impl Replica {
 }
 
 impl Storage {
-    /// Checks the logs of the `changed` partitions on broker `id`, and adds any violation to `found`. Indexes must
-    /// agree with the batches, and segments may be deleted only when retention allows it. Call this before the
-    /// `retention` checker processes the same change, because this check needs the log start offsets from before the
-    /// change.
+    /// Checks broker `id`'s logs for the `changed` partitions: indexes must agree with the batches, and segments may be
+    /// deleted only as retention allows. Adds violations to `found`.
+    ///
+    /// Call this before `retention` sees the same change, because this check needs the old log start offsets.
     pub(super) fn check(
         &mut self,
         (id, disk): (NodeId, &MemDisk),
@@ -107,12 +107,11 @@ pub(super) fn audit(id: NodeId, partition: &Partition, disk: &MemDisk, found: &m
     }
 }
 
-/// Checks a follower that reset its log after falling behind the leader's log start offset
-/// (`AbstractFetcherThread.fetchOffsetAndTruncate`). The new log must be empty and have no producer state. It must not
-/// start beyond the highest log start offset of any replica.
+/// Checks a follower that discarded its log after falling behind the leader's log start offset
+/// (`AbstractFetcherThread.fetchOffsetAndTruncate`). The new log must be empty, have no producer state, and not start
+/// beyond the highest log start offset of any replica.
 ///
-/// `before` is the replica's state before the truncation. An ordinary truncation, which leaves the log start at or
-/// below the old end offset, is not checked.
+/// `before` is the follower's earlier state. Does nothing after an ordinary truncation.
 fn check_restart(id: NodeId, partition: &Partition, before: &Replica, retention: &Retention, found: &mut Findings) {
     let (name, log, start) = (&partition.name, &partition.log, partition.log.log_start_offset());
     if start <= before.end {

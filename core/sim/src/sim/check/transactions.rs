@@ -21,10 +21,9 @@ pub(super) type Verdict = ((i64, i16), bool);
 pub(super) struct Verdicts(BTreeMap<(i64, i16), bool>);
 
 impl Verdicts {
-    /// Records whether a transaction committed or aborted. The transaction is identified by its (producer id, epoch).
-    /// Adds a violation to `found` if the opposite outcome was reported earlier, unless an unclean election may have
-    /// lost the transaction's state. The argument `who` names the partition or producer that reports the outcome, for
-    /// the violation message.
+    /// Records that a transaction committed or aborted, according to the partition or producer `who`. Adds a violation
+    /// to `found` if the opposite was reported earlier, unless an unclean election may have lost the transaction's
+    /// state.
     pub(super) fn compare(
         &mut self,
         who: &dyn Display,
@@ -48,15 +47,14 @@ pub(super) struct Transactions {
     open: BTreeMap<i64, (i16, Vec<i64>)>,
     /// The base offsets of the batches that belong to open or aborted transactions.
     uncommitted: BTreeSet<i64>,
-    /// Each batch of an ended transaction, as (base offset, offset of its commit or abort marker), ordered by marker
-    /// offset. Used to find the batches whose marker an unclean election lost.
+    /// The batches of ended transactions, as (base offset, offset of the commit or abort marker), sorted by marker
+    /// offset. Used to find the batches whose marker was lost in an unclean election.
     decided: Vec<(i64, i64)>,
     markers: BTreeSet<i64>,
-    /// The batches of transactions that a new leader already treats as ended, although their markers are not yet known
-    /// to be replicated. Maps each batch's base offset to whether its transaction committed.
+    /// The batches of transactions that a new leader treats as ended before their markers are known to be replicated.
+    /// Maps base offset to whether the transaction committed.
     ///
-    /// It is not a violation for the last stable offset to pass these batches, or for consumers to read the committed
-    /// ones.
+    /// The last stable offset may pass these batches, and consumers may read the committed ones.
     inherited: BTreeMap<i64, bool>,
     /// The outcomes (commit or abort) of transactions that ended in this partition, queued until `take_ended` is
     /// called. Each must match the same transaction's outcome in its other partitions and at its producer.
@@ -91,13 +89,12 @@ impl Transactions {
         }
     }
 
-    /// Records the transactions that a new leader treats as ended although their markers are not yet replicated, so
-    /// that the checks do not count them as open. `rest` holds the not yet replicated batches from which the leader
-    /// reloaded its producer state.
+    /// Stops counting a transaction as open if its marker is in `rest`, the unreplicated batches from which a new
+    /// leader reloaded its producer state. The leader already treats such a transaction as ended. This does not change
+    /// whether it commits or aborts.
     ///
-    /// Kafka 4.3.1 behaves the same way after a restart, because a producer snapshot does not store
-    /// `ProducerStateManager.unreplicatedTxns`. Ending a transaction early like this does not change whether it commits
-    /// or aborts.
+    /// Kafka 4.3.1 does the same after a restart, because a producer snapshot does not store
+    /// `ProducerStateManager.unreplicatedTxns`.
     pub(super) fn inherit(&mut self, rest: &[Batch]) {
         let mut open = self.open.clone();
         for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
@@ -130,9 +127,8 @@ impl Transactions {
         self.uncommitted.contains(&batch)
     }
 
-    /// Checks that the last stable offset of the leader replica `partition` has not passed the first batch of an open
-    /// transaction. Adds any violation to `found`. Call it only if the committed batches that the checker has seen end
-    /// exactly at this replica's high watermark.
+    /// Adds a violation to `found` if the leader's last stable offset is past the start of an open transaction. Call
+    /// this only when the checker has read exactly up to the leader's high watermark.
     pub(super) fn check_last_stable_offset(&self, partition: &Partition, found: &mut Findings) {
         let stable = partition.last_stable_offset();
         // Retention does not wait for open transactions (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and a restart

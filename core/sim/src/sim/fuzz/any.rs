@@ -100,9 +100,8 @@ impl Generator {
         self.option(if transactions { 0 } else { 60 }, "delete.retention.ms", &["1000", "10000"]);
     }
 
-    /// Randomly adds scenario settings that lead to log segments without timestamps. Such a segment was either emptied
-    /// by compaction, or holds only records that have no timestamp. Retention must take its age from the file's
-    /// modification time.
+    /// Randomly adds settings that produce log segments without timestamps, so that retention must use the file's
+    /// modification time. A segment has no timestamps if compaction emptied it or its records have none.
     fn segments_without_timestamps(&mut self) {
         if self.text.contains("cleanup.policy") && self.rng.u8(..100) < 20 {
             self.text = self.text.replace("cleanup.policy=compact", "cleanup.policy=\"compact,delete\"");
@@ -139,10 +138,8 @@ impl Generator {
         }
     }
 
-    /// Limits the applications' `batch.size` to the segment size of their output topic, if the scenario gives that
-    /// topic small segments. Without the limit, a broker would reject a batch larger than a segment with
-    /// `RECORD_LIST_TOO_LARGE`. As on Apache Kafka, the application would then abort, rewind and send the same batch
-    /// forever.
+    /// Caps the applications' `batch.size` at their output topic's segment size, if the scenario sets one. A larger
+    /// batch would fail with `RECORD_LIST_TOO_LARGE`, and the application would resend it forever, as on Apache Kafka.
     fn fit_application_batches(&mut self) {
         // A topic setting applies to the topics that precede it.
         let Some((_, later)) = self.text.split_once(",topic payments") else { return };

@@ -6,9 +6,8 @@ use lab_common::random::index;
 use super::Outcome;
 use crate::sim::{Draft, World, starts, trial};
 
-/// How long, in simulated time, the fuzzer runs each cluster that it generates with the web page's cluster builder. The
-/// scenario's scheduled faults occur during this time, and invariants are checked. This time does not include the
-/// earlier trial run, which checks that the cluster works at all.
+/// How long the fuzzer runs each generated cluster with its scheduled faults and the invariant checks, in simulated
+/// time. This excludes the earlier trial run, which only shows that the cluster works.
 const WATCHED_MS: u64 = 20_000;
 
 /// Generates a random cluster definition as a user of the web page's cluster builder might: picks a template, then
@@ -96,8 +95,8 @@ mod tests {
     use super::*;
 
     /// Checks that each randomly built cluster either works or is rejected with a message that says what to change. The
-    /// environment variable `BUILDS` sets the number of clusters. To check as many as a thousand, run `kafka-lab fuzz
-    /// --scenario built` with a release build instead.
+    /// environment variable `BUILDS` sets the number of clusters. For a large number, use `kafka-lab fuzz --scenario
+    /// built` in a release build instead.
     #[test]
     fn what_is_built_serves_or_says_what_to_change() {
         let builds = std::env::var("BUILDS").ok().and_then(|text| text.parse().ok()).unwrap_or(8);

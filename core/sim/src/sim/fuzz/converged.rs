@@ -74,8 +74,8 @@ fn transaction_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Optio
     None
 }
 
-/// Describes the first running producer with undelivered records, or running consumer with unread ones, unless
-/// `exemptions` allows it. Returns `None` if all clients have caught up.
+/// Describes the first running client that has not caught up, such as a producer with undelivered records or a consumer
+/// with unread ones. Ignores clients that `exemptions` allows to lag. Returns `None` if there is no such client.
 fn client_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     for producer in view.writers().filter(|p| p.process == ProcessState::Alive) {
         if producer.waiting > 0 && !exemptions.is_stuck(producer.transactional_id.as_deref()) {

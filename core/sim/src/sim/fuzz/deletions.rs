@@ -8,8 +8,8 @@ use lab_server::group::{Shard, classic::State};
 use super::Fuzz;
 use crate::program::Process;
 
-/// The longest simulated time that the fuzzer waits for each precondition of deleting a group's offsets. It first waits
-/// for offsets in an open transaction, and then for the group to become empty.
+/// The simulated time limit for each of the fuzzer's two waits before it deletes a group's offsets: first for offsets
+/// in an open transaction, then for the group to become empty.
 const MAX_WAIT_MS: u64 = 12_000;
 /// The simulated time allowed for `kafka-consumer-groups` to find the group coordinator and send its deletion request.
 const TOOL_MS: u64 = 1500;

@@ -38,9 +38,8 @@ impl<'a> Exemptions<'a> {
         Self { world, checks, applied: BTreeSet::new(), blocked: BTreeSet::new(), stuck: BTreeSet::new() }
     }
 
-    /// Records that `exemption` was used, if `applies` is true. An exemption skips a check in a situation from which
-    /// Apache Kafka does not recover either. Returns `applies` unchanged, so that callers can return the result
-    /// directly.
+    /// Returns `applies` and, if it is true, records that `exemption` was used. An exemption skips a check in a
+    /// situation from which Apache Kafka does not recover either.
     fn grant(&mut self, exemption: Exemption, applies: bool) -> bool {
         if applies {
             self.applied.insert(exemption);
@@ -82,10 +81,9 @@ impl<'a> Exemptions<'a> {
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, it)| (id, it.producer_epoch))
     }
 
-    /// Whether the liveness check must allow `transaction` to stay in PrepareCommit or PrepareAbort forever. This is
-    /// allowed if an unclean election may have lost the coordinator's state for the transaction's producer epoch. The
-    /// coordinator can then revert to an older transaction and keep resending its marker, which partition leaders
-    /// reject (see the scripted test `sim/marker-of-a-lost-past.txt`).
+    /// Whether `transaction` may stay in PrepareCommit or PrepareAbort forever, because an unclean election may have
+    /// lost the coordinator's state for its producer epoch. The coordinator can then keep resending an older
+    /// transaction's marker, which leaders reject (see `sim/marker-of-a-lost-past.txt`).
     pub(super) fn may_stay_prepared(&mut self, transaction: &TransactionView) -> bool {
         let applies = self.checks.losses.affects_transaction((transaction.producer_id, transaction.producer_epoch));
         if applies {
@@ -98,12 +96,10 @@ impl<'a> Exemptions<'a> {
         transactional_id.is_some_and(|id| self.stuck.contains(id))
     }
 
-    /// Whether the fuzzer's liveness check must tolerate `consumer` never catching up in one partition. `at` is the
-    /// consumer's position in that partition.
+    /// Whether `consumer` is allowed never to catch up from its position `at`.
     ///
-    /// True if the consumer is blocked by a hanging or stuck transaction that the check already tolerates. Also true if
-    /// the topic was deleted and recreated, so that the consumer may have resumed from an offset committed for the old
-    /// topic.
+    /// There are two cases. It is blocked by a hanging or stuck transaction that is already exempt. Or the topic was
+    /// recreated, and the consumer may have resumed from an offset of the old topic.
     pub(super) fn may_lag(&mut self, view: &ClusterView, consumer: &ConsumerView, at: &PositionView) -> bool {
         // These follow from exemptions that were granted already. Offsets in a hanging transaction are unstable (KIP-447).
         let offsets = consumer.group_id.as_ref().map(|group| self.checks.losses.offsets_partition(group));
@@ -119,11 +115,11 @@ impl<'a> Exemptions<'a> {
         self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
-    /// Whether the liveness check must tolerate that partition `name` has no consumer in `group`. This can happen, in
-    /// Kafka too, after a static member has restarted without a rebalance (KIP-814).
+    /// Whether the liveness check must allow partition `name` to have no consumer in `group`.
     ///
-    /// Two kinds of partition can then stay unassigned until the next rebalance: a newly created one, and one that the
-    /// member was revoking in a cooperative rebalance. See the scripted test `sim/group-static-cooperative.txt`.
+    /// As in Kafka, a static member can restart without a rebalance (KIP-814). A new partition, or one that the member
+    /// was revoking cooperatively, can then stay unassigned until the next rebalance. See
+    /// `sim/group-static-cooperative.txt`.
     pub(super) fn may_be_unassigned(&mut self, group: &str, name: &TopicPartition) -> bool {
         let is_grown =
             |command: &AdminCommand| matches!(command, AdminCommand::Grow { topic, .. } if *topic == name.topic);

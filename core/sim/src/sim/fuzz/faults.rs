@@ -43,9 +43,8 @@ const FAULTS: [Fault; 9] = [
 ];
 const MORE_FAULTS: [Fault; 5] = [Fault::SlowDisk, Fault::LateMetadata, Fault::Repeat, Fault::Errand, Fault::Producer];
 
-/// How long producers send a burst of records before each fault, so that the fault hits records in flight. Only
-/// randomly generated scenarios have such bursts. In runs that otherwise have little traffic, the burst continues for
-/// equally long after the fault.
+/// The length of the burst of records that producers send before each fault, so that the fault hits records in flight.
+/// In runs with little other traffic, the burst lasts as long again after the fault. Only random scenarios have bursts.
 const BURST_MS: u64 = 600;
 
 impl Fuzz {

@@ -33,8 +33,8 @@ struct FailingRun {
     actions: Vec<(Time, Action)>,
     /// The simulated time at which this run violates the invariant.
     at: Time,
-    /// The scenario, seed and actions needed to replay this run. It has every action up to the violation, including
-    /// those that undo faults. Playback starts one second before the violation.
+    /// The scenario, seed and actions that replay this run up to the invariant violation, including the actions that
+    /// undo faults. Playback starts one second before the violation.
     session: Session,
 }
 
@@ -50,8 +50,8 @@ impl Shrink {
         Some(Self { promise, seed: outcome.seed, best, width, at: 0, option: 1, progress: false })
     }
 
-    /// Tries to remove some actions or one scenario option from the failing run, and keeps the result if it still
-    /// fails. Call repeatedly until it returns `false`, which means that nothing more can be removed.
+    /// Makes one attempt to shrink the failing run, by removing actions or a scenario option. The smaller run is kept
+    /// if it still fails. Call this repeatedly until it returns `false`.
     pub fn step(&mut self) -> bool {
         if self.at < self.best.actions.len() {
             let mut actions = self.best.actions.clone();
@@ -90,8 +90,7 @@ impl Shrink {
         is_smaller
     }
 
-    /// Returns the actions of the smallest failing run so far, as (simulated time, action in the text form that session
-    /// links use).
+    /// Returns the actions of the smallest failing run so far, each as its simulated time and its text.
     pub fn actions(&self) -> impl Iterator<Item = (Time, String)> {
         self.best.actions.iter().map(|(at, action)| (*at, crate::sim::print_action(action)))
     }

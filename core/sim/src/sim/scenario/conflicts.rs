@@ -12,9 +12,8 @@ impl Scenario {
         self.producers_settings(text).or_else(|| self.heartbeats())
     }
 
-    /// Returns Kafka's error message for the first producer whose idempotence or timeout settings conflict, or `None`
-    /// if there is none. `text` is the scenario's source text. It shows whether `enable.idempotence=true` was set
-    /// explicitly, because idempotence that is only on by default cannot conflict.
+    /// Returns Kafka's error message for the first producer with conflicting idempotence or timeout settings, if any.
+    /// Idempotence can conflict only if the scenario's `text` enables it explicitly.
     ///
     /// Follows `ProducerConfig.postProcessAndValidateIdempotenceConfigs` and `KafkaProducer.configureDeliveryTimeout`.
     fn producers_settings(&self, text: &str) -> Option<String> {

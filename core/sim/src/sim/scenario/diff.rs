@@ -34,9 +34,8 @@ impl Scenario {
     }
 }
 
-/// Compares two versions of one line of a scenario, such as the line that defines a topic. `before` is the old version
-/// and `line` the new one. Returns each changed setting with its new value, as text like `retention.ms=5000 of topic
-/// orders`. Ignores a setting that neither version sets explicitly.
+/// Lists the settings that differ between a scenario `line` and its old version, `before`. Each entry gives the new
+/// value, such as `retention.ms=5000 of topic orders`. Settings that neither version sets explicitly are ignored.
 fn changes(line: &Line, before: &Line) -> Vec<String> {
     let of = if line.kind.is_empty() { String::new() } else { format!(" of {} {}", line.kind, line.name) };
     let find = |line: &Line, key: &str| line.choices.iter().find(|choice| choice.key == key).cloned();

@@ -6,8 +6,8 @@ use super::{Line, Scenario, write};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Draft {
     text: String,
-    /// The scenario's components, such as topics and clients, as the cluster builder's form shows them. While the
-    /// scenario text does not parse, these are the last valid components plus any later form edits.
+    /// The scenario's topics, clients and other items, as shown in the cluster builder's form. If the scenario text
+    /// does not parse, these are the last valid items, plus any edits made in the form since.
     lines: Vec<Line>,
     wrong: Option<String>,
     /// Whether the form shows an earlier version of the scenario, because the user has edited the scenario text and it
@@ -62,8 +62,7 @@ impl Draft {
         self.text = text;
     }
 
-    /// Changes one setting as an edit in the cluster builder's form does, then rewrites the scenario text to match the
-    /// form. `line` is the index of the component, such as a topic, and `key` names its setting. A `value` of `None`
+    /// Sets `key` to `value` on one line of the cluster builder's form, and updates the scenario text to match. `None`
     /// resets the setting to its default and removes it from the text.
     pub fn choose(&mut self, line: usize, key: &str, value: Option<&str>) {
         let Some(choice) = self.lines.get_mut(line).and_then(|l| l.choices.iter_mut().find(|c| c.key == key)) else {
@@ -180,8 +179,8 @@ impl Draft {
         }
     }
 
-    /// Rebuilds the scenario text from the form's content, and parses it again. The `more` argument is a statement to
-    /// append, or empty. The old text's leading comment lines are kept.
+    /// Regenerates the scenario text from the form, appends `more` (a statement, or an empty string), and parses the
+    /// result. Keeps the comment lines at the top of the old text.
     fn rewrite(&mut self, more: &str) {
         let title = self.text.lines().take_while(|line| line.starts_with('#'));
         let title: String = title.map(|line| format!("{line}\n")).collect();
@@ -192,9 +191,8 @@ impl Draft {
 }
 
 impl Scenario {
-    /// Returns an error message if the scenario's clients or generated traffic use a topic that the scenario does not
-    /// declare. Returns `None` otherwise. A lesson may use an undeclared topic on purpose, but in a scenario that the
-    /// user builds on the web page it is a mistake.
+    /// Returns an error message if a client or generated traffic uses a topic that the scenario does not declare. A
+    /// lesson may do that on purpose, but in the cluster builder it is a mistake.
     fn missing_topic_error(&self) -> Option<String> {
         let is_new = |topic: &&String| self.topics.iter().all(|known| known.name != **topic);
         let read =

@@ -29,9 +29,9 @@ impl Scenario {
         ExternalConfig { kind, tables, queues, compatibility: self.compatibility }
     }
 
-    /// Returns the node that receives generated records whose destination `name` is not a Kafka topic. Records for a
-    /// table go to the database, those for a queue go to the queue broker, and those for an application that accepts
-    /// direct requests go to that application. Returns `None` for any other name.
+    /// Returns the node that receives records generated for `name`, when `name` is not a Kafka topic. That node is the
+    /// database for a table, the queue broker for a queue, or the named application if it accepts direct requests.
+    /// Returns `None` for any other name.
     pub(in crate::sim) fn direct_receiver(&self, name: &str) -> Option<NodeId> {
         let serves = |client: &&ClientConfig| {
             client.name() == name
@@ -73,8 +73,8 @@ impl Scenario {
         Ok(())
     }
 
-    /// Returns the declaration of each database table and each queue in the scenario, as shown in the web page's form
-    /// for building a cluster.
+    /// Returns one line for each database table and each queue in the scenario. The web page shows these lines in its
+    /// form for building a cluster.
     pub(super) fn external_lines(&self) -> impl Iterator<Item = Line> {
         let table = |it: &TableSpec| Line {
             kind: "table",

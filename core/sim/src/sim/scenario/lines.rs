@@ -28,7 +28,7 @@ pub struct Line {
     pub choices: Vec<Choice>,
 }
 
-/// One setting of a scenario component, such as `partitions=3` of a topic, as the cluster builder's form shows it.
+/// One setting in the cluster builder's form, such as a topic's `partitions=3`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Choice {
     pub key: &'static str,
@@ -103,9 +103,9 @@ fn lab_setting(key: &str) -> Option<(&'static str, &'static str)> {
 }
 
 impl Line {
-    /// Formats this part of the scenario as text, such as `topic orders partitions=3`, without a trailing newline. Only
-    /// explicitly chosen settings are included. For a broker, or for the cluster as a whole, the text is empty if there
-    /// are no such settings.
+    /// Formats this scenario line as text, such as `topic orders partitions=3`, without a trailing newline. Includes
+    /// only the settings that were set explicitly. A broker or cluster line with no such settings gives an empty
+    /// string.
     pub fn text(&self) -> String {
         let said = self.choices.iter().filter(|choice| choice.said);
         let said: Vec<String> = said.map(|choice| format!("{}={}", choice.key, quoted(&choice.value))).collect();
@@ -116,8 +116,7 @@ impl Line {
         }
     }
 
-    /// Returns the value of the setting `key` of the topic, client or other part of the scenario that this line
-    /// describes. Returns an empty string if there is no such setting.
+    /// Returns the value of this scenario line's setting `key`, or an empty string if it has no such setting.
     pub fn get(&self, key: &str) -> &str {
         self.choices.iter().find(|choice| choice.key == key).map_or("", |choice| &choice.value)
     }

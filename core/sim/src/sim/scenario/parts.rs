@@ -13,8 +13,8 @@ use crate::sim::{
     limits::{MAX_TOPIC_PARTITIONS, MAX_TRAFFIC_STATEMENTS, check_duration},
 };
 
-/// A reference to a named component of a scenario. A topic, client or database table is identified by its index in the
-/// scenario's list, and a broker by its node id. A queue needs no index, because it has no settings.
+/// Refers to a topic, client, broker, database table or queue of a scenario. A `usize` is an index into the scenario's
+/// list of that kind. A queue needs no index, because it has no settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Topic(usize),
@@ -29,9 +29,9 @@ pub(super) enum Part {
 pub(super) const TRAFFIC_FROM: Time = Time::from_ms(4000);
 
 impl Scenario {
-    /// Applies a statement such as `topic orders partitions=3`. Adds the component called `name` if it is new, then
-    /// applies `settings`, each written `KEY=VALUE`. The argument `kind` is `topic`, `producer`, `consumer`,
-    /// `application`, `table`, `queue` or `broker`. A broker must already exist.
+    /// Applies a scenario statement such as `topic orders partitions=3`, given as `kind`, `name` and `settings`. `kind`
+    /// is `topic`, `producer`, `consumer`, `application`, `table`, `queue` or `broker`. If `name` is new, it is added
+    /// to the scenario first, except that brokers must already exist.
     pub(super) fn add_part(&mut self, kind: &str, name: &str, settings: &[&str]) -> Result<(), String> {
         let part = match (self.part(name), kind) {
             (Some(part), _) if self.kind_of(part) == kind => part,
@@ -183,9 +183,9 @@ impl Scenario {
         Ok(())
     }
 
-    /// Adds a slow stream of generated records to `topic`, from a statement such as `traffic orders every=400
-    /// keys="ana,bob" by="P1,P2"`. In that example, producers P1 and P2 take turns to send one record every 400 ms,
-    /// with the key `ana` or `bob`. The argument `settings` holds the statement's `KEY=VALUE` words.
+    /// Adds a slow stream of generated records to `topic`. `settings` holds the `KEY=VALUE` words of the scenario's
+    /// `traffic` statement. For example, `every=400 by="P1,P2"` makes producers P1 and P2 take turns, with one record
+    /// every 400 ms.
     pub(super) fn add_traffic(&mut self, topic: &str, settings: &[&str]) -> Result<(), String> {
         if self.traffic.len() == MAX_TRAFFIC_STATEMENTS {
             return Err(format!("there is too much traffic; write at most {MAX_TRAFFIC_STATEMENTS} such statements"));
@@ -264,9 +264,10 @@ impl Scenario {
         Ok(())
     }
 
-    /// Adds a scheduled fault from a statement such as `accident "kill 1 | cut 1 2; cut 1 3" at=9000`. In `actions`,
-    /// `|` separates alternatives, of which only one runs, and `;` separates the actions within one. `settings` may
-    /// give the time as `at=MS`.
+    /// Adds a scheduled fault. `actions` lists alternatives separated by `|`, of which only one runs. Each alternative
+    /// is one or more actions separated by `;`. `settings` may give the time as `at=MS`.
+    ///
+    /// Example: `accident "kill 1 | cut 1 2; cut 1 3" at=9000`.
     pub(super) fn add_scheduled_fault(&mut self, actions: &str, settings: &[&str]) -> Result<(), String> {
         let mut at = self.opens_at;
         for setting in settings {

@@ -124,9 +124,8 @@ impl World {
         self.schedule(key, side);
     }
 
-    /// Schedules the arrival of the oldest queued item in one direction of the connection `key`. `side` is the sending
-    /// end: 0 for the node that opened the connection, 1 for the other. Does nothing if no item is queued or an arrival
-    /// is already scheduled.
+    /// Schedules the arrival of the next queued item on connection `key`, unless it is already scheduled. `side`
+    /// selects the sender: 0 for the node that opened the connection, 1 for the other.
     pub(in crate::sim) fn schedule(&mut self, key: ConnKey, side: usize) {
         let now = self.now;
         let Some(conn) = self.net.conns.get_mut(&key) else { return };

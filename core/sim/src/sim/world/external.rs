@@ -27,7 +27,7 @@ pub(super) struct ExternalRequest {
     pub(super) answer: ExternalResponse,
 }
 
-/// The simulated time after which the connection of a fire-and-forget request (`World::post`) is closed.
+/// How long the connection of a fire-and-forget request (`World::post`) stays open, in simulated time.
 const EXTERNAL_TIMEOUT_MS: u64 = 30_000;
 
 /// The start of the range of connection ids used when a test sends requests directly to a server, without a simulated

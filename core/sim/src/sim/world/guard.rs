@@ -15,13 +15,13 @@ use crate::{
     sim::{network::Item, node::Node},
 };
 
-/// The limit on simulator steps per simulated millisecond, which detects a simulation that makes no progress. Short
-/// bursts above it are allowed: the simulation halts only when the excess adds up to more than `BURST_STEPS` steps. A
-/// cluster handling 1,000 records per second needs only about five steps per millisecond.
+/// The limit on simulator steps per simulated millisecond. A simulation that exceeds it by more than `BURST_STEPS` in
+/// total is considered stuck, and halts. For comparison, 1,000 records per second need about five steps per
+/// millisecond.
 const STEPS_PER_MS: u64 = 500;
 const BURST_STEPS: u64 = 20_000;
-/// When a caller limits how many simulator steps to run, every this many bytes of network traffic count as one extra
-/// step. Simulating that much traffic takes about as much real time as one step.
+/// The number of bytes of network traffic that count as one extra step towards a caller's limit on simulator steps.
+/// Simulating that much traffic takes about as long as one step.
 const STEP_BYTES: u64 = 2048;
 /// The simulation is halted if its logs and queued records use more than this much memory, in MiB. A simulation that
 /// supports rewinding runs in a browser, so it uses the lower limit `MAX_TIMELINE_MIB` instead.
@@ -75,12 +75,11 @@ pub(super) struct Guard {
     unmeasured_bytes: u64,
     /// The total size in bytes of all requests and responses sent on the simulated network so far.
     sent_bytes: u64,
-    /// The total size in bytes of all Produce requests so far. It is used to estimate the memory that the logs take
-    /// when the simulator keeps snapshots for rewinding, because those snapshots still hold deleted segments.
+    /// The total bytes of all Produce requests so far, used to estimate the logs' memory use. Current log sizes are not
+    /// enough, because the snapshots kept for rewinding still hold deleted segments.
     produced_bytes: u64,
-    /// The baseline for deciding when to deduplicate identical files on the simulated disks. It is the lowest total
-    /// size of all disks, in bytes, since the last deduplication. The next one happens when the total reaches this
-    /// value plus `SHARE_BYTES`.
+    /// The lowest total size of the simulated disks since identical files were last deduplicated. They are deduplicated
+    /// again once the disks have grown by `SHARE_BYTES` from this size.
     shared_at_bytes: u64,
 }
 

@@ -18,9 +18,8 @@ use crate::{
     },
 };
 
-/// How often the simulator runs `check_drained`, which verifies that a server left no work pending after handling an
-/// input. The check is too expensive to run after every input, so it runs once per this many inputs, counted across all
-/// nodes.
+/// The number of inputs, across all nodes, between checks that a server has left no work pending (`check_drained`). The
+/// check is too expensive to run after every input.
 const DRAIN_CHECK_INTERVAL: u64 = 499;
 
 impl World {
@@ -66,9 +65,10 @@ impl World {
         self.check_drained(ix);
     }
 
-    /// Checks that server `ix` finished all the work caused by its last input. It wakes a clone of the server, and
-    /// records an invariant violation if the clone still produces output. The check runs once every
-    /// `DRAIN_CHECK_INTERVAL` calls, and is skipped if one of the server's timers is due.
+    /// Checks that server `ix` left no work undone after its last input: waking a clone of the server must produce no
+    /// output. Otherwise records an invariant violation.
+    ///
+    /// Runs once every `DRAIN_CHECK_INTERVAL` calls, and only if none of the server's timers is due.
     fn check_drained(&mut self, ix: NodeIndex) {
         self.checked += 1;
         let node = &self.nodes[ix];
@@ -87,8 +87,8 @@ impl World {
         }
     }
 
-    /// Passes the request `frame` that server `ix` received on `conn` to the invariant checkers and the coverage
-    /// counters. Does nothing if the node opened `conn` itself, because the frame is then a response.
+    /// Passes a request that server `ix` received to the invariant checkers and the coverage counters. Ignores frames
+    /// on connections that the server opened itself, because those are responses.
     pub(super) fn check_request(&mut self, ix: NodeIndex, conn: ConnId, frame: &Bytes) {
         let node = &self.nodes[ix];
         if conn.is_outbound() || matches!(node.role, Role::External(_)) {
@@ -118,11 +118,10 @@ impl World {
         self.report_findings(ix, None, found);
     }
 
-    /// Reports the invariant checkers' results, `found`. Each violation and each range of lost records becomes an event
-    /// on node `ix`, caused by `cause`.
+    /// Records an event on node `ix` for each invariant violation and each range of lost records in `found`.
     ///
-    /// Also notes which checks were waived because Kafka makes no guarantee in that situation, and updates the fuzzer's
-    /// coverage counters.
+    /// Also updates the fuzzer's coverage, and notes the checks that were skipped because Kafka makes no guarantee in
+    /// that situation.
     pub(super) fn report_findings(&mut self, ix: NodeIndex, cause: Option<EventId>, found: Findings) {
         if let Some(reach) = &mut self.reach {
             found.came_by.iter().for_each(|what| reach.cover(what));

@@ -59,11 +59,11 @@ use super::{
 const EPOCH_WALL_MS: i64 = 1_767_225_600_000;
 const KEPT_EVENTS: usize = 70_000;
 const KEPT_FRAMES: usize = 28_000;
-/// The estimated memory that one event in the simulation's history takes, in bytes. Events and simulated disks share
-/// one memory budget, so the history keeps one event fewer each time the disks grow by this many bytes.
+/// The estimated memory use of one event in the simulation's history. Events and simulated disks share one memory
+/// budget, so each time the disks grow by this much, one event fewer is kept.
 ///
-/// The estimate includes the event's share of frames, checker state and snapshots. It was measured in WASM, where an
-/// event is smaller than in a native build (`cargo xtask bench chromium`).
+/// The estimate includes frames, checker state and snapshots. It was measured in WASM, where events are smaller than in
+/// a native build (`cargo xtask bench chromium`).
 const DISK_BYTES_PER_EVENT: u64 = 128;
 /// The minimum number of past events kept in a simulation's history. To save memory, the history shrinks as the
 /// simulated disks fill, but never below this number.
@@ -97,8 +97,8 @@ pub struct World {
     /// The recorded inputs and outputs of each process that has exited, in order of exit. Empty unless recording is on.
     recordings: Vec<Bytes>,
     pub(in crate::sim) actions: Vec<(Time, Action)>,
-    /// The command lines that the user has run in the simulated terminal, such as `kafka-topics --list`, in order. Each
-    /// command runs as a separate simulated node, which refers to its command line by the index in this list.
+    /// The command lines run in the simulated terminal so far, such as `kafka-topics --list`. Each runs as its own
+    /// simulated node, which holds an index into this list.
     pub(in crate::sim) lines: Vec<String>,
     pub(in crate::sim) violations: Vec<String>,
     /// The simulated time at which each entry of `violations` was found, in the same order.
@@ -118,8 +118,8 @@ pub struct World {
     /// The fuzzer's coverage counters: how often this run reached each event kind, API error code and case of an
     /// invariant check. `None` if coverage is not collected.
     pub(in crate::sim) reach: Option<Box<Reach>>,
-    /// The number of node inputs checked for invariant violations so far. Used to run the expensive `check_drained`
-    /// only once every `DRAIN_CHECK_INTERVAL` inputs.
+    /// The number of inputs to nodes after which the invariants have been checked. This count limits the expensive
+    /// `check_drained` to once every `DRAIN_CHECK_INTERVAL` inputs.
     checked: u64,
     guard: guard::Guard,
     /// The active streams of generated records. Maps (producer's node index, topic) to (records per second, bytes per
@@ -159,11 +159,10 @@ impl World {
         RetainedHistory { events: self.events.clone(), frames: self.frames.clone() }
     }
 
-    /// Reduces the simulation's memory use before the timeline saves a snapshot of it.
+    /// Reduces the simulation's memory use before a snapshot is saved. Identical replica files share memory, and old
+    /// events and frames are evicted; a replay produces them again.
     ///
-    /// Identical files of different replicas are made to share memory. Old events and frames are evicted from the
-    /// history, and the fuller the simulated disks are, the fewer are kept. Replaying the run produces the evicted ones
-    /// again.
+    /// The fuller the simulated disks are, the less history is kept.
     pub(in crate::sim) fn trim_history(&mut self) {
         self.guard.has_keyframes = true;
         MemDisk::share(self.nodes.iter_mut().map(|node| &mut node.disk));
@@ -312,9 +311,8 @@ impl World {
         &self.actions
     }
 
-    /// Returns the simulation's recent events, indexed from the start of the run. About the newest 70,000 are kept. If
-    /// the partition logs are large, a [`super::timeline::Timeline`] that runs this simulation may keep as few as
-    /// 20,000.
+    /// Returns the simulation's most recent events, indexed from the start of the run. About 70,000 are kept. A
+    /// [`super::timeline::Timeline`] may cut that to 20,000 if the partition logs are large.
     pub fn events(&self) -> &History<Event> {
         &self.events
     }
@@ -393,9 +391,8 @@ impl World {
         self.events.push(event);
     }
 
-    /// Records an event that the simulator itself generates for `node`, such as a fault, and returns the event's id.
-    /// The argument `cause` is the event that led to this one, and the callback `kind` builds its content. If tracing
-    /// is off, only the id is allocated: the callback is not called and nothing is stored.
+    /// Records an event from the simulator itself about `node`, such as a fault, and returns its id. If tracing is off,
+    /// only allocates the id, without calling `kind`.
     pub(in crate::sim) fn record_event(
         &mut self,
         node: NodeIndex,

@@ -19,8 +19,8 @@ use crate::{
     },
 };
 
-/// The limit for detecting a busy loop in a node. The simulator counts how many times in a row the node's timer is
-/// already due right after the node has handled an input. If the count reaches this limit, the simulation halts.
+/// The simulation halts if a node's timer is already due again after this many inputs in a row, because the node is
+/// then in a busy loop.
 const MAX_IDLE_WAKES: u32 = 10_000;
 
 impl World {

@@ -27,8 +27,8 @@ pub struct MemDisk {
     synced_names: BTreeMap<String, u64>,
     /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
-    /// The file truncations that a power loss may still undo. If a power loss undoes one, it also undoes every file
-    /// creation that came after it in `journal`, the list of directory changes.
+    /// The file truncations that a power loss may still undo. Undoing one also undoes all later file creations, which
+    /// are listed in `journal`.
     cuts: Vec<Truncation>,
     handles: BTreeMap<FileId, u64>,
     next_file: u64,
@@ -47,20 +47,17 @@ pub struct MemDisk {
 /// removed.
 type NameChange = (String, Option<u64>);
 
-/// A file truncation that has not been synced yet, and that removed data which had been synced. A power loss may undo
-/// the truncation and bring that data back. `len` is the file's length after the truncation.
+/// An unsynced truncation of a file to `len` bytes. It removed synced data, which a power loss may bring back.
 #[derive(Clone, Debug)]
 struct Truncation {
     file: u64,
     len: usize,
-    /// The number of unsynced directory changes in `MemDisk::journal` that were made before this truncation. It orders
-    /// the truncation relative to those changes.
+    /// How many of the unsynced directory changes in `MemDisk::journal` came before this truncation.
     after: usize,
 }
 
-/// The maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it would after a
-/// few seconds on a real disk. This bounds memory, because a deleted file must be kept for as long as a power loss
-/// could restore it.
+/// The maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it soon would on
+/// a real disk. Without a limit, deleted files would pile up in memory, because a power loss could restore them.
 const JOURNAL_CAPACITY: usize = 128;
 
 #[derive(Clone, Debug, Default)]
@@ -73,8 +70,8 @@ struct MemFile {
     safe: usize,
     generation: u32,
     modified_ms: Option<i64>,
-    /// The number of current paths and open handles that refer to this file. The file is dropped once this is zero and
-    /// no power loss could restore a path to it.
+    /// The number of current paths and open handles that refer to this file. At zero the file is dropped, unless a
+    /// power loss could still bring one of its paths back.
     present: u32,
     durable: u32,
 }

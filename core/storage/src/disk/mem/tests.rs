@@ -106,8 +106,8 @@ fn faults_are_errors_and_change_nothing() {
     assert_eq!(disk.read("d/a").unwrap(), "helloxy");
 }
 
-/// Checks that a file created after a truncation survives a power loss only if the truncation survives too. Otherwise a
-/// log could recover with its truncated records, followed by the records that replaced them.
+/// Truncates one file, then creates another. Checks that a power loss never keeps the new file but undoes the
+/// truncation. Otherwise a log could recover with both its truncated records and their replacements.
 #[test]
 fn a_file_made_after_a_truncation_does_not_survive_without_it() {
     let outcomes = (0..100).map(|seed| {

@@ -7,8 +7,8 @@ use crate::{
     log::{partition_log::Log, segment::Segment},
 };
 
-/// The offset range of a log that compaction may clean now, with the sizes of the log's already compacted (clean) and
-/// not yet compacted (dirty) parts.
+/// The offset range of a log that may be compacted now. Also holds the sizes of the log's clean (already compacted) and
+/// dirty (not yet compacted) parts.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Cleanable {
     /// The first offset that has not been compacted yet. The log's dirty section starts here.
@@ -44,9 +44,9 @@ impl Log {
         self.cleaned_to = offset;
     }
 
-    /// Returns the offset range that compaction may clean now. Unlike [`Self::cleanable_range`], it cannot read file
-    /// modification times, so it cannot tell the age of a segment without timestamps. Such a segment may be included
-    /// even if it is younger than `min.compaction.lag.ms`.
+    /// Returns the offset range that may be compacted now. Unlike [`Self::cleanable_range`], it ignores file
+    /// modification times. A segment without timestamps therefore has no known age, and may be included before
+    /// `min.compaction.lag.ms` has passed.
     #[deprecated(note = "use `cleanable_range`, which can read the modification times of segments")]
     pub fn cleanable(&self, last_stable_offset: i64, now_ms: i64) -> Option<Cleanable> {
         self.cleanable_range(&MemDisk::new(), last_stable_offset, now_ms)

@@ -26,9 +26,8 @@ pub(super) struct SegmentCopy {
     at: usize,
     position: u64,
     into: Segment,
-    /// Identifies each producer's last batch, because compaction must keep that batch's header. Maps a producer id to
-    /// (last offset of its last data batch, producer epoch), as of the start of this segment copy. The offset is `None`
-    /// if no data batch is known for the producer.
+    /// Each producer's last data batch when this copy began, as (last offset, producer epoch) by producer id.
+    /// Compaction must keep that batch's header. The offset is `None` if no such batch is known.
     producers: BTreeMap<i64, (Option<i64>, i16)>,
 }
 
@@ -48,12 +47,11 @@ impl SegmentCopy {
         })
     }
 
-    /// Reads the next batches of the segments being compacted, and returns them with flags that say which parts
-    /// compaction must keep. Returns `None` once all segments are read.
+    /// Reads the next batches to compact, each flagged with what compaction must keep. Returns `None` once all segments
+    /// are read.
     ///
-    /// `transactions` tracks the transactions that are open at the read position, and this call updates it.
-    /// `cleaned_to` is the end offset of the range being compacted. `now_ms` is the current time, used to find expired
-    /// transaction markers.
+    /// Updates `transactions`, the transactions open at the read position. `cleaned_to` is the end offset of the range
+    /// being compacted, and `now_ms` decides which transaction markers have expired.
     pub fn next(
         &mut self,
         disk: &mut dyn Disk,
@@ -147,8 +145,8 @@ impl SegmentCopy {
         files::remove_as(disk, &log.dir, self.into.base_offset, CLEANED)
     }
 
-    /// Whether every segment that this copy reads from is still in `log`, unchanged. If not, the cleaned segment must
-    /// be discarded.
+    /// Whether the source segments of this compacted copy are all still in `log`, unchanged. If not, the copy must be
+    /// discarded.
     pub fn is_valid_for(&self, log: &Log) -> bool {
         self.sources.iter().all(|source| source.is_in(log))
     }

@@ -67,7 +67,7 @@ pub enum Step {
 /// before and after.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cleaned {
-    /// The start of the offset range that this pass compacted for the first time. The range ends just before `to`.
+    /// This pass compacted the offsets `from..to` for the first time.
     pub from: i64,
     pub to: i64,
     pub records_before: u64,
@@ -121,8 +121,7 @@ impl Cleaning {
     }
 
     /// Advances the compaction pass by one step, and returns what the caller must do next: run a job, sync files, or
-    /// stop. An error may leave temporary files behind. The next startup either removes them or swaps them in for the
-    /// segments that they replace.
+    /// stop. If an error leaves temporary files behind, the next startup deletes them or completes the segment swap.
     pub fn step(&mut self, log: &mut Log, disk: &mut dyn Disk) -> DiskResult<Step> {
         if !self.is_valid_for(log) {
             self.abort(log, disk)?;

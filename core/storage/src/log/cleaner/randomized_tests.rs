@@ -42,8 +42,7 @@ struct RandomLog {
     disk: CrashingDisk,
     log: Log,
     sequences: [i32; PRODUCERS],
-    /// For each producer, the records of its open transaction, as a map from offset to key. The field `committed` holds
-    /// the records of all committed transactions in the same form.
+    /// For each producer, the records of its open transaction, as a map from offset to key.
     open: [BTreeMap<i64, u8>; PRODUCERS],
     committed: BTreeMap<i64, u8>,
 }

@@ -52,11 +52,11 @@ impl Log {
         self.between(from, to).iter().map(Source::of).collect()
     }
 
-    /// Splits the segments that start before offset `to` into groups of consecutive segments, each small enough to be
-    /// compacted into one segment (`Cleaner.groupSegmentsBySize`).
+    /// Groups consecutive segments so that each group can be compacted into one segment
+    /// (`Cleaner.groupSegmentsBySize`). Only segments that start before offset `to` are included.
     ///
-    /// A group is limited not only in size, but also in the range of offsets that it spans, because one index must
-    /// cover them all. The last segment's range is taken to end at `first_uncleanable_offset`.
+    /// A group's bytes must fit in one segment, and its offsets in one index. The last segment counts as ending at
+    /// `first_uncleanable_offset`.
     pub(super) fn groups(&self, to: i64, first_uncleanable_offset: i64) -> VecDeque<Vec<Source>> {
         let sources = self.sources(0, to);
         let mut groups: VecDeque<Vec<Source>> = VecDeque::new();

@@ -114,8 +114,8 @@ pub fn clean(
 const DIR: &str = "t-0";
 const NOW_MS: i64 = 1_000_000;
 
-/// Builds a log that is ready for compaction, and returns it with its disk and config. Its older records have been
-/// compacted once already, so those segments are small enough for the next pass to merge.
+/// Builds a log that is ready for compaction, and returns it with its disk and config. Its older segments were
+/// compacted once already, so they are small enough for the next pass to merge.
 fn dirty() -> (MemDisk, Log, LogConfig) {
     let config = LogConfig { compacted: true, segment_bytes: 300, delete_retention_ms: 0, ..LogConfig::default() };
     let mut disk = MemDisk::new();

@@ -15,8 +15,8 @@ pub(super) struct CleanedTransactions {
     /// The aborted transactions that are open at the cleaner's scan position. Maps each producer id to (the
     /// transaction, whether the scan has seen one of its batches).
     aborted: BTreeMap<i64, (AbortedTxn, bool)>,
-    /// The ids of the producers whose next commit marker the cleaner must keep. An id is added when the scan finds a
-    /// batch of a transaction that was not aborted. It is removed at that transaction's commit marker.
+    /// The producers whose next commit marker the cleaner must keep, because the scan has found a batch of that
+    /// transaction. A producer is removed when the scan reaches the marker.
     committed: BTreeSet<i64>,
 }
 

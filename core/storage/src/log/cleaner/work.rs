@@ -20,7 +20,7 @@ pub enum Work {
     /// Each entry of `batches` is (last offset of the batch, batch). The batch is `None` if its keys must be ignored,
     /// as for a transaction marker or aborted data.
     FindKeys { batches: Vec<(i64, Option<Batch>)>, from: i64 },
-    /// Removes the records that compaction discards from a chunk of batches.
+    /// A job that compacts one chunk of record batches, by removing the records that should be discarded.
     FilterRecords(Filter),
 }
 
@@ -74,8 +74,8 @@ fn find_keys(batches: &[(i64, Option<Batch>)], from: i64) -> Result<Vec<Keys>, B
     batches.iter().map(found).collect()
 }
 
-/// A batch read by the log cleaner, with flags that tell the job that removes superseded records what to keep. The
-/// flags describe the batch as a whole, not individual records (`RecordFilter.checkBatchRetention`).
+/// A batch read by the log cleaner, with flags that tell compaction what to keep. The flags apply to the whole batch,
+/// not to individual records (`RecordFilter.checkBatchRetention`).
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClassifiedBatch {
     pub batch: Batch,
@@ -153,11 +153,9 @@ impl Filter {
         Ok((Some(retained(header, &kept, horizon)?), kept.len() as u64))
     }
 
-    /// Whether compaction keeps this record (`Cleaner.shouldRetainRecord`). A record is kept if it is the newest for
-    /// its key and is not an expired tombstone. It is also kept if it lies beyond the offsets that the cleaner has
-    /// scanned for keys.
-    ///
-    /// `horizon` is the time at which the tombstones in the record's batch expire, or `None` if no such time is set.
+    /// Whether compaction keeps this record (`Cleaner.shouldRetainRecord`). It keeps each key's newest record, unless
+    /// that is a tombstone whose expiry time (`horizon`) is set and has passed. Records beyond the range scanned for
+    /// keys are always kept.
     fn should_retain_record(&self, offset: i64, horizon: Option<i64>, record: &BorrowedRecord<'_>) -> bool {
         if offset > self.map.latest_offset() {
             return true;

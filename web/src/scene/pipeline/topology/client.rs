@@ -20,8 +20,8 @@ use crate::{
     },
 };
 
-/// The width, in pixels, below which the box of an application or a consumer uses short labels. The box of an
-/// application with retry topics is divided into one column per attempt, and the limit then applies to each column.
+/// The box of an application or consumer uses short labels if it is narrower than this many pixels. With retry topics,
+/// the box has one column per attempt, and each column's width is compared instead.
 const SLIM_BELOW: f64 = 170.0;
 /// The minimum width, in pixels, of an application's box at which its name and state are shown on one line instead of
 /// two.
@@ -116,8 +116,8 @@ fn activity(record: &RecordInProgress) -> &'static str {
     if record.exception.is_some() { "is-failed" } else { "is-running" }
 }
 
-/// Returns the index of the column in the application's box that shows the processing of records from `topic`. The
-/// index is N for the application's Nth retry topic, and 0 for any other topic.
+/// Returns which column of the application's box shows records from `topic`: N for the Nth retry topic, and 0 for any
+/// other topic.
 fn stage_of(client: &Client<'_>, topic: &str) -> usize {
     client.topology.retry_topics.iter().position(|(name, _)| name == topic).map_or(0, |index| index + 1)
 }

@@ -21,9 +21,8 @@ use crate::scene::{
 /// details lists them after the other headers.
 const MINOR_HEADERS: [&str; 2] = ["id", "retry-at"];
 
-/// Returns what the diagram's layout needs to know: the available size, and the size of the lesson step's Java code.
-/// Also says whether the layout must make room for a box with one record's details, which it must if the step
-/// highlights a record or its headers.
+/// Returns the inputs to the diagram's layout: the available size, the size of the step's Java code, and whether a box
+/// with record details is required. That box is required if the step highlights a record or its headers.
 pub(super) fn space(cx: &Cx<'_>, plan: &Plan<'_>) -> Space {
     let size = |snippet: &Snippet| {
         let longest = snippet.text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
@@ -51,11 +50,11 @@ pub(super) fn code(cx: &Cx<'_>, canvas: &mut Canvas, snippet: &Snippet, card: Re
     canvas.card(cx, Card::new("code", card, "sc-card sc-code sc-snippet").named("Java code", ""), content);
 }
 
-/// Returns a failed record that the application `client` has forwarded to its dead-letter topic or a retry topic, or
-/// `None` if there is none. Such a record is recognized by having headers.
+/// Returns a failed record that the application `client` forwarded, recognized by having headers, or `None` if there is
+/// none.
 ///
-/// The dead-letter topic is searched first, then the retry topics from last to first. The search stops at the first
-/// partition that has such a record, and returns the newest one there.
+/// Searches the dead-letter topic, then the retry topics from last to first. Takes the newest such record of the first
+/// partition that has one.
 fn forwarded(cx: &Cx<'_>, client: &Client<'_>) -> Option<RecordInProgress> {
     let topology = &client.topology;
     let topics = topology.dead_letter.iter().chain(topology.retry_topics.iter().rev().map(|(name, _)| name));
@@ -67,12 +66,12 @@ fn forwarded(cx: &Cx<'_>, client: &Client<'_>) -> Option<RecordInProgress> {
     })
 }
 
-/// Chooses the record to show in the diagram's record details box. Returns (box title, record), or `None` if no
-/// application has processed a record yet.
+/// Chooses the record for the diagram's details box, and returns (box title, record). Returns `None` if no application
+/// has processed a record yet.
 ///
-/// Normally this is the current or last record of one application: a highlighted application if there is one, else a
-/// busy one, else the most recently active. If the lesson step highlights headers, a record from a dead-letter or retry
-/// topic is chosen first, because it has error headers.
+/// If the lesson step highlights headers, a dead-letter or retry record is preferred, because it has error headers.
+/// Otherwise it takes an application's latest record, preferring a highlighted application, then a busy one, then the
+/// last one active.
 fn choose(cx: &Cx<'_>, plan: &Plan<'_>) -> Option<(String, RecordInProgress)> {
     if let Some(record) = cx.highlight("headers").and_then(|_| plan.clients.iter().find_map(|it| forwarded(cx, it))) {
         return Some(("Forwarded record".to_owned(), record));

@@ -7,13 +7,13 @@ use super::{
 };
 use crate::scene::geometry::{Rect, rect};
 
-/// The minimum width, in pixels, of a column in the diagram. A column holds a topic, a resource such as a database
-/// table, or part of an application's box (one column, plus one per retry topic). Four columns fit on a phone.
+/// The minimum width of a diagram column, in pixels, so that four columns fit on a phone. A topic or an external
+/// resource takes one column. An application takes one, plus one per retry topic.
 const MIN_COLUMN: f64 = 84.0;
 const MAX_CLIENT_COLUMN: f64 = 420.0;
 const MAX_RESOURCE: f64 = 320.0;
-/// The width, in pixels, at which a box in the diagram, such as a database table, is comfortable to read. The boxes for
-/// Java code and record details join a row only if its other boxes can stay this wide.
+/// The width, in pixels, that a box in the diagram needs to be comfortably readable. The boxes for Java code and record
+/// details are added to a row only if the other boxes keep this width.
 const ROOMY_COLUMN: f64 = 170.0;
 
 /// The input for laying out the diagram: the available size in pixels, and whether to show the boxes for Java code and
@@ -32,7 +32,7 @@ pub(super) struct Space {
 /// Whether the diagram must include the box that shows a record's key, value and headers.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Need {
-    /// The box that shows a record's key, value and headers appears only if the diagram has room for it.
+    /// The box with a record's key, value and headers is shown only if the diagram has room for it.
     #[default]
     Optional,
     /// The record details box is always shown, in an extra row if necessary.
@@ -75,9 +75,10 @@ impl Layout {
         layout
     }
 
-    /// Sets the x positions and widths of the boxes in the diagram's bottom row: resources such as database tables, the
-    /// Java code, and the record details. Returns (width left for the row of clients above, whether the record details
-    /// box extends upwards into that row).
+    /// Lays out the diagram's bottom row horizontally. This row holds the resources (such as database tables), the Java
+    /// code and the record details.
+    ///
+    /// Returns the width available to the row of clients above, and whether the record details extend up into that row.
     fn place_bottom_row(&mut self, plan: &Plan<'_>, space: &Space, stages: usize, gap: f64) -> (f64, bool) {
         let (count, side) = (plan.resources.len(), (self.width * 0.235).max(190.0));
         let needed = count as f64 * (if space.is_narrow { 130.0 } else { ROOMY_COLUMN } + gap);
@@ -118,9 +119,8 @@ impl Layout {
         self.clients.iter_mut().for_each(|card| card.h = height);
     }
 
-    /// Sets the vertical positions of the diagram's boxes, and its total height. The diagram has three rows: topics,
-    /// clients, and a bottom row that includes the box with a record's details. `topics` is the height of the first
-    /// row. If `is_record_tall` is set, the details box also extends up through the clients' row.
+    /// Stacks the diagram's three rows and sets its total height: first topics, then clients, then details such as the
+    /// record box. `topics` is the first row's height. With `is_record_tall`, the record box spans the last two rows.
     fn stack(&mut self, space: &Space, topics: f64, is_record_tall: bool) {
         let clients = self.clients.first().map_or(0.0, |card| card.h);
         let code = self.code.and(space.code).map_or(0.0, |(_, height)| height);

@@ -25,9 +25,8 @@ use crate::scene::{canvas::Canvas, context::Cx};
 /// simulated milliseconds.
 const NOTE_MS: u64 = 4000;
 
-/// Whether to draw the topology diagram, which shows applications with their topics, tables and queues. It is needed if
-/// an application is defined as a chain of processing steps, or if the simulation includes a system outside Kafka, such
-/// as a database.
+/// Whether to draw the topology diagram of applications, topics, tables and queues. True if an application is built
+/// from processors, or if there is an external system such as a database.
 pub(in crate::scene) fn applies(view: &ClusterView) -> bool {
     !view.externals.is_empty() || view.applications().any(|it| it.topology.is_some())
 }

@@ -8,8 +8,8 @@ use lab_core::view::{
 
 use crate::{model, scene::context::Cx};
 
-/// Topics that no application or consumer uses are added to the diagram only while it has fewer than this many topics.
-/// Topics that are in use are always drawn.
+/// The diagram adds unused topics only until it shows this many topics. Topics that an application or consumer uses are
+/// always drawn.
 const MAX_WITH_UNUSED: usize = 6;
 
 #[derive(Default)]
@@ -51,8 +51,8 @@ pub(super) enum Resource {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Link {
     pub client: usize,
-    /// The index of the column, inside the client's box in the diagram, to which this line is attached. Column 0 shows
-    /// the processing of the client's input, and column N shows the processing of its Nth retry topic.
+    /// The column of the client's box to which this line is attached. Column 0 is for the client's input, and column N
+    /// for its Nth retry topic.
     pub stage: usize,
     /// The topic or resource that this link connects to the client, as an index into `Plan::topics` or
     /// `Plan::resources`.
@@ -69,7 +69,7 @@ pub(super) enum Role {
     Success,
     Failure,
     Changelog,
-    /// The client uses the topic to store how far it has read in a database table's changes.
+    /// The client saves its read position in this topic. Its input is a database table's changes.
     Offsets,
     Write,
     Changes,
@@ -171,9 +171,9 @@ impl<'a> Plan<'a> {
         plan
     }
 
-    /// Creates the diagram's contents from `clients`: the topics and resources that they use, and the connections to
-    /// them. Topics and resources are ordered as records reach them. Every topic's partition count is left at 0 for the
-    /// caller to fill in.
+    /// Builds the diagram's contents: `clients`, the topics and resources that they use, and the links between them.
+    /// Topics and resources are in the order in which records reach them. The caller must fill in the topics' partition
+    /// counts.
     pub(super) fn linking(clients: Vec<Client<'a>>) -> Self {
         let mut plan = Self::default();
         for (index, client) in clients.iter().enumerate() {

@@ -6,8 +6,8 @@
 use super::plan::{Link, Role, index_of};
 use crate::scene::geometry::{Rect, Wire, rect};
 
-/// The horizontal gap, in pixels, to keep between two connecting lines or their labels. It does not apply to lines that
-/// lead to the same box for the same purpose.
+/// The horizontal gap to keep between two connecting lines or their labels, in pixels. Lines with the same target box
+/// and role need no gap.
 const CLEARANCE: f64 = 12.0;
 /// The vertical distance, in pixels, between the horizontal tracks (lanes) that connecting lines follow between two
 /// rows of boxes. It leaves room for a label above each track.
@@ -20,7 +20,7 @@ const LABEL_HEIGHT: f64 = 16.0;
 /// caller then sets `top` and `bottom`, the y coordinates of the gap's edges.
 #[derive(Default)]
 pub(super) struct Channel {
-    /// The start of each connecting line, as (x coordinate at which it leaves its client's box, index in `bundles`). A
+    /// For each connecting line, the x coordinate at which it leaves a client's box, and the index of its bundle. A
     /// bundle is a group of lines that merge on the way to their target.
     ports: Vec<(f64, usize)>,
     pub bundles: Vec<Bundle>,
@@ -31,19 +31,16 @@ pub(super) struct Channel {
 pub(super) struct Bundle {
     pub target: usize,
     pub role: Role,
-    /// The x coordinate at which this group of merged lines in the diagram reaches the box that it leads to. That box
-    /// shows a topic or another resource that the clients use.
+    /// The x coordinate at which this bundle of merged lines reaches the box of its topic or resource.
     x: f64,
     lane: usize,
-    /// The horizontal extent, as (left edge, width) in pixels, of the one label that is drawn for this group of merged
-    /// lines in the diagram. An example label is "poll".
+    /// The left edge and width, in pixels, of the label that this bundle's lines share, such as "poll".
     label: (f64, f64),
 }
 
 impl Channel {
-    /// Computes the routes of the connecting lines for `links`, in a diagram that is `width` pixels wide. `client_box`
-    /// returns the box at which a line starts, and `targets` holds the boxes at which lines end. Only the boxes' x
-    /// positions and widths are used.
+    /// Routes one line for each of `links`, in a diagram `width` pixels wide. A line runs from the box that
+    /// `client_box` returns to one of the boxes in `targets`. Only each box's x position and width matter.
     pub(super) fn new(links: &[Link], client_box: impl Fn(&Link) -> Rect, targets: &[Rect], width: f64) -> Self {
         let mut keys = Vec::new();
         let port = |link: &Link| {
@@ -65,23 +62,21 @@ impl Channel {
         channel
     }
 
-    /// Returns the vertical parts of the connecting lines routed so far, each as (x coordinate, index in `bundles`).
-    /// Each line has one vertical part where it leaves its client. Lines then merge into bundles, and each bundle has
-    /// one vertical part where it reaches its target.
+    /// Returns the vertical segments of the lines routed so far, as (x coordinate, index in `bundles`). There is one
+    /// where each line leaves its client, and one where each bundle of merged lines reaches its target.
     fn verticals(&self) -> impl Iterator<Item = (f64, usize)> + Clone {
         self.ports.iter().copied().chain(self.bundles.iter().enumerate().map(|(index, bundle)| (bundle.x, index)))
     }
 
-    /// Returns the leftmost and the rightmost x coordinate of one bundle, a group of connecting lines that merge into
-    /// one. `bundle` is its index.
+    /// Returns the leftmost and rightmost x coordinates of the bundle at index `bundle`. A bundle is a group of
+    /// connecting lines that merge into one.
     fn extent(&self, bundle: usize) -> (f64, f64) {
         let own = self.verticals().filter(|(_, owner)| *owner == bundle);
         own.fold((f64::MAX, f64::MIN), |(left, right), (x, _)| (left.min(x), right.max(x)))
     }
 
-    /// Returns the x coordinate at which a group of merged lines in the diagram should meet the box `target`. `bundle`
-    /// is the group's index. The result keeps clear of other groups' lines, and is otherwise as near as possible to a
-    /// point where one of this group's lines leaves a client's box.
+    /// Returns the x coordinate at which the wires of `bundle` enter the box `target`. It avoids the wires of other
+    /// bundles, and otherwise keeps the sideways distance from a client as short as possible.
     fn entry(&self, bundle: usize, target: Rect) -> f64 {
         let inset = (target.w / 5.0).min(44.0);
         let own = self.ports.iter().filter(|(_, owner)| *owner == bundle).map(|(x, _)| *x);
@@ -94,9 +89,8 @@ impl Channel {
         cheapest(straight.chain(grid), cost)
     }
 
-    /// Chooses a position for the label of a bundle, a group of diagram lines that merge into one. `bundle` is the
-    /// bundle's index. Returns the label's (left edge, width), placed so that the fewest lines cross it and it stays
-    /// within the diagram's width, `scene_width`.
+    /// Returns the (left edge, width) of the label for the `bundle` with this index. A bundle is a group of lines that
+    /// merge into one. The label goes where the fewest lines cross it, within `scene_width`.
     fn place_label(&self, bundle: usize, scene_width: f64) -> (f64, f64) {
         let ((left, right), text) = (self.extent(bundle), self.bundles[bundle].role.label());
         let width = text.len() as f64 * 6.6 + 4.0;
@@ -110,9 +104,8 @@ impl Channel {
         (cheapest(places.map(|start| start.min(scene_width - width).max(0.0)), cost), width)
     }
 
-    /// Returns the index of the first horizontal lane that has room for a bundle, a group of diagram lines that merge
-    /// into one. `bundle` is the bundle's index. A lane has room if the bundle's lines and label would overlap no
-    /// earlier bundle in that lane.
+    /// Returns the first horizontal lane in which `bundle` and its label overlap no earlier bundle. A bundle is a group
+    /// of diagram lines that merge into one.
     fn free_lane(&self, bundle: usize) -> usize {
         let span = |index: usize| {
             let ((left, right), (start, width)) = (self.extent(index), self.bundles[index].label);
@@ -135,9 +128,8 @@ impl Channel {
         (self.top + spare / 2.0 + 2.0 + (bundle.lane + 1) as f64 * LANE).round()
     }
 
-    /// Returns the line that connects a client's box to a topic's or resource's box in the diagram. `link` selects the
-    /// connection, as an index into the links passed to `new`. The line starts at the y coordinate `client_y` and ends
-    /// at `target_y`.
+    /// Returns the line from a client's box, at `client_y`, to a topic's or resource's box, at `target_y`. `link` is an
+    /// index into the links passed to `new`.
     pub(super) fn wire(&self, link: usize, client_y: f64, target_y: f64) -> Wire {
         let (x, bundle) = (self.ports[link].0, &self.bundles[self.ports[link].1]);
         let y = self.lane_y(bundle);

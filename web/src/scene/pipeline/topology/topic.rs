@@ -32,7 +32,7 @@ pub(super) struct Topic<'a> {
 struct Shelf<'a> {
     log: &'a ReplicaView,
     records: Vec<&'a RecordView>,
-    /// Gives the position at which each record is drawn in the topic's box, from its index in `records`.
+    /// Maps an index in `records` to that record's position in the topic's box.
     axis: Axis,
     trough: Rect,
     has_offsets: bool,
@@ -98,8 +98,8 @@ impl<'a> Shelf<'a> {
     }
 }
 
-/// Returns the offset of a record in partition `name` that an application keeps failing on and has not committed past,
-/// or `None` if there is none. The diagram uses it to keep that record in view.
+/// Returns the offset at which an application is stuck in partition `name`, or `None` if none is stuck. Stuck means
+/// that it keeps failing on a record and has not committed past it. The diagram keeps that record in view.
 fn blocked_at(plan: &Plan<'_>, name: &TopicPartition) -> Option<i64> {
     plan.clients.iter().find_map(|client| {
         let record = client.topology.record.as_ref().filter(|it| it.partition == *name && it.step.is_some())?;

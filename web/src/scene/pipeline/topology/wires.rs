@@ -78,8 +78,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, plan: &Plan<'_>, layout: &L
     }
 }
 
-/// Returns each of `links` together with its client and its connecting line, as routed by `channel`. `ends` holds two y
-/// coordinates: where the lines touch the clients' boxes, and where they touch the boxes of the topics or resources.
+/// Routes a line through `channel` for each of `links`, and returns the lines with their links and clients. `ends` is
+/// the y coordinate of each end: (at the clients, at the topics or resources).
 fn wired<'a>(plan: &'a Plan<'a>, links: &'a [Link], channel: &Channel, ends: (f64, f64)) -> Vec<Wired<'a>> {
     let wired = |(index, link): (usize, &'a Link)| Wired {
         link,
@@ -89,9 +89,9 @@ fn wired<'a>(plan: &'a Plan<'a>, links: &'a [Link], channel: &Channel, ends: (f6
     links.iter().enumerate().map(wired).collect()
 }
 
-/// Draws the labels, such as "poll", of the connecting lines in `channel`. Lines with the same target and role share
-/// one label, which is drawn only if at least one of their clients has run. `name` identifies the channel, and makes
-/// the labels' element keys unique.
+/// Draws the labels, such as "poll", of the connecting lines in `channel`. Lines with the same target and role share a
+/// label, which appears once one of their clients has run. `name` keeps the labels' element keys apart from those of
+/// other channels.
 fn labels(cx: &Cx<'_>, canvas: &mut Canvas, name: &str, channel: &Channel, wires: &[Wired<'_>]) {
     for (index, bundle) in channel.bundles.iter().enumerate() {
         let mut own = wires.iter().filter(|it| (it.link.target, it.link.role) == (bundle.target, bundle.role));
@@ -138,11 +138,10 @@ fn from_above(slot: Rect) -> Wire {
     Wire::through(&[(slot.center().0, slot.h / 2.0), slot.center()])
 }
 
-/// Draws `flight`, a message between an application and an external system such as a database, on its way along a
-/// connecting line.
+/// Draws a message travelling between an application and an external system, such as a database.
 ///
-/// The message does not say which table or queue it is for, so the lines are chosen from the names in the application's
-/// current processing step. If that step names none, the application's first line to the system is used.
+/// The message does not name a table or queue. It therefore follows the lines to those that the application's current
+/// step names, or else the first line to that system.
 fn call(cx: &Cx<'_>, canvas: &mut Canvas, flight: &Flight, plan: &Plan<'_>, wires: &[Wired<'_>]) {
     let frame = &flight.frame;
     let (node, system): (NodeId, NodeId) = if frame.response { (frame.to, frame.from) } else { (frame.from, frame.to) };

@@ -15,9 +15,8 @@ const WINDOW_BITS: u8 = 15;
 /// The maximum number of compressed bytes passed to the gzip inflater in one call. It matches the input buffer size of
 /// Kafka's Java reader, so that both readers detect corrupt data in the same `read` call.
 const CHUNK_BYTES: usize = 8192;
-/// If at most this many bytes follow a gzip member's compressed data, the decoder does not look for another
-/// concatenated member. The count includes the member's 8-byte trailer. Java's `GZIPInputStream` uses the same
-/// threshold.
+/// The decoder looks for another gzip member only if more than this many bytes follow the current member's compressed
+/// data, counting its 8-byte trailer. Java's `GZIPInputStream` does the same.
 const NO_ROOM_FOR_MEMBER: usize = 26;
 
 pub(in super::super) struct GzipDecoder<'a> {

@@ -142,9 +142,8 @@ impl<'a> Frame<'a> {
         Ok(Box::new(Self { decoder, source, given: 0, content_size, last_block: None, fault: None }))
     }
 
-    /// Decompresses into `buf` until `buf` is full or the zstd frame ends, and returns the number of bytes written. An
-    /// invalid block is reported when the valid data before it runs out: the call that reaches the end of that data
-    /// returns an error instead of its bytes.
+    /// Decompresses until `buf` is full or the zstd frame ends, and returns the number of bytes written. If a block is
+    /// invalid, the error comes from the call that reaches the end of the valid data. That call's bytes are lost.
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {
@@ -172,12 +171,12 @@ impl<'a> Frame<'a> {
         }
     }
 
-    /// Handles an invalid zstd block, so that later reads return the output of the earlier blocks and then the error
-    /// `fault`. Returns `fault` immediately if no earlier block was valid. `filled` is the number of bytes that the
-    /// current `read` call has written.
+    /// Recovers the output that precedes an invalid zstd block. Later reads return that output and then `fault`; if
+    /// there is no valid block, `fault` is returned now. `filled` is the number of bytes that the current `read` call
+    /// has written.
     ///
-    /// The underlying decoder holds back output until a frame ends. This function therefore restarts that decoder on a
-    /// copy of the frame that ends before the invalid block.
+    /// The decoder holds back output until a frame ends, so it is restarted on a copy of the frame cut before the
+    /// invalid block.
     fn end_before(&mut self, fault: io::Error, filled: usize) -> io::Result<()> {
         let Some((header, end)) = self.last_block else { return Err(fault) };
         let whole = finish(&self.source.get_ref()[..end as usize], header as usize);
