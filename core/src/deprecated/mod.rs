@@ -41,7 +41,7 @@ pub const SCENARIOS: [(&str, &str); 6] = [
     ("nine-brokers", "three controllers, nine brokers, topic orders with 24 partitions, RF 3"),
 ];
 
-/// The decision of a node without ACLs.
+/// Whether `principal` may perform `operation` on `resource`, on a node that has no ACLs.
 #[deprecated(since = "0.2.0", note = "use `authorize::may`")]
 pub fn authorize(principal: &str, operation: Operation, resource: Resource<'_>) -> bool {
     is_allowed(None, principal, operation, resource)

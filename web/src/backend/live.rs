@@ -28,8 +28,7 @@ const MAX_EVENTS: usize = 20_000;
 /// How long the diagram shows a request or response travelling between two nodes. The real transfer takes only
 /// microseconds, which is too fast to see.
 const SHOWN_MS: u64 = 800;
-/// The maximum number of requests and responses that the diagram shows travelling between nodes at the same time. More
-/// would be unreadable.
+/// The maximum number of a live cluster's requests and responses that the page tracks as travelling between nodes.
 const MAX_IN_FLIGHT: usize = 200;
 /// How often the diagram is redrawn while it shows requests and responses travelling between nodes.
 const REDRAW_MS: u32 = 80;

@@ -32,10 +32,9 @@ enum ManualTransaction {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Phase {
-    /// No transaction is open, despite the variant's name. The next one opens when a batch is sent or the application
-    /// calls `begin`.
+    /// No transaction is open. The next one opens when a batch is sent or the application calls `begin`.
     #[default]
-    Begun,
+    Idle,
     Open {
         since_ms: u64,
     },
@@ -62,14 +61,14 @@ impl Producer {
 
     /// Whether no transaction is in progress.
     pub(crate) fn has_ended(&self) -> bool {
-        matches!(self.transactions.phase, Phase::Begun | Phase::Fenced)
+        matches!(self.transactions.phase, Phase::Idle | Phase::Fenced)
     }
 
     /// Records that a batch or offsets were sent in the current transaction, so that ending it requires EndTxn. Opens a
     /// transaction if none is open. Does nothing if the producer is not transactional.
     pub(super) fn begin_transaction(&mut self, now_ms: u64) {
         self.transactions.is_known = self.config.transactional_id.is_some();
-        if self.transactions.is_known && self.transactions.phase == Phase::Begun {
+        if self.transactions.is_known && self.transactions.phase == Phase::Idle {
             self.transactions.phase = Phase::Open { since_ms: now_ms };
         }
     }
@@ -111,7 +110,7 @@ impl Producer {
 
     pub(super) fn transaction_phase(&self) -> TransactionPhase {
         match self.transactions.phase {
-            Phase::Begun => TransactionPhase::None,
+            Phase::Idle => TransactionPhase::None,
             Phase::Open { .. } => TransactionPhase::Open,
             Phase::Ending { committed: true } => TransactionPhase::Committing,
             Phase::Ending { committed: false } => TransactionPhase::Aborting,
@@ -138,7 +137,7 @@ impl Producer {
                 let (one, other) = (&self.transaction_coordinator, &self.group_coordinator);
                 Some(one.not_before_ms.max(other.not_before_ms))
             }
-            Phase::Begun | Phase::Fenced => None,
+            Phase::Idle | Phase::Fenced => None,
         }
     }
 

@@ -64,7 +64,7 @@ fn converge(world: &mut World, seed: u64) {
             world.start(id);
         }
     }
-    assert!(world.run_while(30_000, |world| world.leader().is_some()), "seed {seed}: no leader after the faults");
+    assert!(world.wait_for(30_000, |world| world.leader().is_some()), "seed {seed}: no leader after the faults");
     let last = loop {
         if let Some(last) = world.leader().and_then(|leader| world.append(leader)) {
             break last;
@@ -74,11 +74,11 @@ fn converge(world: &mut World, seed: u64) {
     let everywhere = |world: &World| {
         world.nodes.values().all(|node| node.raft.as_ref().is_some_and(|raft| raft.delivered_offset() > last))
     };
-    assert!(world.run_while(30_000, everywhere), "seed {seed}: offset {last} is not everywhere");
+    assert!(world.wait_for(30_000, everywhere), "seed {seed}: offset {last} is not everywhere");
     world.checker.check_logs(&world.nodes);
     // Every delayed request must eventually get a response. "At most once" is checked continuously.
     let waiting = |world: &World| world.checker.pending_requests() <= world.nodes.len();
-    assert!(world.run_while(2000, waiting), "seed {seed}: {} requests wait", world.checker.pending_requests());
+    assert!(world.wait_for(2000, waiting), "seed {seed}: {} requests wait", world.checker.pending_requests());
     let sane: Vec<NodeId> = world.ids();
     assert!(sane.iter().all(|id| world.is_up(*id)));
     assert!(world.checker.highest() > last);

@@ -59,7 +59,7 @@ impl Script {
             }
             ["run", ms] => self.world.run_ms(ms.parse().unwrap()),
             ["until", "leader"] => {
-                assert!(self.world.run_while(60_000, |world| world.leader().is_some()), "nobody leads after a minute");
+                assert!(self.world.wait_for(60_000, |world| world.leader().is_some()), "nobody leads after a minute");
             }
             ["until", "caught-up"] => {
                 let done = |world: &World| {
@@ -67,7 +67,7 @@ impl Script {
                     let end = rafts().map(|raft| raft.log_end_offset()).max();
                     rafts().all(|raft| Some(raft.delivered_offset()) == end)
                 };
-                assert!(self.world.run_while(60_000, done), "not caught up after a minute");
+                assert!(self.world.wait_for(60_000, done), "not caught up after a minute");
             }
             ["until", "voted", id] => {
                 let id = self.id(id);
@@ -75,7 +75,7 @@ impl Script {
                     let raft = world.nodes[&id].raft.as_ref().expect("it runs");
                     raft.view().voted_for.is_some() && raft.store.is_durable()
                 };
-                assert!(self.world.run_while(60_000, done), "{id} votes for nobody for a minute");
+                assert!(self.world.wait_for(60_000, done), "{id} votes for nobody for a minute");
             }
             ["append", count, at @ ..] => {
                 let id = if let ["at", id] = at { self.id(id) } else { self.id("leader") };

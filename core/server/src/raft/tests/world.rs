@@ -261,7 +261,7 @@ impl World {
 
     /// Runs the simulation until the predicate `done` returns true, for at most `ms` simulated milliseconds. Returns
     /// false if the time ran out first.
-    pub(super) fn run_while(&mut self, ms: u64, mut done: impl FnMut(&Self) -> bool) -> bool {
+    pub(super) fn wait_for(&mut self, ms: u64, mut done: impl FnMut(&Self) -> bool) -> bool {
         let until = self.now.plus_ms(ms);
         while !done(self) {
             match self.queue.first_key_value() {

@@ -27,7 +27,7 @@ use crate::metadata::image::MetadataImage;
 /// The maximum number of fetch sessions that the broker caches (`max.incremental.fetch.session.cache.slots`).
 const SLOTS: usize = 1000;
 /// How long a fetch session must have been unused before a new session may evict it from a full cache
-/// (`min.incremental.fetch.session.eviction.ms`).
+/// (`KafkaBroker.MIN_INCREMENTAL_FETCH_SESSION_EVICTION_MS`).
 const EVICTION_MS: u64 = 120_000;
 /// The fetch session epoch with which a client requests a new session.
 const INITIAL_EPOCH: i32 = 0;
