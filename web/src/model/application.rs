@@ -16,6 +16,17 @@ pub(crate) fn topologies(view: &ClusterView) -> impl Iterator<Item = (&Applicati
     view.applications().filter_map(|application| Some((application, application.topology.as_deref()?)))
 }
 
+/// Whether the application is running or has run before, as opposed to waiting for its first start.
+pub(crate) fn has_run(application: &ApplicationView) -> bool {
+    let consumer = &application.consumer;
+    consumer.process != ProcessState::Down
+        || consumer.read > 0
+        || !consumer.positions.is_empty()
+        || application.producer.producer_id >= 0
+        || application.phase == ApplicationPhase::Closing
+        || application.topology.as_ref().is_some_and(|topology| topology.record.is_some())
+}
+
 fn running(view: &ClusterView) -> impl Iterator<Item = (&ApplicationView, &TopologyView)> {
     topologies(view).filter(|(application, _)| application.consumer.process == ProcessState::Alive)
 }
@@ -117,7 +128,7 @@ pub(super) fn problem(view: &ClusterView) -> Option<Health> {
     if external.as_ref().is_some_and(|health| health.level == Level::Outage) {
         return external;
     }
-    blocked(view).or_else(|| failed(view)).or_else(|| restoring(view)).or(external)
+    blocked(view).or_else(|| failed(view)).or_else(|| restoring(view)).or(external).or_else(|| stopped(view))
 }
 
 fn unavailable_external(view: &ClusterView) -> Option<Health> {
@@ -171,6 +182,14 @@ fn restoring(view: &ClusterView) -> Option<Health> {
     let what = if topology.source == SourceKind::Table { "position" } else { "state store" };
     let cause = format!("it is restoring its {what} from {}", topology.changelog.as_ref()?);
     Some(Health::new(Level::Outage, format!("Application {} is not processing yet", application.consumer.name), cause))
+}
+
+/// Reports an application that has been started and is now down or paused.
+fn stopped(view: &ClusterView) -> Option<Health> {
+    let mut consumers = topologies(view).filter(|(it, _)| has_run(it)).map(|(it, _)| &it.consumer);
+    let consumer = consumers.find(|it| process_state(it.process).1)?;
+    let cause = format!("{} is {}", view.name(consumer.id), consumer.process.name());
+    Some(Health::new(Level::Degraded, "Pipeline degraded", cause))
 }
 
 /// Returns the name that begins a health message about `application`. This is its consumer group, as in `Group
@@ -231,6 +250,13 @@ mod tests {
         assert_eq!(lines, ["Application T1 cannot process records: the database is down"]);
         let lines = health_lines("steps=parse", &["pause database"]);
         assert_eq!(lines, ["A dependency is unavailable: the database is paused"]);
+    }
+
+    #[test]
+    fn a_stopped_application_is_reported_unless_it_has_never_run() {
+        let lines = health_lines("steps=parse", &["stop T1"]);
+        assert_eq!(lines.last().expect("a line"), "Pipeline degraded: application T1 is down");
+        assert_eq!(health_lines("steps=parse runs=later", &[]), ["Healthy: all replicas are in sync"]);
     }
 
     #[test]

@@ -26,6 +26,8 @@ pub(super) struct Canvas {
     /// A sentence for the status line that describes what the diagram is animating, such as "A record is on the way to
     /// orders-0."
     pub note: Option<String>,
+    /// A sentence for the status line about a recent event of an application, such as a dropped record.
+    pub event: Option<String>,
     /// The diagram's width in CSS pixels, or `None` to fill the available width. Only diagrams that may need more room
     /// set it.
     pub width: Option<f64>,

@@ -10,6 +10,9 @@ use lab_core::{
 
 use super::record::FAILED;
 
+/// The label of a record that was dropped because its window had closed.
+pub(super) const LATE: &str = "late";
+
 #[derive(Default)]
 pub(super) struct History {
     /// The number of events that `update` has processed, and a copy of the last one. The copy is used to detect that
@@ -18,6 +21,8 @@ pub(super) struct History {
     /// The labels to draw on records that an application failed to process or dropped, by partition and offset. A label
     /// is `failed`, `late` or `dropped`.
     tags: BTreeMap<TopicPartition, BTreeMap<i64, &'static str>>,
+    /// The applications that dropped each late record, by partition and offset.
+    late: BTreeMap<TopicPartition, BTreeMap<i64, Vec<NodeId>>>,
     /// The client that most recently processed, dropped or failed on a record. When no application is highlighted or
     /// busy, the diagram shows the details of this client's last record.
     pub last_active: Option<NodeId>,
@@ -43,7 +48,7 @@ impl History {
         let (partition, offset, tag) = match &event.kind {
             EventKind::Pipeline(PipelineEvent::Failed { partition, offset, .. }) => (partition, offset, Some(FAILED)),
             EventKind::Pipeline(PipelineEvent::Dropped { partition, offset, why, .. }) => match why {
-                DropReason::Late => (partition, offset, Some("late")),
+                DropReason::Late => (partition, offset, Some(LATE)),
                 DropReason::Unmatched | DropReason::NoKey | DropReason::Duplicate => {
                     (partition, offset, Some("dropped"))
                 }
@@ -53,6 +58,9 @@ impl History {
             _ => return,
         };
         self.last_active = Some(event.node);
+        if tag == Some(LATE) {
+            self.late.entry(partition.clone()).or_default().entry(*offset).or_default().push(event.node);
+        }
         if let Some(tag) = tag {
             self.tags.entry(partition.clone()).or_default().insert(*offset, tag);
         }
@@ -63,5 +71,10 @@ impl History {
     /// label.
     pub(super) fn tag(&self, partition: &TopicPartition, offset: i64) -> Option<&'static str> {
         self.tags.get(partition)?.get(&offset).copied()
+    }
+
+    /// Returns the node ids of the applications that dropped a record because its window had closed.
+    pub(super) fn late_for(&self, partition: &TopicPartition, offset: i64) -> &[NodeId] {
+        self.late.get(partition).and_then(|records| records.get(&offset)).map_or(&[], Vec::as_slice)
     }
 }

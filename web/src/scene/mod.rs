@@ -106,7 +106,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let history = use_mut_ref(History::default);
     let full_height = if subject.is_overview { overview::HEIGHT } else { FULL_SIZE.1 };
     let zoom = (size.0 / FULL_SIZE.0).min(size.1 / (full_height + 2.0 * MARGIN)).max(1.0);
-    let (is_live, mut is_flying, mut note) = (snapshot.live.is_some(), false, None);
+    let (is_live, mut is_flying, mut note, mut event) = (snapshot.live.is_some(), false, None, None);
     let picture = lab.story(|story| {
         let (view, events) = (&*snapshot.view, story.until(snapshot.now));
         let mut flights = flight::flights(subject, view, events, snapshot.waiting_speed, is_live);
@@ -135,7 +135,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         is_flying = !cx.flights.is_empty() && cx.has_motion;
         let mut canvas = Canvas::default();
         let height = draw(&cx, &mut canvas);
-        note = canvas.note.take();
+        (note, event) = (canvas.note.take(), canvas.event.take());
         let width = canvas.width.unwrap_or(cx.width);
         let (mirror, style) = (mirror::mirror(&cx, &canvas.nodes), format!("width:{width}px;height:{height}px;zoom:{zoom:.3}"));
         html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }</div></> }
@@ -145,7 +145,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     use_animation_frame(is_live && is_flying, redraw);
     html! {
         <>
-            if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {note} has_why=true /> }
+            if props.has_status { <HealthLine snapshot={snapshot.clone()} focus={subject.partition.clone()} {note} {event} has_why=true /> }
             <div class="sc-area" ref={area}>{ picture }</div>
         </>
     }

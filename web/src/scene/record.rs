@@ -42,6 +42,8 @@ pub(super) struct Chip {
     pub is_lit: bool,
     /// A label on the upper edge of the record's tile, such as `aborted` or `duplicate`.
     pub tag: Option<&'static str>,
+    /// Text that follows the label, such as the names of the applications for which the record was late.
+    pub tag_detail: Option<String>,
 }
 
 impl Chip {
@@ -96,7 +98,9 @@ impl Chip {
             Look::Truncated => ", truncated",
             Look::Solid | Look::Read => "",
         };
-        format!("{key}, value {}{state}{}", self.value, self.tag.map(|tag| format!(", {tag}")).unwrap_or_default())
+        let tag = self.tag.map(|tag| format!(", {tag}")).unwrap_or_default();
+        let detail = self.tag_detail.as_ref().map(|detail| format!(": {detail}")).unwrap_or_default();
+        format!("{key}, value {}{state}{tag}{detail}", self.value)
     }
 
     fn classes(&self, shape: Shape, key: &KeyStyle) -> Classes {
@@ -133,7 +137,7 @@ impl Chip {
             <>
                 if has_key { <span class="sc-key" aria-hidden={hidden}><i>{ &key.letter }</i>if let Some(name) = name { <span>{ name }</span> }</span> }
                 if let Some(value) = value { <b aria-hidden={hidden}>{ value }</b> }
-                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if tag == FAILED { "!" } else if shape == Shape::Letter { &tag[..1] } else { tag } }</em> }
+                if let Some(tag) = self.tag { <em class={tag} aria-hidden={hidden}>{ if tag == FAILED { "!" } else if shape == Shape::Letter { &tag[..1] } else { tag } }if let Some(detail) = &self.tag_detail { { ": " }{ detail } }</em> }
             </>
         }
     }

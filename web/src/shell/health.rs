@@ -24,6 +24,10 @@ pub(crate) struct HealthLineProps {
     /// only while the cluster is healthy.
     #[prop_or_default]
     pub note: Option<String>,
+    /// A sentence about a recent event of an application, such as a dropped record. It replaces a healthy status, which
+    /// would seem to contradict it, and is omitted during an outage.
+    #[prop_or_default]
+    pub event: Option<String>,
     /// Whether the status line ends with a "Why?" button, which shows the chain of events that led to the partition's
     /// state.
     #[prop_or_default]
@@ -39,15 +43,21 @@ pub(crate) fn HealthLine(props: &HealthLineProps) -> Html {
             <div class="ui-health"><Glyph name="info" /><p role="status" aria-label="Cluster health">{ "The cluster's health is hidden until you answer." }</p></div>
         };
     }
-    let health = Health::of(&snapshot.view, Some(&props.focus));
+    let mut health = Health::of(&snapshot.view, Some(&props.focus));
+    let event = props.event.as_ref().filter(|_| health.level != Level::Outage);
     let (class, glyph) = match health.level {
+        Level::Healthy if event.is_some() => ("is-event", "info"),
         Level::Healthy => ("is-healthy", "check"),
         Level::Degraded => ("is-degraded", "info"),
         Level::Outage => ("is-outage", "alert"),
     };
     // In an incident, finding the cause is the exercise.
     let is_exercise = snapshot.course.as_ref().is_some_and(|course| course.boss && !course.passed);
-    let note = props.note.as_ref().filter(|_| health.level == Level::Healthy);
+    if is_exercise && health.level == Level::Healthy && !snapshot.view.externals.is_empty() {
+        // An application can hang without any sign that the health checks detect.
+        health.symptom = "Kafka is healthy".into();
+    }
+    let note = props.note.as_ref().filter(|_| health.level == Level::Healthy).or(event);
     let partition = health.partition.clone().unwrap_or_else(|| props.focus.clone());
     let why = Callback::from(move |_: MouseEvent| {
         choose.dispatch(UiAction::Select(Selection::Partition(partition.clone())));

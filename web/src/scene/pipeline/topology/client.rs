@@ -1,5 +1,7 @@
 //! The box of an application, with its attempts, processors and counters, and the box of a plain consumer.
 
+use std::ops::Range;
+
 use lab_core::{
     id::TopicPartition,
     view::{ApplicationPhase, ProcessState, RecordInProgress, SourceKind, TransactionPhase},
@@ -9,7 +11,7 @@ use yew::prelude::*;
 use super::plan::Client;
 use crate::{
     icon::Glyph,
-    model::health::count,
+    model::{application, health::count},
     scene::{
         canvas::{Canvas, Card},
         context::Cx,
@@ -26,22 +28,38 @@ const SLIM_BELOW: f64 = 170.0;
 /// The minimum width, in pixels, of an application's box at which its name and state are shown on one line instead of
 /// two.
 const ONE_LINE_FROM: f64 = 330.0;
+/// The width, in pixels, below which a box shortens a long processor to its name, and shows its lag instead of its state.
+const ABBREVIATE_BELOW: f64 = 130.0;
+/// The width, in pixels, below which a box also tightens its spacing.
+const TIGHT_BELOW: f64 = 100.0;
+/// The height of one line of processors, in pixels.
+const LINE: f64 = 22.0;
 
-/// Returns the number of text lines used to list an application's processing steps in a box that is `width` pixels
-/// wide. Steps that fit side by side take one line. Otherwise each step takes a line, up to four lines, or three if
-/// `is_narrow`.
-fn lines(client: &Client<'_>, width: f64, is_narrow: bool) -> usize {
-    let steps = &client.topology.steps;
-    let needed: f64 = steps.iter().map(|step| step.len() as f64 * 6.8 + 30.0).sum();
-    if needed <= width - 24.0 { steps.len().min(1) } else { steps.len().min(if is_narrow { 3 } else { 4 }) }
+/// Whether all of a client's processors fit side by side in a box of this width.
+fn fits_one_line(client: &Client<'_>, width: f64) -> bool {
+    client.topology.steps.iter().map(|step| step.len() as f64 * 6.8 + 30.0).sum::<f64>() <= width - 24.0
 }
 
-/// Returns the height, in pixels, that the box of an application or a consumer needs when it is `width` pixels wide.
-/// `is_narrow` selects the layout for narrow screens.
-pub(super) fn height(client: &Client<'_>, width: f64, is_narrow: bool) -> f64 {
+/// Returns the number of lines that one processor takes in a box of this width: two if its text has to wrap.
+fn step_lines(step: &str, width: f64) -> usize {
+    let padding = if width < SLIM_BELOW { 22.0 } else { 46.0 };
+    if width >= ABBREVIATE_BELOW && step.len() as f64 * 6.3 > width - padding { 2 } else { 1 }
+}
+
+/// Returns a processor's text, or only its first word if a box of this width can neither fit nor wrap the text.
+fn shortened(step: &str, width: f64) -> &str {
+    let is_too_long = width < ABBREVIATE_BELOW && step.len() as f64 * 6.3 > width - 30.0;
+    step.split_once(' ').filter(|_| is_too_long).map_or(step, |(name, _)| name)
+}
+
+/// Returns the height of a client's box at this width, in pixels, with at most `max_lines` lines of processors.
+pub(super) fn height(client: &Client<'_>, width: f64, is_narrow: bool, max_lines: usize) -> f64 {
+    let steps = client.topology.steps.iter();
+    let lines =
+        if fits_one_line(client, width) { steps.len().min(1) } else { steps.map(|it| step_lines(it, width)).sum() };
     let footer = if width < ONE_LINE_FROM { 42.0 } else { 30.0 };
-    let (padding, counters) = if client.stages() > 1 { (22.0, 56.0) } else { (22.0, 30.0) };
-    padding + counters + lines(client, width, is_narrow) as f64 * 22.0 + footer - if is_narrow { 10.0 } else { 0.0 }
+    let counters = if client.stages() > 1 { 56.0 } else { 30.0 };
+    counters + lines.min(max_lines) as f64 * LINE + footer + if is_narrow { 12.0 } else { 22.0 }
 }
 
 /// Returns the application's status as (label, CSS class that colours the label). Example labels are "Polling" and
@@ -71,8 +89,7 @@ fn state(client: &Client<'_>) -> (&'static str, &'static str) {
 }
 
 pub(super) fn has_run(client: &Client<'_>) -> bool {
-    let has_connected = client.application.is_some_and(|it| it.producer.producer_id >= 0);
-    widgets::has_run(client.consumer) || client.topology.record.is_some() || has_connected
+    client.application.map_or_else(|| widgets::has_run(client.consumer), application::has_run)
 }
 
 /// Returns the record that the application is processing or is waiting to retry, or `None` if there is no such record.
@@ -87,25 +104,31 @@ pub(super) fn draw<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &Client<'a>, ca
     }
     let (view, (state, tone)) = (client.consumer, state(client));
     let is_slim = card.w / (client.stages() as f64) < SLIM_BELOW;
-    let group = view.group_id.as_ref().filter(|group| **group != view.name);
+    let group = view.group_id.clone().or_else(|| cx.lab.declared_group(&view.name)).filter(|it| *it != view.name);
     let position = client.topology.position.filter(|_| client.phase().is_some() && !is_slim);
+    let status = match (client.lag, position) {
+        (Some(lag), _) if card.w < ABBREVIATE_BELOW && client.phase().is_some() => format!("Lag {lag}"),
+        (Some(lag), _) => format!("{state}, lag {lag}"),
+        (None, Some(position)) => format!("{state}, at change {position}"),
+        (None, None) => state.to_owned(),
+    };
     let content = html! {
         <>
             if client.stages() > 1 {
                 <div class="sc-attempts">{ for (0..client.stages()).map(|stage| attempt(cx, client, stage, is_slim)) }</div>
-                { processors(cx, client, card.w) }
+                { processors(cx, client, card) }
             } else {
-                <div class={classes!("sc-attempt", current(client).map(activity))}>{ processors(cx, client, card.w) }{ counters(cx, client, 0, is_slim) }</div>
+                <div class={classes!("sc-attempt", current(client).map(activity))}>{ processors(cx, client, card) }{ counters(cx, client, 0, is_slim) }</div>
             }
             <div class={classes!("sc-footer", (card.w >= ONE_LINE_FROM).then_some("is-line"))}>
                 <span><Glyph name="app" />if let Some(group) = group { <b title={group.clone()}>{ group }</b> }<span>{ &view.name }</span></span>
-                <small class={tone}>{ state }if let Some(position) = position { { format!(", at change {position}") } }</small>
+                <small class={tone}>{ status }</small>
             </div>
             { controls::process(cx, view.id, &format!("application {}", view.name), view.process) }
         </>
     };
     let process = if has_run(client) { widgets::process_class(view.process) } else { Some("is-absent") };
-    let class = classes!("sc-card", "sc-service", is_slim.then_some("is-slim"), process);
+    let class = classes!("sc-card", "sc-service", is_slim.then_some("is-slim"), tiny(card), process);
     let card = Card::new(format!("application:{}", view.name), card, class);
     canvas.card(cx, card.named(format!("Application {}", view.name), state).of_node(view.id), content);
 }
@@ -153,7 +176,8 @@ fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Ht
         own.fold((0, 0), |(succeeded, failed), it| (succeeded + it.succeeded, failed + it.failed));
     let record = current(client).filter(|record| stage_of(client, &record.partition.topic) == stage);
     let chip = record.map(|record| cx.styled(Chip::new(record.key.as_deref(), Some(&record.value))));
-    let word = is_slim.then_some("hide");
+    let is_full = cx.is_narrow() && chip.is_some() && succeeded > 0 && failed > 0;
+    let word = (is_slim || is_full).then_some("hide");
     html! {
         <div class="sc-counters">
             if succeeded > 0 || failed == 0 { <span class={(succeeded > 0).then_some("sc-good")}><Glyph name="check" />{ succeeded }<span class={word}>{ " done" }</span></span> }
@@ -163,23 +187,33 @@ fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Ht
     }
 }
 
-/// Renders the list of an application's processing steps, in order, for a box that is `width` pixels wide. If the steps
-/// do not all fit, those around the running step are shown.
-fn processors(cx: &Cx<'_>, client: &Client<'_>, width: f64) -> Html {
-    let (steps, lines, record) = (&client.topology.steps, lines(client, width, cx.is_narrow()), current(client));
-    let (running, shown) = (record.and_then(|record| record.step), if lines > 1 { lines } else { steps.len() });
-    let first = running.unwrap_or(0).saturating_sub(shown / 2).min(steps.len() - shown);
+/// Renders the processors in order. If they do not all fit, the running one is among those shown. If none fits,
+/// only screen readers get the list.
+fn processors(cx: &Cx<'_>, client: &Client<'_>, card: Rect) -> Html {
+    let (steps, record) = (&client.topology.steps, current(client));
+    let (running, is_line) = (record.and_then(|record| record.step), fits_one_line(client, card.w));
+    let room = ((card.h - height(client, card.w, cx.is_narrow(), 0)) / LINE) as usize;
+    let lines = |step: &String| if is_line { 0 } else { step_lines(step, card.w).min(room) };
+    let fits = |range: Range<usize>| steps[range].iter().map(lines).sum::<usize>() <= room;
+    let needed = (running.unwrap_or(0) + 1).min(steps.len());
+    let first = (0..needed).find(|first| fits(*first..needed)).unwrap_or(0);
+    let end = (needed..=steps.len()).rfind(|end| fits(first..*end)).unwrap_or(needed);
     let item = |(index, step): (usize, &String)| {
-        let class = record.filter(|_| running == Some(index)).map(activity);
-        let more = Some(steps.len() - index - 1).filter(|more| *more > 0 && index + 1 == first + shown);
+        let activity = record.filter(|_| running == Some(index)).map(activity);
+        let class = classes!(activity, (lines(step) > 1).then_some("is-wrapped"));
         html! {
-            <li key={index} {class} title={step.clone()} aria-current={class.map(|_| "step")}>
-                <span>{ step }</span>if let Some(more) = more { <small>{ format!("+{more}") }</small> }
+            <li key={index} {class} title={step.clone()} aria-current={activity.map(|_| "step")}>
+                <span>{ shortened(step, card.w) }</span>if index + 1 == end && end < steps.len() { <small>{ format!("+{}", steps.len() - end) }</small> }
             </li>
         }
     };
-    let class = classes!("sc-processors", (lines <= 1).then_some("is-line"));
-    html! { <ol {class} aria-label="Processors">{ for steps.iter().enumerate().skip(first).take(shown).map(item) }</ol> }
+    let class = classes!("sc-processors", is_line.then_some("is-line"), (room == 0).then_some("hide"));
+    html! { <ol {class} aria-label="Processors">{ for steps.iter().enumerate().take(end).skip(first).map(item) }</ol> }
+}
+
+/// Returns the CSS class that tightens the spacing in a very narrow box.
+fn tiny(card: Rect) -> Option<&'static str> {
+    (card.w < TIGHT_BELOW).then_some("is-tiny")
 }
 
 fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &Client<'a>, card: Rect) {
@@ -191,14 +225,19 @@ fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, client: &Client<'a>, card: Rec
         <>
             <div class="sc-rows" style={format!("--columns:{columns}")}>{ widgets::received(cx, &records, Shape::ShortRow, false) }</div>
             <div class="sc-footer">
-                <span><Glyph name="consumer" /><b>{ &name }</b></span>
+                <span><Glyph name="consumer" /><b>{ if card.w < TIGHT_BELOW { &view.name } else { &name } }</b></span>
                 <small>{ widgets::consumer_state(view).map_or_else(|| format!("{} read", view.read), str::to_owned) }</small>
             </div>
             if !view.foreign { { controls::process(cx, view.id, &format!("consumer {}", view.name), view.process) } }
         </>
     };
-    let class =
-        classes!("sc-card", "sc-service", (card.w < SLIM_BELOW).then_some("is-slim"), widgets::consumer_class(view));
+    let class = classes!(
+        "sc-card",
+        "sc-service",
+        (card.w < SLIM_BELOW).then_some("is-slim"),
+        tiny(card),
+        widgets::consumer_class(view)
+    );
     canvas.card(
         cx,
         Card::new(format!("consumer:{}", view.name), card, class).named(name, read).of_node(view.id),

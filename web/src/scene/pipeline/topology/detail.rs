@@ -20,6 +20,13 @@ use crate::scene::{
 /// The names of record headers that the simulated applications add for their own bookkeeping. The box with a record's
 /// details lists them after the other headers.
 const MINOR_HEADERS: [&str; 2] = ["id", "retry-at"];
+/// The height, in pixels, that a narrow scene aims for. Its area grows with the scene, and so cannot set the limit.
+const PHONE_HEIGHT: f64 = 436.0;
+
+/// Whether the scene is narrow and every process has buttons, as in an incident.
+pub(super) fn is_crowded(cx: &Cx<'_>) -> bool {
+    cx.is_narrow() && !cx.verbs.is_empty() && cx.targets.is_empty()
+}
 
 /// Returns the inputs to the diagram's layout: the available size, the size of the step's Java code, and whether a box
 /// with record details is required. That box is required if the step highlights a record or its headers.
@@ -31,8 +38,9 @@ pub(super) fn space(cx: &Cx<'_>, plan: &Plan<'_>) -> Space {
     let is_highlighted = cx.highlight("record").or(cx.highlight("headers")).is_some();
     Space {
         width: cx.width,
-        height: cx.height - 6.0,
+        height: cx.pick(cx.height, cx.height.min(PHONE_HEIGHT)) - 6.0,
         is_narrow: cx.is_narrow(),
+        is_crowded: is_crowded(cx),
         code: cx
             .code
             .map(size)

@@ -3,15 +3,22 @@
 use super::{
     client,
     plan::{Link, Plan},
-    routing::Channel,
+    routing::{Channel, Side},
+    topic::LIST_BELOW,
 };
 use crate::scene::geometry::{Rect, rect};
 
 /// The minimum width of a diagram column, in pixels, so that four columns fit on a phone. A topic or an external
 /// resource takes one column. An application takes one, plus one per retry topic.
 const MIN_COLUMN: f64 = 84.0;
+/// A smaller minimum that applies only if it avoids scrolling. Five fit on a phone.
+const SQUEEZED_COLUMN: f64 = 68.0;
+/// The extra height, in pixels, that a phone leaves for the buttons on the lower edge of a box.
+pub(super) const BUTTONS: f64 = 12.0;
 const MAX_CLIENT_COLUMN: f64 = 420.0;
 const MAX_RESOURCE: f64 = 320.0;
+/// The maximum number of lines of processors in a client's box.
+const MAX_LINES: usize = 7;
 /// The width, in pixels, that a box in the diagram needs to be comfortably readable. The boxes for Java code and record
 /// details are added to a row only if the other boxes keep this width.
 const ROOMY_COLUMN: f64 = 170.0;
@@ -23,6 +30,8 @@ pub(super) struct Space {
     pub width: f64,
     pub height: f64,
     pub is_narrow: bool,
+    /// Whether the scene is narrow and every process has buttons, as in an incident.
+    pub is_crowded: bool,
     /// The (width, height), in pixels, of the box for the lesson step's Java code. `None` if there is no code or it is
     /// too tall to show.
     pub code: Option<(f64, f64)>,
@@ -59,19 +68,20 @@ impl Layout {
         let stages: usize = plan.clients.iter().map(|client| client.stages()).sum();
         let columns = plan.topics.len().max(stages).max(plan.resources.len()).max(1) as f64;
         let gap = if space.is_narrow || space.width / columns < ROOMY_COLUMN { 6.0 } else { 20.0 };
-        let width = space.width.max(columns * (MIN_COLUMN + gap) - gap);
+        let total = |column: f64| columns * (column + gap) - gap;
+        let width = if total(SQUEEZED_COLUMN) <= space.width { space.width } else { total(MIN_COLUMN) };
         let mut layout = Self { width, ..Self::default() };
-        let row = rect(0.0, 0.0, width, topic_height(plan, space));
+        let row = rect(0.0, 0.0, width, topic_height(plan, space, width, gap));
         layout.topics = (0..plan.topics.len()).map(|index| row.column(index, plan.topics.len(), gap)).collect();
         let (client_width, is_record_tall) = layout.place_bottom_row(plan, space, stages, gap);
-        layout.place_clients(plan, space, rect(0.0, 0.0, client_width, 0.0), stages, gap);
+        layout.place_clients(plan, rect(0.0, 0.0, client_width, 0.0), stages, gap);
         let stage =
             |link: &Link| layout.clients[link.client].column(link.stage, plan.clients[link.client].stages(), 0.0);
-        let upper = Channel::new(&plan.upper, stage, &layout.topics, width);
+        let upper = Channel::new(&plan.upper, stage, &layout.topics, Side::Above, width);
         // The client's buttons are at the right end of its lower edge.
         let left = |link: &Link| Rect { w: layout.clients[link.client].w * 0.7, ..layout.clients[link.client] };
-        (layout.lower, layout.upper) = (Channel::new(&plan.lower, left, &layout.resources, width), upper);
-        layout.stack(space, row.h, is_record_tall);
+        (layout.lower, layout.upper) = (Channel::new(&plan.lower, left, &layout.resources, Side::Below, width), upper);
+        layout.stack(plan, space, row.h, is_record_tall);
         layout
     }
 
@@ -80,11 +90,16 @@ impl Layout {
     ///
     /// Returns the width available to the row of clients above, and whether the record details extend up into that row.
     fn place_bottom_row(&mut self, plan: &Plan<'_>, space: &Space, stages: usize, gap: f64) -> (f64, bool) {
-        let (count, side) = (plan.resources.len(), (self.width * 0.235).max(190.0));
-        let needed = count as f64 * (if space.is_narrow { 130.0 } else { ROOMY_COLUMN } + gap);
+        let (count, is_required) = (plan.resources.len(), space.record == Need::Required);
+        let side = (self.width * 0.235).max(if space.is_narrow { 180.0 } else { 190.0 });
+        let column = match (space.is_narrow, is_required) {
+            (true, true) => MIN_COLUMN,
+            (true, false) => 130.0,
+            (false, _) => ROOMY_COLUMN,
+        };
+        let needed = count as f64 * (column + gap);
         let code = space.code.map(|(width, _)| width).filter(|_| !space.is_narrow);
         let fits = |width: f64| needed + width <= self.width;
-        let is_required = space.record == Need::Required;
         let code = code.filter(|code| fits(code + if is_required { side + gap } else { 0.0 }));
         let has_record = fits(side + code.map_or(0.0, |code| code + gap));
         let mut right = self.width;
@@ -105,36 +120,47 @@ impl Layout {
         (client_width, is_tall)
     }
 
-    /// Places the boxes of the applications and consumers side by side in `row`. Each gets one column, plus one per
-    /// retry topic. `stages` is the total number of columns. All boxes get the height of the tallest.
-    fn place_clients(&mut self, plan: &Plan<'_>, space: &Space, row: Rect, stages: usize, gap: f64) {
-        let (mut first, mut height) = (0, 0.0_f64);
+    /// Divides `row` among the clients in proportion to their attempt boxes.
+    fn place_clients(&mut self, plan: &Plan<'_>, row: Rect, stages: usize, gap: f64) {
+        let mut first = 0;
         for client in &plan.clients {
             let (left, right) = (row.column(first, stages, gap), row.column(first + client.stages() - 1, stages, gap));
-            let card = at_most(Rect { w: right.right() - left.x, ..left }, MAX_CLIENT_COLUMN * client.stages() as f64);
-            height = height.max(client::height(client, card.w, space.is_narrow));
-            self.clients.push(card);
+            let card = Rect { w: right.right() - left.x, ..left };
+            self.clients.push(at_most(card, MAX_CLIENT_COLUMN * client.stages() as f64));
             first += client.stages();
         }
-        self.clients.iter_mut().for_each(|card| card.h = height);
+    }
+
+    /// Returns the common height of the clients' boxes. They list as many processors as fit into `room` pixels. In a
+    /// lesson step on a phone that may be none. Otherwise there are at least two lines.
+    fn client_height(&self, plan: &Plan<'_>, space: &Space, room: f64) -> f64 {
+        let height = |lines| {
+            let cards = plan.clients.iter().zip(&self.clients);
+            cards.map(|(it, card)| client::height(it, card.w, space.is_narrow, lines)).fold(0.0, f64::max)
+        };
+        let fewest = if space.is_narrow && !space.is_crowded { 0 } else { 2 };
+        height((fewest..=MAX_LINES).rfind(|lines| height(*lines) <= room).unwrap_or(fewest))
     }
 
     /// Stacks the diagram's three rows and sets its total height: first topics, then clients, then details such as the
     /// record box. `topics` is the first row's height. With `is_record_tall`, the record box spans the last two rows.
-    fn stack(&mut self, space: &Space, topics: f64, is_record_tall: bool) {
-        let clients = self.clients.first().map_or(0.0, |card| card.h);
+    fn stack(&mut self, plan: &Plan<'_>, space: &Space, topics: f64, is_record_tall: bool) {
         let code = self.code.and(space.code).map_or(0.0, |(_, height)| height);
-        let least = code.max(if space.is_narrow { 140.0 } else { 190.0 });
+        let buttons = if space.is_crowded { BUTTONS } else { 0.0 };
+        // On a phone, a resource has room for three rows, or for two rows and its buttons.
+        let least = code.max(if space.is_narrow { 129.0 - buttons } else { 200.0 });
         let upper = self.upper.min_height().max(if self.topics.is_empty() { 0.0 } else { 20.0 });
-        let lower = self.lower.min_height().max(20.0) + 8.0;
-        let spare = (space.height - topics - upper - clients - lower - least).max(0.0);
+        let lower = self.lower.min_height().max(20.0) + 8.0 + buttons;
+        let room = space.height - topics - upper - lower - least;
+        let clients = self.client_height(plan, space, room);
+        let spare = (room - clients).max(0.0);
         let air = if self.topics.is_empty() { 0.0 } else { (spare / 4.0).min(44.0).floor() };
         (self.upper.top, self.upper.bottom) = (topics, topics + upper + air);
         let clients_end = self.upper.bottom + clients;
         (self.lower.top, self.lower.bottom) =
-            (clients_end + 8.0, clients_end + lower + (spare / 10.0).min(16.0).floor());
+            (clients_end + 8.0 + buttons, clients_end + lower + (spare / 10.0).min(16.0).floor());
         let (y, height) = (self.lower.bottom, (space.height - self.lower.bottom).min(340.0).max(least));
-        self.clients.iter_mut().for_each(|card| card.y = self.upper.bottom);
+        self.clients.iter_mut().for_each(|card| (card.y, card.h) = (self.upper.bottom, clients));
         for card in self.resources.iter_mut().chain(&mut self.code).chain(&mut self.record) {
             (card.y, card.h) = (y, height);
         }
@@ -148,14 +174,17 @@ impl Layout {
             _ => {}
         }
         // Leave room for the buttons on the lower edge of a resource.
-        self.height += 6.0;
+        self.height += 6.0 + buttons / 2.0;
     }
 }
 
-fn topic_height(plan: &Plan<'_>, space: &Space) -> f64 {
+/// Returns the height of the topics' boxes, in a row of this `width` with `gap` pixels between them.
+fn topic_height(plan: &Plan<'_>, space: &Space, width: f64, gap: f64) -> f64 {
+    let is_list = (width + gap) / plan.topics.len().max(1) as f64 - gap < LIST_BELOW;
     match plan.topics.iter().map(|(_, partitions)| *partitions).max() {
         None => 0.0,
-        Some(_) if space.is_narrow => 134.0,
+        Some(1) if space.is_narrow && !is_list => 103.0,
+        Some(_) if space.is_narrow => 114.0,
         Some(2..) if space.height >= 660.0 => 184.0,
         Some(_) => 140.0,
     }
@@ -175,7 +204,7 @@ mod tests {
 
     use super::{super::plan::Client, *};
 
-    const SIZES: [(f64, f64); 3] = [(998.0, 700.0), (620.0, 570.0), (366.0, 400.0)];
+    const SIZES: [(f64, f64); 3] = [(998.0, 700.0), (620.0, 570.0), (366.0, 430.0)];
 
     fn billing() -> TopologyView {
         TopologyView {
@@ -202,9 +231,10 @@ mod tests {
 
     fn layout(topologies: &[TopologyView], (width, height): (f64, f64)) -> Layout {
         let consumer = ConsumerView::default();
-        let client = |topology| Client { consumer: &consumer, application: None, topology: Cow::Borrowed(topology) };
-        let space =
-            Space { width, height, is_narrow: width < 700.0, code: Some((460.0, 250.0)), record: Need::Required };
+        let client =
+            |topology| Client { consumer: &consumer, application: None, topology: Cow::Borrowed(topology), lag: None };
+        let (is_narrow, code) = (width < 700.0, Some((460.0, 250.0)));
+        let space = Space { width, height, is_narrow, is_crowded: false, code, record: Need::Required };
         Layout::new(&Plan::linking(topologies.iter().map(client).collect()), &space)
     }
 
@@ -231,10 +261,17 @@ mod tests {
     }
 
     #[test]
-    fn four_topics_fit_a_phone_and_more_make_the_scene_scroll() {
+    fn five_columns_fit_a_phone_and_more_make_the_scene_scroll() {
+        assert_eq!(layout(&[counter(0), counter(1)], SIZES[2]).width, 366.0);
         assert_eq!(layout(&[billing()], SIZES[2]).width, 366.0);
         let wider = layout(&[billing(), counter(0)], SIZES[2]);
         assert!(wider.width > 366.0 && wider.topics.iter().all(|card| card.w >= MIN_COLUMN));
+    }
+
+    #[test]
+    fn a_short_pipeline_fits_the_height_of_a_phone() {
+        let height = layout(&[counter(0)], SIZES[2]).height;
+        assert!(height <= SIZES[2].1 + 6.0, "{height}");
     }
 
     #[test]

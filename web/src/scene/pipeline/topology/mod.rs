@@ -5,6 +5,7 @@
 
 mod client;
 mod detail;
+mod lag;
 mod layout;
 mod plan;
 mod resource;
@@ -14,8 +15,8 @@ mod topic;
 mod wires;
 
 use lab_core::{
-    trace::{EventKind, PipelineEvent},
-    view::ClusterView,
+    trace::{EventKind, PipelineEvent, Recovery},
+    view::{ClusterView, SourceKind},
 };
 
 use self::{layout::Layout, plan::Plan, topic::Topic};
@@ -51,19 +52,26 @@ pub(in crate::scene) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         detail::record(cx, canvas, &plan, card);
     }
     wires::draw(cx, canvas, &plan, &layout, &topics);
-    (canvas.note, canvas.width) = (note(cx), Some(layout.width));
+    (canvas.event, canvas.width) = (recent_event(cx, &plan), Some(layout.width));
     layout.height
 }
 
-/// Returns a sentence for the status line about the newest notable event of an application or an external system.
-/// Returns `None` if there was no such event in the last `NOTE_MS`, or if the sentence is too long for the diagram's
-/// width.
-fn note(cx: &Cx<'_>) -> Option<String> {
+/// Describes the latest recent event of an application or an external system, for the status line.
+fn recent_event(cx: &Cx<'_>, plan: &Plan<'_>) -> Option<String> {
     let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < NOTE_MS);
     let event = recent.find(|event| match &event.kind {
-        EventKind::Pipeline(PipelineEvent::Restored { records: 0, .. }) => false,
+        EventKind::Pipeline(PipelineEvent::Restored { records: 0, .. } | PipelineEvent::Configured { .. }) => false,
+        // The health status reports a blocked or failed application for as long as that is true.
+        EventKind::Pipeline(PipelineEvent::Failed { then: Recovery::Retry | Recovery::Stop, .. }) => false,
         kind => matches!(kind, EventKind::Pipeline(_)) && kind.is_interesting(),
     })?;
-    // A phone has room for only two short lines.
-    Some(format!("{}.", event.text(cx.view))).filter(|text| text.len() as f64 <= cx.width / 5.0)
+    let source = plan.clients.iter().find(|it| it.consumer.id == event.node && it.topology.source == SourceKind::Table);
+    let text = match (&event.kind, source) {
+        (EventKind::Pipeline(PipelineEvent::Restored { partition, .. }), Some(it)) => {
+            format!("Application {} resumed from the source position in {}.", it.consumer.name, partition.topic)
+        }
+        _ => format!("{}.", event.text(cx.view)),
+    };
+    // A phone has room for only three short lines.
+    Some(text).filter(|text| text.len() as f64 <= cx.width / 4.0)
 }

@@ -3,14 +3,17 @@
 use std::borrow::Cow;
 
 use lab_core::view::{
-    ApplicationPhase, ApplicationView, ConsumerView, ExternalKind, ProcessState, SourceKind, TopologyView,
+    ApplicationPhase, ApplicationView, ConsumerView, ExternalKind, GroupView, ProcessState, SourceKind, TopologyView,
 };
 
+use super::lag;
 use crate::{model, scene::context::Cx};
 
 /// The diagram adds unused topics only until it shows this many topics. Topics that an application or consumer uses are
 /// always drawn.
 const MAX_WITH_UNUSED: usize = 6;
+/// The scene's width, in pixels, below which wires have short labels.
+const SHORT_LABELS_BELOW: f64 = 500.0;
 
 #[derive(Default)]
 pub(super) struct Plan<'a> {
@@ -33,6 +36,8 @@ pub(super) struct Client<'a> {
     /// The client's inputs, processing steps and outputs. For a client that is not defined by processing steps, only
     /// the input and output topics are filled in.
     pub topology: Cow<'a, TopologyView>,
+    /// The consumer lag of the client's partitions, or `None` if no record is waiting for it.
+    pub lag: Option<i64>,
 }
 
 /// A data store or service, other than a topic, that an application uses: a database table, a message queue, the schema
@@ -80,8 +85,11 @@ pub(super) enum Role {
 }
 
 impl Role {
-    pub(super) fn label(self) -> &'static str {
+    /// Returns the label of this role's wires in a scene that is `scene_width` pixels wide.
+    pub(super) fn label(self, scene_width: f64) -> &'static str {
         match self {
+            Self::Success if scene_width < SHORT_LABELS_BELOW => "success",
+            Self::Failure if scene_width < SHORT_LABELS_BELOW => "failure",
             Self::Poll => "poll",
             Self::Send => "send",
             Self::Success => "on success",
@@ -116,7 +124,7 @@ impl Resource {
 }
 
 impl<'a> Client<'a> {
-    fn new(cx: &Cx<'a>, consumer: &'a ConsumerView) -> Self {
+    fn new(cx: &Cx<'a>, groups: &[GroupView], consumer: &'a ConsumerView) -> Self {
         let application = cx.view.applications().find(|it| it.consumer.id == consumer.id);
         let inferred = || {
             let mut inputs: Vec<String> = consumer.positions.iter().map(|it| it.name.topic.clone()).collect();
@@ -125,7 +133,7 @@ impl<'a> Client<'a> {
             Cow::Owned(TopologyView { inputs, outputs, ..TopologyView::default() })
         };
         let topology = application.and_then(|it| it.topology.as_deref()).map_or_else(inferred, Cow::Borrowed);
-        Self { consumer, application, topology }
+        Self { consumer, application, topology, lag: lag::of(cx, groups, consumer) }
     }
 
     /// Returns the number of columns in this client's box. One column shows the processing of its input, and one more
@@ -150,7 +158,8 @@ impl<'a> Client<'a> {
 
 impl<'a> Plan<'a> {
     pub(super) fn of(cx: &Cx<'a>) -> Self {
-        let mut clients: Vec<Client<'a>> = cx.view.consumers().map(|consumer| Client::new(cx, consumer)).collect();
+        let groups = cx.view.groups();
+        let mut clients: Vec<Client<'a>> = cx.view.consumers().map(|it| Client::new(cx, &groups, it)).collect();
         let readers: Vec<_> = clients.extract_if(.., |client| client.application.is_none()).collect();
         clients.extend(readers);
         let mut plan = Self::linking(clients);
@@ -177,20 +186,29 @@ impl<'a> Plan<'a> {
     pub(super) fn linking(clients: Vec<Client<'a>>) -> Self {
         let mut plan = Self::default();
         for (index, client) in clients.iter().enumerate() {
-            plan.link_topics(index, &client.topology);
+            // A further input that a later client writes, such as a reply, is placed with that client.
+            let is_reply = |name: &str| {
+                client.topology.inputs.first().is_some_and(|first| first != name)
+                    && clients[index + 1..].iter().any(|later| later.topology.outputs.iter().any(|it| it == name))
+            };
+            plan.link_topics(index, &client.topology, is_reply);
             plan.link_resources(index, client);
+        }
+        for (index, client) in clients.iter().enumerate() {
+            plan.link_topics(index, &client.topology, |_| false);
         }
         Self { clients, ..plan }
     }
 
-    fn link_topics(&mut self, client: usize, topology: &TopologyView) {
+    /// Adds the missing links between a client and its topics, except for the inputs that `is_skipped` selects.
+    fn link_topics(&mut self, client: usize, topology: &TopologyView, is_skipped: impl Fn(&str) -> bool) {
         let mut link = |name: &str, stage, role| {
             let link = Link { client, stage, target: index_of(&mut self.topics, (name.to_owned(), 0)), role };
             index_of(&mut self.upper, link);
         };
         let joined = topology.steps.iter().filter_map(|step| step.strip_prefix("join ")?.split(' ').next());
         let inputs = topology.inputs.iter().map(String::as_str).filter(|_| topology.source == SourceKind::Topics);
-        inputs.chain(joined).for_each(|name| link(name, 0, Role::Poll));
+        inputs.chain(joined).filter(|name| !is_skipped(name)).for_each(|name| link(name, 0, Role::Poll));
         for (stage, (name, _)) in topology.retry_topics.iter().enumerate() {
             link(name, stage, Role::Failure);
             link(name, stage + 1, Role::Poll);

@@ -4,6 +4,8 @@ use lab_core::view::{ExternalView, MessageView, ProcessState, QueueView, Row, Sc
 use yew::prelude::*;
 
 use super::{
+    detail,
+    layout::BUTTONS,
     plan::{Plan, Resource},
     store,
 };
@@ -54,7 +56,7 @@ impl Room {
 /// external system, such as Kill for the database, appear only on that system's first resource.
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, plan: &Plan<'_>, index: usize, card: Rect) {
     let (resource, is_slim) = (&plan.resources[index], card.w < SLIM_BELOW);
-    let (header, row) = cx.pick((104.0, 32.0), (66.0, 24.0));
+    let (header, row) = cx.pick((104.0, 32.0), (if detail::is_crowded(cx) { 61.0 + BUTTONS } else { 61.0 }, 22.0));
     let room = Room { rows: ((card.h - header) / row).max(1.0) as usize, width: card.w - cx.pick(24.0, 8.0), is_slim };
     let system = cx.view.externals.iter().find(|it| Some(it.kind) == resource.system());
     let panel = match resource {

@@ -13,8 +13,16 @@ const CLEARANCE: f64 = 12.0;
 /// rows of boxes. It leaves room for a label above each track.
 const LANE: f64 = 19.0;
 /// The space, in pixels, left for arrowheads below the lowest horizontal section of the connecting lines.
-const BELOW_LANES: f64 = 16.0;
+const BELOW_LANES: f64 = 12.0;
 const LABEL_HEIGHT: f64 = 16.0;
+
+/// The position of a channel's targets, relative to the clients.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Side {
+    #[default]
+    Above,
+    Below,
+}
 
 /// The routes of the connecting lines in the gap between two rows of boxes. `new` computes all x coordinates. The
 /// caller then sets `top` and `bottom`, the y coordinates of the gap's edges.
@@ -24,6 +32,7 @@ pub(super) struct Channel {
     /// bundle is a group of lines that merge on the way to their target.
     ports: Vec<(f64, usize)>,
     pub bundles: Vec<Bundle>,
+    side: Side,
     pub top: f64,
     pub bottom: f64,
 }
@@ -31,6 +40,8 @@ pub(super) struct Channel {
 pub(super) struct Bundle {
     pub target: usize,
     pub role: Role,
+    /// The text of the label.
+    pub text: &'static str,
     /// The x coordinate at which this bundle of merged lines reaches the box of its topic or resource.
     x: f64,
     lane: usize,
@@ -41,7 +52,13 @@ pub(super) struct Bundle {
 impl Channel {
     /// Routes one line for each of `links`, in a diagram `width` pixels wide. A line runs from the box that
     /// `client_box` returns to one of the boxes in `targets`. Only each box's x position and width matter.
-    pub(super) fn new(links: &[Link], client_box: impl Fn(&Link) -> Rect, targets: &[Rect], width: f64) -> Self {
+    pub(super) fn new(
+        links: &[Link],
+        client_box: impl Fn(&Link) -> Rect,
+        targets: &[Rect],
+        side: Side,
+        width: f64,
+    ) -> Self {
         let mut keys = Vec::new();
         let port = |link: &Link| {
             let siblings = links.iter().filter(|other| (other.client, other.stage) == (link.client, link.stage));
@@ -50,15 +67,15 @@ impl Channel {
             let x = client_box(link).column(before, siblings.count(), 0.0).center().0.round();
             (x, index_of(&mut keys, (link.target, link.role)))
         };
-        let mut channel = Self { ports: links.iter().map(port).collect(), ..Self::default() };
+        let mut channel = Self { ports: links.iter().map(port).collect(), side, ..Self::default() };
         for (index, (target, role)) in keys.into_iter().enumerate() {
             let x = channel.entry(index, targets[target]);
-            channel.bundles.push(Bundle { target, role, x, lane: 0, label: (x, 0.0) });
+            channel.bundles.push(Bundle { target, role, text: role.label(width), x, lane: 0, label: (x, 0.0) });
         }
         for index in 0..channel.bundles.len() {
             channel.bundles[index].label = channel.place_label(index, width);
-            channel.bundles[index].lane = channel.free_lane(index);
         }
+        channel.assign_lanes();
         channel
     }
 
@@ -66,6 +83,12 @@ impl Channel {
     /// where each line leaves its client, and one where each bundle of merged lines reaches its target.
     fn verticals(&self) -> impl Iterator<Item = (f64, usize)> + Clone {
         self.ports.iter().copied().chain(self.bundles.iter().enumerate().map(|(index, bundle)| (bundle.x, index)))
+    }
+
+    /// Like [`Self::verticals`], but also returns whether each segment lies above its lane rather than below it.
+    fn sided_verticals(&self) -> impl Iterator<Item = (f64, usize, bool)> + Clone {
+        let is_above = |index: usize| (index < self.ports.len()) == (self.side == Side::Below);
+        self.verticals().enumerate().map(move |(index, (x, bundle))| (x, bundle, is_above(index)))
     }
 
     /// Returns the leftmost and rightmost x coordinates of the bundle at index `bundle`. A bundle is a group of
@@ -92,29 +115,57 @@ impl Channel {
     /// Returns the (left edge, width) of the label for the `bundle` with this index. A bundle is a group of lines that
     /// merge into one. The label goes where the fewest lines cross it, within `scene_width`.
     fn place_label(&self, bundle: usize, scene_width: f64) -> (f64, f64) {
-        let ((left, right), text) = (self.extent(bundle), self.bundles[bundle].role.label());
+        let ((left, right), text) = (self.extent(bundle), self.bundles[bundle].text);
         let width = text.len() as f64 * 6.6 + 4.0;
         let own = self.verticals().filter(|(_, owner)| *owner == bundle);
-        let beside = own.flat_map(|(x, _)| [x - 6.0 - width, x + 6.0]);
+        let beside = own.flat_map(|(x, _)| [x - 7.0 - width, x + 7.0]);
         let places = [(left + right - width) / 2.0].into_iter().chain(beside);
         let cost = |start: f64| {
-            let crossing = self.verticals().filter(|(x, _)| (start - 3.0..start + width + 3.0).contains(x)).count();
-            crossing as f64 * 1e3 + (left - start).max(0.0) + (start + width - right).max(0.0)
+            let covered = self.sided_verticals().filter(|(x, ..)| (start - 3.0..start + width + 3.0).contains(x));
+            // The label is above its own lane. The order of the lanes can often keep other bundles away from it.
+            let weight = |(_, owner, is_above)| if owner == bundle { f64::from(u8::from(is_above)) * 9.0 } else { 1.0 };
+            // The wire at the target is drawn even if some of the bundle's clients have not started.
+            let from_target = (start + width / 2.0 - self.bundles[bundle].x).abs();
+            covered.map(weight).sum::<f64>() * 1e3
+                + from_target / 5.0
+                + (left - start).max(0.0)
+                + (start + width - right).max(0.0)
         };
         (cheapest(places.map(|start| start.min(scene_width - width).max(0.0)), cost), width)
     }
 
-    /// Returns the first horizontal lane in which `bundle` and its label overlap no earlier bundle. A bundle is a group
-    /// of diagram lines that merge into one.
-    fn free_lane(&self, bundle: usize) -> usize {
+    /// Returns a table whose entry `[a][b]` rates the crossings of wires and labels if bundle `a` is above bundle `b`.
+    fn crossings(&self) -> Vec<Vec<i32>> {
+        let mut table = vec![vec![0; self.bundles.len()]; self.bundles.len()];
+        for (crossed, bundle) in self.bundles.iter().enumerate() {
+            let ((left, right), (start, width)) = (self.extent(crossed), bundle.label);
+            for (x, owner, is_above) in self.sided_verticals() {
+                let cost = i32::from(left < x && x < right) + 3 * i32::from(start - 3.0 < x && x < start + width + 3.0);
+                let (upper, lower) = if is_above { (crossed, owner) } else { (owner, crossed) };
+                table[upper][lower] += cost;
+            }
+        }
+        table
+    }
+
+    /// Places the bundles from the top down, always choosing the one that gains most from being above the rest. Each
+    /// gets the first lane in which neither it nor its label overlaps another bundle.
+    fn assign_lanes(&mut self) {
         let span = |index: usize| {
             let ((left, right), (start, width)) = (self.extent(index), self.bundles[index].label);
             (left.min(start), right.max(start + width))
         };
-        let (left, right) = span(bundle);
-        let overlaps = |other: &usize| span(*other).0 < right + CLEARANCE && left < span(*other).1 + CLEARANCE;
-        let taken: Vec<usize> = (0..bundle).filter(overlaps).map(|other| self.bundles[other].lane).collect();
-        (0..bundle).find(|lane| !taken.contains(lane)).unwrap_or(bundle)
+        let (crossings, spans): (_, Vec<_>) = (self.crossings(), (0..self.bundles.len()).map(span).collect());
+        let (mut rest, mut placed): (Vec<usize>, Vec<usize>) = ((0..spans.len()).collect(), Vec::new());
+        let cost = |a: usize, rest: &[usize]| rest.iter().map(|b| crossings[a][*b] - crossings[*b][a]).sum::<i32>();
+        while let Some(next) = rest.iter().copied().min_by_key(|bundle| cost(*bundle, &rest)) {
+            let (left, right) = spans[next];
+            let overlaps = |other: &&usize| spans[**other].0 < right + CLEARANCE && left < spans[**other].1 + CLEARANCE;
+            let taken: Vec<usize> = placed.iter().filter(overlaps).map(|other| self.bundles[*other].lane).collect();
+            self.bundles[next].lane = (0..taken.len()).find(|lane| !taken.contains(lane)).unwrap_or(taken.len());
+            rest.retain(|bundle| *bundle != next);
+            placed.push(next);
+        }
     }
 
     /// Returns the height, in pixels, that the gap between the two rows of boxes needs for its lines, labels and

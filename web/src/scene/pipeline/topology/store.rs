@@ -32,9 +32,9 @@ pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
         }
         (_, None) => html! { { format!("{entries} {}", if entries == 1 { "entry" } else { "entries" }) } },
     };
-    let shown = stores.len().min((room.width / MIN_COLUMN) as usize).max(1);
+    let has_columns = stores.len() <= ((room.width / MIN_COLUMN) as usize).max(1);
     let tasks: Vec<String> = stores.iter().map(|store| store.task.to_string()).collect();
-    let column = Room { width: room.width / shown as f64, ..room };
+    let column = Room { width: room.width / stores.len().max(1) as f64, ..room };
     let render = |store| task(cx, store, window_ms(client), column, stores.len() > 1);
     Panel {
         part: format!("store:{name}"),
@@ -47,7 +47,7 @@ pub(super) fn panel(cx: &Cx<'_>, client: &Client<'_>, room: Room) -> Panel {
             _ => format!("Tasks {}", tasks.join(", ")),
         },
         summary,
-        body: html! { <div class="sc-tasks">{ for stores.iter().take(shown).map(render) }</div> },
+        body: html! { <div class="sc-tasks">if has_columns { { for stores.iter().map(render) } } else { { merged(cx, stores, room) } }</div> },
     }
 }
 
@@ -59,6 +59,21 @@ fn window_ms(client: &Client<'_>) -> Option<i64> {
         .iter()
         .flat_map(|step| step.split(' '))
         .find_map(|word| word.strip_prefix("window=")?.parse().ok())
+}
+
+/// Renders the entries of all `stores` in one list, each with its task, for a box that is too narrow for columns.
+fn merged(cx: &Cx<'_>, stores: &[StoreView], room: Room) -> Html {
+    let size: usize = stores.iter().map(|store| store.size).sum();
+    let fitting = if size > room.rows { (room.rows - 1).max(1) } else { size };
+    let entries = stores.iter().flat_map(|store| store.entries.iter().map(|entry| (store.task, entry)));
+    let entry = |(task, (key, value)): (i32, &(String, String))| {
+        html! { <li class="sc-noted">{ chip(cx, key, value).inline(Shape::Row) }<small>{ format!("task {task}") }</small></li> }
+    };
+    let rows: Vec<Html> = entries.take(fitting).map(entry).collect();
+    let more = size.saturating_sub(rows.len());
+    html! {
+        <ol class="sc-list is-tight">{ for rows }if more > 0 { <li><small>{ format!("+{more} more") }</small></li> }</ol>
+    }
 }
 
 fn task(cx: &Cx<'_>, store: &StoreView, window_ms: Option<i64>, room: Room, has_heading: bool) -> Html {

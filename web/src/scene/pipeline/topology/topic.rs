@@ -11,13 +11,14 @@ use crate::scene::{
     canvas::{Canvas, Card},
     context::Cx,
     geometry::{Axis, Rect, rect},
+    history::LATE,
     record::{Chip, FAILED},
     widgets,
 };
 
 const MAX_PARTITIONS: usize = 3;
 /// If a topic's box is narrower than this many pixels, its records are listed vertically instead of side by side.
-const LIST_BELOW: f64 = 180.0;
+pub(super) const LIST_BELOW: f64 = 190.0;
 /// The height, in pixels, of the offset labels below a partition's records.
 const OFFSETS: f64 = 18.0;
 
@@ -38,16 +39,19 @@ struct Shelf<'a> {
     has_offsets: bool,
 }
 
+/// Whether `record` is a transaction's commit or abort marker.
+pub(super) fn is_marker(record: &RecordView) -> bool {
+    matches!(record.transaction, InTransaction::CommitMarker | InTransaction::AbortMarker)
+}
+
 impl<'a> Shelf<'a> {
     fn new(cx: &Cx<'a>, plan: &Plan<'_>, log: &'a ReplicaView, area: Rect, is_list: bool) -> Self {
-        let is_marker =
-            |it: &RecordView| matches!(it.transaction, InTransaction::CommitMarker | InTransaction::AbortMarker);
         let records: Vec<&RecordView> = log.tail.iter().filter(|record| !is_marker(record)).collect();
         let range = (0, records.len() as i64 + cx.incoming(&log.name));
         let has_offsets = !is_list && area.h >= 52.0 + OFFSETS - 4.0;
         let trough = Rect { h: if has_offsets { area.h - OFFSETS } else { area.h }.min(72.0), ..area };
         let (trough, mut axis) = if is_list {
-            let slots = ((area.h / 23.0) as i64).max(1);
+            let slots = ((area.h / cx.pick(23.0, 19.0)) as i64).max(1);
             let step = area.h / slots as f64;
             let origin = Rect { h: step - 2.0, y: area.y + 1.0, ..area };
             (area, Axis { first: (range.1 - slots).max(0), slots, origin, step: (0.0, step) })
@@ -82,7 +86,10 @@ impl<'a> Shelf<'a> {
             let chip = widgets::marked(cx, self.log, record).hollow(record.offset >= self.log.high_watermark);
             let is_forwarded = record.headers.iter().any(|(name, _)| name == "exception");
             let tag = chip.tag.or(history.tag(name, record.offset)).or(is_forwarded.then_some(FAILED));
-            (record, slot, Chip { tag, ..chip })
+            // One application may count a record that is late for another. A list has no room for their names.
+            let is_named = tag == Some(LATE) && slot.h >= 48.0 && cx.view.applications().count() > 1;
+            let tag_detail = is_named.then(|| names(cx, history.late_for(name, record.offset)));
+            (record, slot, Chip { tag, tag_detail, ..chip })
         };
         let offset = |(record, slot): (&RecordView, Rect)| {
             let style = rect(slot.x, self.trough.bottom(), slot.w, OFFSETS).style();
@@ -96,6 +103,12 @@ impl<'a> Shelf<'a> {
             </div>
         }
     }
+}
+
+/// Lists the names of the applications with these node ids, as in `T1 T2`.
+fn names(cx: &Cx<'_>, nodes: &[NodeId]) -> String {
+    let consumers = cx.view.consumers().filter(|it| nodes.contains(&it.id));
+    consumers.map(|it| it.name.as_str()).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the offset at which an application is stuck in partition `name`, or `None` if none is stuck. Stuck means
@@ -112,7 +125,7 @@ fn blocked_at(plan: &Plan<'_>, name: &TopicPartition) -> Option<i64> {
 impl<'a> Topic<'a> {
     pub(super) fn new(cx: &Cx<'a>, plan: &Plan<'_>, name: &str, card: Rect) -> Self {
         let (partitions, is_list) = (cx.partitions_of(name), card.w < LIST_BELOW);
-        let (top, side) = if cx.is_narrow() || is_list { (34.0, 4.0) } else { (42.0, 8.0) };
+        let (top, side) = cx.pick(if is_list { (34.0, 4.0) } else { (42.0, 8.0) }, (28.0, 4.0));
         let area = rect(side, top, card.w - 2.0 * side, card.h - top - 5.0);
         let count = partitions.len().min(MAX_PARTITIONS);
         let shelf = |(index, name)| Some(Shelf::new(cx, plan, cx.log(name)?, area.row(index, count, 3.0), is_list));
@@ -128,14 +141,29 @@ impl<'a> Topic<'a> {
         Some(shelf.axis.slot(index as i64).within(self.card))
     }
 
+    /// Describes the start and the size of a single partition's log, if older records have been deleted.
+    fn retained(&self) -> Option<String> {
+        let [Shelf { log, .. }] = &self.shelves[..] else { return None };
+        (log.log_start_offset > 0 && log.size_bytes > 0)
+            .then(|| format!("starts at offset {}, {} bytes", log.log_start_offset, log.size_bytes))
+    }
+
+    /// Returns a hint that a single partition has earlier records, if no offsets are drawn that would show it.
+    fn hidden(&self) -> Option<String> {
+        let [shelf] = &self.shelves[..] else { return None };
+        (!shelf.has_offsets && shelf.axis.first > 0).then(|| "↑ more".to_owned())
+    }
+
     pub(super) fn draw(&self, cx: &Cx<'_>, canvas: &mut Canvas) {
         let partitions = match (self.shelves.len(), self.partitions) {
             (_, ..=1) => String::new(),
             (shown, all) if shown < all => format!("{shown} of {all} partitions"),
             (_, all) => format!("{all} partitions"),
         };
-        let has_room = self.card.w > (self.name.len() as f64 * 10.0 + partitions.len() as f64 * 7.0 + 70.0);
-        let aside = html! { if has_room { <small>{ &partitions }</small> } };
+        let title = self.name.len() as f64 * 10.0 + if self.card.w < LIST_BELOW { 10.0 } else { 70.0 };
+        let asides = [Some(partitions.clone()).filter(|it| !it.is_empty()), self.retained(), self.hidden()];
+        let aside = asides.into_iter().flatten().find(|text| self.card.w > title + text.len() as f64 * 7.0);
+        let aside = html! { if let Some(aside) = aside { <small>{ aside }</small> } };
         let content = html! {
             <>{ widgets::title("log", self.name.clone(), aside) }<div>{ for self.shelves.iter().map(|shelf| shelf.render(cx)) }</div></>
         };

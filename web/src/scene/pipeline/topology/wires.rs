@@ -99,9 +99,9 @@ fn labels(cx: &Cx<'_>, canvas: &mut Canvas, name: &str, channel: &Channel, wires
             Role::State => continue,
             _ if !own.clone().any(|it| client::has_run(it.client)) => continue,
             _ if own.any(Wired::is_restoring) => ("restore", "sc-wire-label sc-active"),
-            Role::Failure => (bundle.role.label(), "sc-wire-label sc-warning"),
-            Role::Success => (bundle.role.label(), "sc-wire-label sc-good"),
-            role => (role.label(), "sc-wire-label"),
+            Role::Failure => (bundle.text, "sc-wire-label sc-warning"),
+            Role::Success => (bundle.text, "sc-wire-label sc-good"),
+            _ => (bundle.text, "sc-wire-label"),
         };
         canvas.mark(cx, &format!("wire:{name} {index}"), channel.label(bundle), class, html! { { text } });
     }
