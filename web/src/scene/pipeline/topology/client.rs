@@ -52,7 +52,8 @@ fn shortened(step: &str, width: f64) -> &str {
     step.split_once(' ').filter(|_| is_too_long).map_or(step, |(name, _)| name)
 }
 
-/// Returns the height of a client's box at this width, in pixels, with at most `max_lines` lines of processors.
+/// Returns the height, in pixels, that the box of an application or a consumer needs when it is `width` pixels wide and
+/// lists at most `max_lines` lines of processing steps. `is_narrow` selects the layout for narrow screens.
 pub(super) fn height(client: &Client<'_>, width: f64, is_narrow: bool, max_lines: usize) -> f64 {
     let steps = client.topology.steps.iter();
     let lines =
@@ -187,8 +188,8 @@ fn counters(cx: &Cx<'_>, client: &Client<'_>, stage: usize, is_slim: bool) -> Ht
     }
 }
 
-/// Renders the processors in order. If they do not all fit, the running one is among those shown. If none fits,
-/// only screen readers get the list.
+/// Renders the list of an application's processing steps, in order, for the box `card`. If the steps do not all fit,
+/// the running step is among those shown. If none fits, the list is present only for screen readers.
 fn processors(cx: &Cx<'_>, client: &Client<'_>, card: Rect) -> Html {
     let (steps, record) = (&client.topology.steps, current(client));
     let (running, is_line) = (record.and_then(|record| record.step), fits_one_line(client, card.w));

@@ -120,7 +120,8 @@ impl Layout {
         (client_width, is_tall)
     }
 
-    /// Divides `row` among the clients in proportion to their attempt boxes.
+    /// Places the boxes of the applications and consumers side by side in `row`. Each gets one column, plus one per
+    /// retry topic. `stages` is the total number of columns.
     fn place_clients(&mut self, plan: &Plan<'_>, row: Rect, stages: usize, gap: f64) {
         let mut first = 0;
         for client in &plan.clients {

@@ -56,7 +56,9 @@ pub(in crate::scene) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     layout.height
 }
 
-/// Describes the latest recent event of an application or an external system, for the status line.
+/// Returns a sentence for the status line about the newest notable event of an application or an external system.
+/// Returns `None` if there was no such event in the last `NOTE_MS`, or if the sentence is too long for the diagram's
+/// width.
 fn recent_event(cx: &Cx<'_>, plan: &Plan<'_>) -> Option<String> {
     let mut recent = cx.events.iter().rev().take_while(|event| cx.view.at.ms_since(event.at) < NOTE_MS);
     let event = recent.find(|event| match &event.kind {

@@ -16,7 +16,7 @@ const LANE: f64 = 19.0;
 const BELOW_LANES: f64 = 12.0;
 const LABEL_HEIGHT: f64 = 16.0;
 
-/// The position of a channel's targets, relative to the clients.
+/// The position of a row of topics or resources in the diagram, relative to the row of clients.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Side {
     #[default]
@@ -85,7 +85,8 @@ impl Channel {
         self.ports.iter().copied().chain(self.bundles.iter().enumerate().map(|(index, bundle)| (bundle.x, index)))
     }
 
-    /// Like [`Self::verticals`], but also returns whether each segment lies above its lane rather than below it.
+    /// Like [`Self::verticals`], but also returns whether each vertical segment lies above the horizontal part of its
+    /// line rather than below it.
     fn sided_verticals(&self) -> impl Iterator<Item = (f64, usize, bool)> + Clone {
         let is_above = |index: usize| (index < self.ports.len()) == (self.side == Side::Below);
         self.verticals().enumerate().map(move |(index, (x, bundle))| (x, bundle, is_above(index)))
@@ -134,7 +135,8 @@ impl Channel {
         (cheapest(places.map(|start| start.min(scene_width - width).max(0.0)), cost), width)
     }
 
-    /// Returns a table whose entry `[a][b]` rates the crossings of wires and labels if bundle `a` is above bundle `b`.
+    /// Returns a table with a row and a column for each bundle, a group of connecting lines that merge into one. Entry
+    /// `[a][b]` is the penalty for crossed lines and labels if the horizontal part of `a` is drawn above that of `b`.
     fn crossings(&self) -> Vec<Vec<i32>> {
         let mut table = vec![vec![0; self.bundles.len()]; self.bundles.len()];
         for (crossed, bundle) in self.bundles.iter().enumerate() {
@@ -148,8 +150,8 @@ impl Channel {
         table
     }
 
-    /// Places the bundles from the top down, always choosing the one that gains most from being above the rest. Each
-    /// gets the first lane in which neither it nor its label overlaps another bundle.
+    /// Assigns a horizontal lane to each bundle, a group of connecting lines that merge into one. The bundle that
+    /// avoids the most crossings by being on top is placed first, in the highest lane that has room for it.
     fn assign_lanes(&mut self) {
         let span = |index: usize| {
             let ((left, right), (start, width)) = (self.extent(index), self.bundles[index].label);

@@ -11,14 +11,14 @@ use super::{
     layout::Layout,
     plan::{Client, Link, Plan, Resource, Role},
     routing::Channel,
-    topic::Topic,
+    topic::{Topic, is_marker},
 };
 use crate::scene::{
     canvas::{Canvas, Line, cargo, message},
     context::Cx,
     flight::{Flight, Hop},
     geometry::{Rect, Wire},
-    record::{Chip, FAILED, Shape},
+    record::{Chip, FAILED, Look, Shape},
 };
 
 /// The maximum number of characters in the label of a message to or from an external system.
@@ -117,14 +117,21 @@ fn records(cx: &Cx<'_>, canvas: &mut Canvas, flight: &Flight, topics: &[Topic<'_
     let node = if is_write { flight.frame.from } else { flight.frame.to };
     let own = wires.iter().filter(|it| it.client.consumer.id == node && it.link.target == target);
     let wired = own.min_by_key(|it| it.link.role.is_input() == is_write);
-    let mut chips = cx.cargo(flight);
+    // The topics do not show transaction markers, so a Fetch response does not either.
+    let tail = cx.log(&payload.name).filter(|_| !is_write).map_or(&[][..], |log| &log.tail);
+    let markers = tail.iter().filter(|it| flight.offsets().contains(&it.offset) && is_marker(it)).count();
+    let (mut chips, count) = (cx.cargo(flight), payload.count.saturating_sub(markers as u32));
+    chips.retain(|chip| markers == 0 || chip.look != Look::Control);
+    if chips.is_empty() {
+        return;
+    }
     if is_write {
         canvas.target(cx, slot);
         if wired.is_some_and(|it| it.link.role == Role::Failure) {
             chips.iter_mut().for_each(|chip| chip.tag = Some(FAILED));
         }
     }
-    let content = cargo(&chips, payload.count, (slot.w, slot.h));
+    let content = cargo(&chips, count, (slot.w, slot.h));
     match wired {
         Some(it) if is_write => canvas.fly_via(cx, flight, &it.wire, &[], Some(slot.center()), content),
         Some(it) => canvas.fly_via(cx, flight, &it.wire.reversed(), &[slot.center()], None, content),
