@@ -49,7 +49,8 @@ fn step_lines(step: &str, width: f64) -> usize {
 /// Returns a processor's text, or only its first word if a box of this width can neither fit nor wrap the text.
 fn shortened(step: &str, width: f64) -> &str {
     let is_too_long = width < ABBREVIATE_BELOW && step.len() as f64 * 6.3 > width - 30.0;
-    step.split_once(' ').filter(|_| is_too_long).map_or(step, |(name, _)| name)
+    // The word "to" says nothing without its topic.
+    step.split_once(' ').filter(|(name, _)| is_too_long && *name != "to").map_or(step, |(name, _)| name)
 }
 
 /// Returns the height, in pixels, that the box of an application or a consumer needs when it is `width` pixels wide and
