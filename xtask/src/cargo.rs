@@ -23,7 +23,8 @@ pub fn build_checked(sh: &Shell) -> Cmd<'_> {
 /// Returns the `cargo test` command for the workspace's `checked` profile. It passes `--no-fail-fast`, so that one run
 /// reports all failures.
 pub fn test_checked(sh: &Shell) -> Cmd<'_> {
-    cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}").envs([PAGE]).quiet()
+    let wrapper = crate::root().join("xtask/unoptimized-tests.sh");
+    cmd!(sh, "cargo test --profile checked --no-fail-fast {HOST...}").envs([PAGE]).env("RUSTC_WRAPPER", wrapper).quiet()
 }
 
 /// Returns the `cargo doc` command that builds the documentation of the workspace's libraries.

@@ -22,7 +22,8 @@ pub const CHECKS: [(&str, &[&str], Check); 5] = [
     ("the Java example", &["java", "javac", "mvn"], java),
     ("the JavaScript lint", &["npx"], javascript),
     ("the shell lint", &["shellcheck"], |sh, _| {
-        Ok(cmd!(sh, "shellcheck .ci/run xtask/failover/measure.sh examples/connect-files/run.sh").quiet().run()?)
+        let scripts = ["xtask/failover/measure.sh", "xtask/unoptimized-tests.sh", "examples/connect-files/run.sh"];
+        Ok(cmd!(sh, "shellcheck .ci/run {scripts...}").quiet().run()?)
     }),
     ("the workflow lint", &["actionlint"], |sh, _| Ok(cmd!(sh, "actionlint").quiet().run()?)),
 ];
