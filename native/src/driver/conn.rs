@@ -15,7 +15,6 @@ use lab_core::{
     seam::{Part, Time},
 };
 use tokio::{
-    io::Interest,
     net::TcpStream,
     sync::Notify,
     time::{Duration, Instant},
@@ -335,7 +334,7 @@ fn write_memory(stream: &TcpStream, queue: &VecDeque<Piece>) -> io::Result<usize
 /// number of bytes sent.
 #[cfg(target_os = "linux")]
 fn send_file(stream: &TcpStream, file: &File, position: u64, len: usize) -> io::Result<usize> {
-    stream.try_io(Interest::WRITABLE, || {
+    stream.try_io(tokio::io::Interest::WRITABLE, || {
         let mut offset = position;
         Ok(rustix::fs::sendfile(stream, file, Some(&mut offset), len.min(WRITE_TURN))?)
     })
