@@ -18,7 +18,7 @@ mod deprecated;
 pub use lab_client::external;
 pub use lab_common::{hash, printable, random, time};
 pub use lab_protocol::{acl, assign, config};
-pub use lab_runtime::{job, net, quota, reply, seam};
+pub use lab_runtime::{job, metrics, net, quota, reply, seam, stats};
 pub use lab_server::{node, raft};
 pub use lab_sim::{fidelity, program, recording};
 pub use lab_storage::disk;

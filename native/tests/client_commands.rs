@@ -270,6 +270,7 @@ fn run_every_command(cli: &Cli, quorum_leader: Option<i32>) {
 
     assert_eq!(cli.text("consume t --group g --count 2"), "a\nb\n");
     assert_eq!(cli.json("groups describe g")["partitions"][0]["lag"], 1);
+    assert_eq!(cli.json("groups describe g --trend 1")["status"], "stopped");
     assert_eq!(
         cli.json("groups list"),
         json!([{ "group": "g", "state": "Empty", "type": "classic", "coordinator": 1 }])

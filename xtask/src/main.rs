@@ -12,6 +12,7 @@ mod interrupt;
 mod invariants;
 mod lab;
 mod librdkafka;
+mod monitoring;
 mod page;
 mod peer;
 mod peers;
@@ -43,6 +44,7 @@ cargo xtask compat   [--record]                check that no released command, f
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their directory)
 cargo xtask snippets                           compile the lessons' Java against kafka-clients and Spring Kafka
 cargo xtask examples [NAME]                    run the Spring, Streams and Connect examples against `kafka-lab dev`
+cargo xtask monitoring [BINARY]                test the alert rules and the dashboard with Prometheus, against a real cluster
 cargo xtask compare [--seeds N] [--start N] [--groups | --acls]   send the same requests to Apache Kafka and the lab, and print how the responses differ
 cargo xtask hammer [KIND] [--inputs N] [--seed N]   fuzz with malformed requests, responses, batches, snapshots, files and logins
 cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   run the simulation fuzzer on 100,000 seeds, with all assertions
@@ -81,6 +83,7 @@ fn run() -> Result<()> {
         Some("schemas") => schemas::run(rest),
         Some("snippets") => snippets::compile().map(drop),
         Some("examples") => examples::applications::examples(rest),
+        Some("monitoring") => monitoring::monitoring(rest),
         Some("hammer") => hammer::hammer(rest),
         Some("compare") => compare::compare(rest),
         Some("peers") => peers::peers(rest),

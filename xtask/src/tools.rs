@@ -110,6 +110,11 @@ pub fn ensure_all() -> Result<Tools> {
     Ok(tools)
 }
 
+/// Installs Prometheus and promtool if they are missing. Only `cargo xtask monitoring` needs them.
+pub fn ensure_prometheus(sh: &Shell) -> Result<()> {
+    if which("prometheus").and(which("promtool")).is_some() { Ok(()) } else { apt_install(sh, &["prometheus"]) }
+}
+
 fn apt_install(sh: &Shell, packages: &[&str]) -> Result<()> {
     let is_root = cmd!(sh, "id -u").quiet().read().is_ok_and(|id| id == "0");
     ensure!(is_root && which("apt-get").is_some(), "on Debian, run `sudo apt-get install {}`", packages.join(" "));

@@ -7,10 +7,12 @@
 pub mod command;
 pub mod job;
 pub mod live;
+pub mod metrics;
 pub mod net;
 pub mod quota;
 pub mod reply;
 pub mod seam;
+pub mod stats;
 pub mod trace;
 pub mod view;
 

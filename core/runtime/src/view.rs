@@ -40,8 +40,11 @@ pub use self::{
     security::{AccessView, AclView, ListenerView, QuotaView, SecurityView},
     terminal::TerminalCommand,
 };
-use crate::trace::QuorumRole;
 pub use crate::trace::{Payload, RecordPreview};
+use crate::{
+    stats::{BrokerStats, ControllerStats},
+    trace::QuorumRole,
+};
 
 /// A snapshot of the cluster's nodes, clients and network at one instant, as the web page displays it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -125,6 +128,9 @@ pub struct ControllerView {
     pub tail: Vec<MetadataRecordView>,
     /// The state that only the active controller has. `None` on other voters.
     pub active: Option<ActiveView>,
+    /// The counters behind the metrics. `None` for an attached cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stats: Option<ControllerStats>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -201,6 +207,9 @@ pub struct BrokerView {
     pub parked: Vec<String>,
     /// Open client connections.
     pub clients: Vec<ConnectionView>,
+    /// The counters behind the metrics. `None` for an attached cluster, and on the live page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stats: Option<Box<BrokerStats>>,
 }
 
 impl BrokerView {

@@ -1,6 +1,7 @@
 //! `groups list|describe|delete|reset-offsets`, on any Kafka cluster.
 
 mod share;
+mod trend;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,6 +9,7 @@ use clap::Subcommand;
 use lab_core::{
     command::OffsetReset,
     id::TopicPartition,
+    metrics::LagStatus,
     tool::admin::{
         self, AdminError, CommittedOffset, CommittedOffsets, GroupDescription, LATEST, Leaders, Member,
         OnPartitionError, PartitionOffsets, ResetTarget, Transport,
@@ -17,6 +19,7 @@ use lab_core::{
 };
 use serde_json::{Value, json};
 
+use self::trend::Window;
 use super::{Bootstrap, consume::offset, print};
 use crate::{
     admin::{Connections, Target, kafka_error, no_result},
@@ -42,6 +45,9 @@ pub(super) enum GroupsCommand {
     Describe {
         /// Group ID
         group: String,
+        /// Watch the lag for this long, and judge its trend: ok, warning, stalled or stopped
+        #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..=3600))]
+        trend: Option<u32>,
         #[command(flatten)]
         bootstrap: Bootstrap,
         /// Print JSON
@@ -82,7 +88,9 @@ pub(super) enum GroupsCommand {
 pub(super) fn run(command: GroupsCommand) -> Outcome {
     match command {
         GroupsCommand::List { bootstrap, json } => list(&bootstrap.target()?, json),
-        GroupsCommand::Describe { group, bootstrap, json } => describe(&bootstrap.target()?, &group, json),
+        GroupsCommand::Describe { group, trend, bootstrap, json } => {
+            describe(&bootstrap.target()?, &group, trend, json)
+        }
         GroupsCommand::Delete { group, bootstrap, json } => delete(&bootstrap.target()?, &group, json),
         GroupsCommand::ResetOffsets { group, to, topic, dry_run, bootstrap, json } => {
             reset(&bootstrap.target()?, &group, to, topic.as_deref(), dry_run, json)
@@ -106,15 +114,24 @@ fn list(bootstrap: &Target, as_json: bool) -> Outcome {
     Ok(())
 }
 
-fn describe(bootstrap: &Target, group_id: &str, as_json: bool) -> Outcome {
+fn describe(bootstrap: &Target, group_id: &str, trend: Option<u32>, as_json: bool) -> Outcome {
     let cluster = &mut Connections::new(bootstrap);
     let coordinator = coordinator(cluster, group_id)?;
     let not_found =
         || kafka_error(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
     let group = described(cluster, group_id, coordinator)?.ok_or_else(not_found)?;
     if group.group_type == GroupType::Share {
+        if trend.is_some() {
+            return Err(Failure::usage(format!("--trend needs committed offsets, and {group_id} is a share group")));
+        }
         return share::describe(cluster, group_id, coordinator, &group, as_json);
     }
+    let window = trend.map(|seconds| Window::sample(cluster, group_id, coordinator, seconds)).transpose()?;
+    // The members may have changed during the window.
+    let group =
+        if window.is_some() { described(cluster, group_id, coordinator)?.ok_or_else(not_found)? } else { group };
+    let status = |name: &TopicPartition| window.as_ref()?.status(&group, name).map(LagStatus::name);
+    let worst = window.as_ref().and_then(|window| window.worst(&group)).map(LagStatus::name);
     let committed = admin::committed_offsets(cluster, group_id, coordinator)?;
     let offsets: BTreeMap<_, _> = group.offsets(&committed).into_iter().map(|row| (row.partition, row)).collect();
     let leaders = leaders(cluster, &offsets.keys().copied().cloned().collect())?;
@@ -126,20 +143,27 @@ fn describe(bootstrap: &Target, group_id: &str, as_json: bool) -> Outcome {
                 "topic": row.partition.topic, "partition": row.partition.partition,
                 "committed": row.committed.map(|committed| committed.offset), "log_end": row.end, "lag": row.lag(),
                 "member": row.member.map(|m| &m.id), "client_id": row.member.map(|m| &m.client_id),
+                "status": status(row.partition),
             })
         });
-        print::json(&to_json(group_id, coordinator, &group, &partitions.collect::<Vec<_>>()));
+        let mut value = to_json(group_id, coordinator, &group, &partitions.collect::<Vec<_>>());
+        value["status"] = worst.into();
+        print::json(&value);
         return Ok(());
     }
     print_heading(group_id, coordinator, &group);
+    if let Some(seconds) = trend {
+        print::line(&format!("lag status over {seconds} s: {}", worst.unwrap_or("unknown")));
+    }
     let rows = offsets.map(|row| {
         let partition = [row.partition.topic.clone(), row.partition.partition.to_string()];
         let numbers = [row.committed.map(|committed| committed.offset), row.end, row.lag()].map(number);
         let member = row.member.map_or(["-"; 3], |m| [&m.id, &m.host, &m.client_id].map(String::as_str));
-        partition.into_iter().chain(numbers).chain(member.map(str::to_owned)).collect()
+        let status = trend.map(|_| status(row.partition).unwrap_or("-").to_owned());
+        partition.into_iter().chain(numbers).chain(member.map(str::to_owned)).chain(status).collect()
     });
-    let headings = ["TOPIC", "PARTITION", "COMMITTED", "LOG END", "LAG", "MEMBER", "HOST", "CLIENT"];
-    print::table(&headings, &rows.collect::<Vec<Vec<String>>>());
+    let headings = ["TOPIC", "PARTITION", "COMMITTED", "LOG END", "LAG", "MEMBER", "HOST", "CLIENT", "STATUS"];
+    print::table(&headings[..headings.len() - usize::from(trend.is_none())], &rows.collect::<Vec<Vec<String>>>());
     Ok(())
 }
 

@@ -9,6 +9,7 @@ mod faults;
 mod format;
 mod fuzz;
 mod groups;
+mod json_log;
 mod lesson;
 mod lines;
 mod log_dump;
@@ -267,10 +268,13 @@ pub fn main(page: Files) -> ExitCode {
     // The nodes of `dev` share their standard error with a test run.
     log_to_stderr(if matches!(cli.command, Command::Dev(_)) { tracing::Level::WARN } else { tracing::Level::INFO });
     std::panic::set_hook(Box::new(|panic| std::process::exit(report_panic(&panic.to_string()))));
+    let logs_failure = json_log::is_selected() && matches!(cli.command, Command::Node(_));
     match run(cli.command, page) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
-            if !failure.cause().is_empty() {
+            if logs_failure {
+                tracing::error!("{failure}");
+            } else if !failure.cause().is_empty() {
                 format!("kafka-lab: {failure}").split('\n').for_each(print::note);
             }
             ExitCode::from(failure.code())
@@ -341,6 +345,10 @@ fn log_to_stderr(default: tracing::Level) {
         Ok("error") => tracing::Level::ERROR,
         _ => default,
     };
+    if json_log::is_selected() {
+        let logs = tracing_subscriber::fmt().with_max_level(level).with_writer(std::io::stderr);
+        return logs.event_format(json_log::JsonLines).init();
+    }
     let terminal = std::io::IsTerminal::is_terminal(&std::io::stderr());
     tracing_subscriber::fmt()
         .with_max_level(level)

@@ -8,7 +8,7 @@ use axum::{
 };
 use lab_core::{
     id::NodeId,
-    view::{ControllerView, ReplicaView},
+    metrics::{Source, write_text},
 };
 use prometheus_client::{
     encoding::{EncodeLabelSet, EncodeMetric, MetricEncoder, text::encode},
@@ -70,54 +70,11 @@ type Row<T> = (&'static str, &'static str, fn(&Report) -> Option<T>);
 const GAUGES: &[Row<i64>] = &[
     ("process_resident_memory_bytes", "Resident memory of the process", |r| Some(r.rss_bytes as i64)),
     ("kafka_server_socketserver_connections", "Open connections", |r| Some(r.counters.connections as i64)),
-    ("kafka_server_replicamanager_partitioncount", "Replicas hosted on the broker", |r| count(r, |_| true)),
-    ("kafka_server_replicamanager_leadercount", "Partitions that the broker believes it leads", |r| {
-        count(r, |p| p.is_leader)
+    ("kafka_server_socket_server_metrics_connection_count", "Open connections", |r| {
+        Some(r.counters.connections as i64)
     }),
-    ("kafka_server_replicamanager_underreplicatedpartitions", "Led partitions with a follower out of sync", |r| {
-        count(r, |p| p.is_leader && p.followers.iter().any(|f| !f.in_sync))
-    }),
-    ("kafka_server_replicafetchermanager_maxlag", "Maximum follower lag in records", |r| {
-        // Kafka reports only a follower's own lag. Include the lag seen by the leader, which also covers followers that
-        // have stopped fetching.
-        let lag =
-            |p: &ReplicaView| p.followers.iter().map(|f| p.log_end_offset - f.end_offset.max(0)).fold(p.lag, i64::max);
-        r.broker.as_ref().map(|b| b.replicas.iter().map(lag).max().unwrap_or(0))
-    }),
-    ("kafka_log_logmanager_offlinelogdirectorycount", "1: the disk is full, or a log has failed", |r| {
-        r.broker.as_ref().map(|b| i64::from(b.storage_error.is_some()))
-    }),
-    ("kafka_server_kafkaserver_brokerstate", "3: running. 1: starting, or fenced", |r| {
-        r.broker.as_ref().map(|b| if b.fenced { 1 } else { 3 })
-    }),
-    ("kafka_server_brokermetadatametrics_lastappliedrecordoffset", "Offset of the last applied metadata record", |r| {
-        r.broker.as_ref().map(|b| b.metadata_offset)
-    }),
-    ("kafka_server_raftmetrics_currentepoch", "Current quorum epoch on this controller", |r| {
-        quorum(r, |c| c.epoch.into())
-    }),
-    ("kafka_server_raftmetrics_currentleader", "Leader of the quorum; -1: unknown", |r| {
-        quorum(r, |c| c.leader.map_or(-1, |leader| leader.0.into()))
-    }),
-    ("kafka_server_raftmetrics_highwatermark", "High watermark of the metadata log", |r| {
-        quorum(r, |c| c.high_watermark)
-    }),
-    ("kafka_server_raftmetrics_logendoffset", "End offset of the metadata log", |r| quorum(r, |c| c.log_end_offset)),
-    ("kafka_controller_kafkacontroller_activecontrollercount", "1: this is the active controller", |r| {
-        quorum(r, |c| i64::from(c.active.is_some()))
-    }),
-    ("kafka_controller_kafkacontroller_activebrokercount", "Brokers that are not fenced", |r| {
-        active(r).map(|a| a.brokers.iter().filter(|b| !b.fenced).count() as i64)
-    }),
-    ("kafka_controller_kafkacontroller_fencedbrokercount", "Brokers that are fenced", |r| {
-        active(r).map(|a| a.brokers.iter().filter(|b| b.fenced).count() as i64)
-    }),
-    ("kafka_controller_kafkacontroller_globalpartitioncount", "Partitions of the cluster", |r| {
-        active(r).map(|a| a.partitions.len() as i64)
-    }),
-    ("kafka_controller_kafkacontroller_offlinepartitionscount", "Partitions without a leader", |r| {
-        active(r).map(|a| a.partitions.iter().filter(|p| p.leader < 0).count() as i64)
-    }),
+    ("kafka_server_kafkaserver_linux_disk_read_bytes", "Bytes read from storage", |r| Some(r.disk_bytes?.0 as i64)),
+    ("kafka_server_kafkaserver_linux_disk_write_bytes", "Bytes written to storage", |r| Some(r.disk_bytes?.1 as i64)),
 ];
 
 /// The Prometheus counters, as (name, help text, getter). The getter reads the value from a node's report, and returns
@@ -129,26 +86,20 @@ const COUNTERS: &[Row<u64>] = &[
     ("kafka_server_socketserver_framesout", "Frames written to connections", |r| Some(r.counters.frames_out)),
     ("kafka_server_socketserver_connectionsaccepted", "Connections accepted", |r| Some(r.counters.accepted)),
     ("kafka_log_logflushstats_logflush", "Disk syncs", |r| Some(r.counters.syncs)),
-    ("kafka_server_replicamanager_isrshrinks", "ISR shrinks requested", |r| r.broker.as_ref().map(|_| r.isr_shrinks)),
-    ("kafka_server_replicamanager_isrexpands", "ISR expansions requested", |r| {
-        r.broker.as_ref().map(|_| r.isr_expands)
-    }),
     ("kafka_controller_controllerstats_leaderelections", "Quorum elections won by this node", |r| {
         r.controller.as_ref().map(|_| r.elections)
     }),
     ("process_cpu_milliseconds", "Processor time, user and system", |r| Some(r.cpu_ms)),
 ];
 
-fn count(report: &Report, which: fn(&ReplicaView) -> bool) -> Option<i64> {
-    report.broker.as_ref().map(|broker| broker.replicas.iter().filter(|p| which(p)).count() as i64)
-}
-
-fn quorum(report: &Report, get: fn(&ControllerView) -> i64) -> Option<i64> {
-    report.controller.as_ref().map(get)
-}
-
-fn active(report: &Report) -> Option<&lab_core::view::ActiveView> {
-    report.controller.as_ref()?.active.as_ref()
+/// Returns the metrics that core computes, in the text format.
+fn core_text(nodes: &[NodeMetrics]) -> String {
+    let reports = nodes.iter().filter_map(|node| Some((node.node, node.report.as_ref()?)));
+    let sources =
+        reports.map(|(node, it)| Source { node, broker: it.broker.as_ref(), controller: it.controller.as_ref() });
+    let mut text = String::new();
+    write_text(&sources.collect::<Vec<_>>(), &mut text);
+    text
 }
 
 fn text(nodes: &[NodeMetrics]) -> String {
@@ -175,8 +126,8 @@ fn text(nodes: &[NodeMetrics]) -> String {
     );
     let requests = || {
         let of = |node: &NodeMetrics| {
-            let (id, report) = (node.node.0, node.report.clone().unwrap_or_default());
-            report.requests.into_iter().map(move |request| (id, request))
+            let (id, requests) = (node.node.0, node.report.as_ref().map(|report| report.requests.clone()));
+            requests.into_iter().flatten().map(move |request| (id, request))
         };
         nodes.iter().flat_map(of).collect::<Vec<_>>()
     };
@@ -193,7 +144,7 @@ fn text(nodes: &[NodeMetrics]) -> String {
     });
     let help = "Milliseconds from request arrival to response, over the last half minute";
     registry.register("kafka_network_requestmetrics_totaltimems", help, Series(MetricType::Gauge, quantiles.collect()));
-    let mut text = String::new();
+    let mut text = core_text(nodes);
     encode(&mut text, &registry).expect("a string accepts writes");
     text
 }
@@ -221,7 +172,10 @@ where
 
 #[cfg(test)]
 mod tests {
-    use lab_core::view::{ActiveView, BrokerView, FollowerView};
+    use lab_core::{
+        stats::{BrokerStats, ReplicationStats},
+        view::{ActiveView, BrokerView, ControllerView, FollowerView, ReplicaView},
+    };
 
     use super::*;
     use crate::node::channel::RequestMetrics;
@@ -235,9 +189,12 @@ mod tests {
             followers: vec![follower(in_sync)],
             ..ReplicaView::default()
         };
-        let broker = BrokerView { replicas: vec![replica(true, true), replica(true, false)], ..BrokerView::default() };
+        let replication = ReplicationStats { isr_shrinks: 2, ..ReplicationStats::default() };
+        let stats = Some(Box::new(BrokerStats { replication, ..BrokerStats::default() }));
+        let broker =
+            BrokerView { replicas: vec![replica(true, true), replica(true, false)], stats, ..BrokerView::default() };
         let request = RequestMetrics { request: "Produce".into(), count: 3, p99_ms: 1.5, ..RequestMetrics::default() };
-        let one = Report { broker: Some(broker), isr_shrinks: 2, requests: vec![request], ..Report::default() };
+        let one = Report { broker: Some(broker), requests: vec![request], ..Report::default() };
         let active = Some(ActiveView::default());
         let controller = Some(ControllerView { epoch: 5, active, ..ControllerView::default() });
         let other = Report { controller, cpu_ms: 1250, ..Report::default() };

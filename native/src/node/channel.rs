@@ -72,6 +72,9 @@ pub struct Report {
     pub rss_bytes: u64,
     /// The CPU time (user plus system) that the process has used since it started, in milliseconds.
     pub cpu_ms: u64,
+    /// The bytes that the process has read from and written to storage. `None` where the system does not report them.
+    #[serde(default)]
+    pub disk_bytes: Option<(u64, u64)>,
     /// The request count and latency of each Kafka API that this node has served.
     pub requests: Vec<RequestMetrics>,
     /// The number of ISR shrinks that this node has requested.
@@ -107,7 +110,7 @@ impl Report {
             return;
         }
         if let (Some(now), Some(before)) = (&mut self.broker, before.broker) {
-            (now.replicas, now.groups) = (before.replicas, before.groups);
+            (now.replicas, now.groups, now.stats) = (before.replicas, before.groups, before.stats);
         }
         let active = |report: ControllerView| report.active;
         if let (Some(now), Some(before)) =

@@ -407,6 +407,7 @@ async fn kept_frame(machines: &[Running], frame: EventId) -> Option<CapturedFram
 async fn report(machines: &[Running], detail: Detail) -> Report {
     let mut whole =
         Report { whole: detail != Detail::Bare, rss_bytes: resident_bytes(), cpu_ms: cpu_ms(), ..Report::default() };
+    whole.disk_bytes = disk_bytes();
     for machine in machines {
         let (reply, answer) = oneshot::channel();
         if machine.asks.send(MachineRequest::Report(reply, detail)).is_err() {
@@ -532,6 +533,13 @@ fn resident_bytes() -> u64 {
     let statm = fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let pages = statm.split_whitespace().nth(1).and_then(|pages| pages.parse::<u64>().ok()).unwrap_or_default();
     pages * rustix::param::page_size() as u64
+}
+
+/// Returns the bytes read from and written to storage, on Linux (Kafka: `LinuxIoMetricsCollector`).
+fn disk_bytes() -> Option<(u64, u64)> {
+    let io = fs::read_to_string("/proc/self/io").ok()?;
+    let field = |name: &str| io.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+    field("read_bytes:").zip(field("write_bytes:"))
 }
 
 fn cpu_ms() -> u64 {

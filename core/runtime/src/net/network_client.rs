@@ -23,7 +23,10 @@ use super::{
     login::Credentials,
     throttle::{Throttles, api_of},
 };
-use crate::seam::{Ctx, Input, Part, Time};
+use crate::{
+    seam::{Ctx, Input, Part, Time},
+    stats::ChannelStats,
+};
 
 /// The client software version sent in ApiVersions requests. Update it only when the clients' requests change anyway,
 /// because any change to the simulated traffic invalidates the hashes in shared links and recordings.
@@ -84,6 +87,7 @@ pub struct NetworkClient<T> {
     pub(super) throttles: Throttles,
     /// `None` without SASL.
     pub(super) credentials: Option<Box<Credentials>>,
+    stats: ChannelStats,
 }
 
 impl<T> NetworkClient<T> {
@@ -98,7 +102,13 @@ impl<T> NetworkClient<T> {
             encode_error: None,
             throttles: Throttles::default(),
             credentials: None,
+            stats: ChannelStats::default(),
         }
+    }
+
+    /// Returns the traffic so far, apart from logins and requests that get no response.
+    pub fn stats(&self) -> ChannelStats {
+        self.stats
     }
 }
 
@@ -182,6 +192,8 @@ impl<T> NetworkClient<T> {
     fn transmit(&mut self, ctx: &mut Ctx<'_>, node: NodeId, request: ClientRequest, tag: Option<T>, timeout_ms: u64) {
         let ClientRequest { correlation_id, version, parts } = request;
         let api = api_of(&parts);
+        self.stats.requests += 1;
+        self.stats.bytes_out += parts.iter().map(Part::len).sum::<usize>() as u64;
         self.send_frame(ctx, node, parts);
         let Some(connection) = self.nodes.get_mut(&node).and_then(|node| node.connection.as_mut()) else { return };
         let deadline = ctx.now.mono.plus_ms(timeout_ms);
@@ -261,6 +273,8 @@ impl<T> NetworkClient<T> {
             return self.disconnect(ctx, node);
         }
         let InFlight { api, version, tag, .. } = connection.in_flight.pop_front().expect("checked above");
+        self.stats.responses += 1;
+        self.stats.bytes_in += bytes.len() as u64;
         self.maybe_throttle(ctx.now.mono, node, api, version, bytes);
         match tag {
             Some(tag) => self.events.push(NetworkEvent::Answer { node, tag, version, frame: bytes.clone() }),

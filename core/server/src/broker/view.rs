@@ -19,6 +19,7 @@ impl Broker {
             replicas: self.replicas.partitions().map(|p| p.view(disk, now.mono)).collect(),
             clients: self.client_views(),
             parked: self.delayed_requests(),
+            stats: Some(Box::new(self.replicas.stats())),
             ..self.bare_view()
         }
     }
@@ -31,6 +32,7 @@ impl Broker {
             share_partitions: self.shares.views(&self.image),
             transactions: self.transactions.coordinator.views(),
             replicas: self.replicas.partitions().map(|p| p.brief_view(now.mono)).collect(),
+            stats: Some(Box::new(self.replicas.stats())),
             ..self.bare_view()
         }
     }

@@ -220,6 +220,7 @@ impl Controller {
             let Active { image, index, epoch, .. } = active;
             batch.apply(image, index, base_offset, self.config.broker_session_timeout_ms, ctx.out);
             let last_offset = self.raft.append(ctx, *epoch, values)?;
+            self.unclean_elections += batch.unclean_elections() as u64;
             assert_eq!(last_offset, image.offset(), "the log end offset does not match the active controller's image");
         }
         Ok(())

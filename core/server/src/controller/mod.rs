@@ -166,6 +166,8 @@ pub struct Controller {
     snapshots: Snapshots,
     loggers: Loggers,
     mutations: MutationQuota,
+    /// The unclean leader elections that this process has run.
+    unclean_elections: u64,
     shutting_down: bool,
     exited: bool,
     /// Set if a record could not be replayed, after which the controller's state cannot be trusted.
@@ -197,6 +199,7 @@ impl Controller {
             snapshots: Snapshots::new(ctx.now.mono),
             loggers: Loggers::default(),
             mutations: MutationQuota::default(),
+            unclean_elections: 0,
             shutting_down: false,
             exited: false,
             failure: None,

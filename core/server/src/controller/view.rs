@@ -8,6 +8,7 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{
     seam::Now,
+    stats::ControllerStats,
     view::{ActiveView, ControllerView, MetadataRecordView, PartitionView, RegistrationView},
 };
 use lab_storage::disk::{Disk, DiskError};
@@ -62,6 +63,10 @@ impl Controller {
             storage_error: self.raft.is_disk_full().then(|| DiskError::Full.to_string()),
             tail: Vec::new(),
             active: self.active.as_ref().map(|active| self.active_view(active, now)),
+            stats: Some(ControllerStats {
+                unclean_elections: self.unclean_elections,
+                raft_channel: self.raft.channel_stats(),
+            }),
         }
     }
 

@@ -48,6 +48,12 @@ pub(super) struct ChangeReason {
 }
 
 impl Batch {
+    /// Counts the elections of a leader from outside the ISR and the ELR (`ControllerMetricsChanges`).
+    pub(super) fn unclean_elections(&self) -> usize {
+        use lab_runtime::trace::ElectionBasis::{LastKnown, Unclean};
+        self.why.iter().filter_map(|why| why.elected).filter(|it| matches!(it.claim, LastKnown | Unclean)).count()
+    }
+
     pub(super) fn push(&mut self, record: impl Into<MetadataRecord>) {
         self.records.push(record.into());
         self.why.push(ChangeReason::default());

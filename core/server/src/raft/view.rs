@@ -37,6 +37,10 @@ pub struct RaftView {
 }
 
 impl Raft {
+    pub(crate) fn channel_stats(&self) -> lab_runtime::stats::ChannelStats {
+        self.network.stats()
+    }
+
     pub fn view(&self) -> RaftView {
         let votes = match &self.role {
             Role::Prospective { ballots, .. } | Role::Candidate { ballots, .. } => {

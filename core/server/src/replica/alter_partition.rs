@@ -73,6 +73,7 @@ impl ReplicaManager {
         leadership.pending = Some(pending);
         let name = &partition.name;
         ctx.out.note(|| EventKind::IsrExpandAsked { partition: name.clone(), joining: follower });
+        self.stats.replication.isr_expands += 1;
         self.alter_partition.waiting.insert(key);
     }
 
@@ -86,6 +87,7 @@ impl ReplicaManager {
         let super::partition::Role::Leader(leadership) = &mut partition.role else { return };
         let Some(pending) = leadership.shrinkage(self.local, leader_end, ctx.now.mono, lag_max_ms) else { return };
         if let IsrChange::Shrink { out, lag_ms } = &pending.change {
+            self.stats.replication.isr_shrinks += 1;
             // The timer caused this, not any earlier event of this input.
             ctx.out.note_because(None, || EventKind::IsrShrinkAsked {
                 partition: name.clone(),

@@ -445,6 +445,9 @@ impl ReplicaManager {
         }
         let mut leaders = Vec::new();
         for (planned, slice) in plan.partitions.into_iter().zip(slices) {
+            if let Ok(key) = planned.key {
+                self.stats.fetched(image, key.topic_id, plan.replica.is_some(), slice.bytes, slice.data.error_code);
+            }
             let is_news = self.sessions.must_respond(&plan.session, &planned, &slice.data, slice.bytes);
             if slice.is_level {
                 self.sessions.mark_idle(&plan.session, &planned);

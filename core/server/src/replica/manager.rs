@@ -99,6 +99,7 @@ pub struct ReplicaManager {
     next_log_checkpoint: Time,
     retention: Walk,
     pub(super) cleaner: LogCleaner,
+    pub(super) stats: super::stats::Stats,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -162,6 +163,7 @@ impl ReplicaManager {
             next_log_checkpoint: now.plus_ms(LOG_CHECKPOINT_INTERVAL_MS),
             retention: Walk::new(now.plus_ms(config.log_retention_check_interval_ms)),
             cleaner: LogCleaner::new(&config, now),
+            stats: Default::default(),
             config,
         };
         let mut found: BTreeMap<PartitionKey, Vec<TopicPartition>> = BTreeMap::new();

@@ -31,6 +31,7 @@ mod durability;
 pub mod fetch;
 mod fetcher;
 pub mod produce;
+mod stats;
 mod walk;
 
 use lab_common::id::{NodeId, Uuid};

@@ -338,7 +338,6 @@ impl Partition {
         ReplicaView {
             tail: self.tail(disk),
             segments: self.log.segment_base_offsets().collect(),
-            size_bytes: self.log.size(),
             cut: self.cut.iter().cloned().collect(),
             ..self.brief_view(now)
         }
@@ -367,6 +366,7 @@ impl Partition {
             last_stable_offset: self.last_stable_offset(),
             log_end_offset: end,
             lag: self.lag(),
+            size_bytes: self.log.size(),
             cleaned_to: self.log.cleaned_to(),
             compacts: self.log.config().compacted,
             retention_ms: u64::try_from(self.log.config().retention_ms).ok(),

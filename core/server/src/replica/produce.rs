@@ -115,7 +115,7 @@ impl ReplicaManager {
             for (partition_index, planned) in topic.partitions.into_iter().enumerate() {
                 let stored = planned.batch.and_then(|batch| {
                     let key = planned.key.expect("a batch is only checked for a partition that is known");
-                    Ok((key, self.append(ctx, image, key, acks, batch)?))
+                    Ok((key, self.append_counted(ctx, image, key, acks, batch)?))
                 });
                 let stored = planned.answer_instead.map_or(stored, Err);
                 let part = match stored {
@@ -169,8 +169,28 @@ impl ReplicaManager {
         key: PartitionKey,
         batch: PlannedBatch,
     ) -> Result<i64, ErrorCode> {
-        let stored = self.append(ctx, image, key, ACKS_ALL, batch);
+        let stored = self.append_counted(ctx, image, key, ACKS_ALL, batch);
         stored.map(|s| s.required_offset).map_err(|refusal| ErrorCode::from_code(refusal.error))
+    }
+
+    /// Appends like [`Self::append`], and counts the attempt in the topic's metrics.
+    fn append_counted(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        key: PartitionKey,
+        acks: i16,
+        batch: PlannedBatch,
+    ) -> Result<Stored, Rejection> {
+        let bytes = batch.bytes.len() as u64;
+        let stored = self.append(ctx, image, key, acks, batch);
+        self.stats.produced(image, key.topic_id, stored.as_ref().err().map(|refusal| refusal.error));
+        if let Ok(stored) = &stored {
+            let topic = self.stats.topic(image, key.topic_id);
+            topic.bytes_in += bytes;
+            topic.messages_in += u64::try_from(stored.required_offset - stored.base_offset).unwrap_or(0);
+        }
+        stored
     }
 
     fn append(

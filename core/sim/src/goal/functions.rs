@@ -9,6 +9,7 @@ use super::{
     eval::{eval_object, matches_pattern},
     expr::{Arg, Node},
     limits::weight,
+    metrics,
     paths::Object,
     records::{self, Filter},
 };
@@ -108,6 +109,8 @@ pub(super) const FUNCTIONS: &[Function] = &[
         plain(records::distinct_partitions(c.evidence(), &c.filter()?))
     })
     .named(&["topic", "key"]),
+    function("metric", "metric(\"consumergroup_lag\", group=\"billing\")", (1, 1), |c| plain(metrics::sum(c)?))
+        .named(metrics::LABELS),
     // Functions of values.
     function("len", "len(list)", (1, 1), |c| {
         plain(match c.value(0)? {

@@ -23,6 +23,7 @@ mod facts;
 mod functions;
 mod groups;
 mod limits;
+mod metrics;
 mod names;
 mod parse;
 mod paths;

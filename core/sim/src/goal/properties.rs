@@ -302,9 +302,4 @@ pub(super) const UNSUPPORTED_NAMES: &[(&str, &str, &str)] = &[
     ("skipped", "skipped is a property of a group", "write group(\"billing\").skipped"),
     ("txn", "the transaction is a property of a producer", "write prod(\"P1\").transaction"),
     ("TxnAborted", "this event is named TransactionEnd in goals", "write TransactionEnd{committed: false}"),
-    (
-        "metric",
-        "goals do not support metrics",
-        "use a property of the view, such as prod(\"P1\").acked or group(\"billing\").lag",
-    ),
 ];

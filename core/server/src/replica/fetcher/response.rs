@@ -152,6 +152,7 @@ impl ReplicaManager {
             && let Some(appended) =
                 partition.log.append_as_follower_at(ctx.disk, &data.records.bytes(), ctx.now.wall_ms)?
         {
+            self.stats.replication.bytes_in += data.records.len() as u64;
             let name = &partition.name;
             ctx.out.trace(|| EventKind::Appended {
                 partition: name.clone(),

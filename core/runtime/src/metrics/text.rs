@@ -1,0 +1,64 @@
+//! Writes the metrics in the OpenMetrics text format.
+
+use std::fmt::{self, Write};
+
+use super::{Labels, MAX_SERIES, METRICS, Source};
+
+/// Appends every metric of `sources` to `out`, without the final `# EOF`. A metric's series beyond [`MAX_SERIES`] are
+/// omitted, and counted in `kafka_lab_omitted_series`.
+pub fn write_text(sources: &[Source<'_>], out: &mut String) {
+    let mut omitted = 0;
+    for metric in METRICS {
+        let (family, kind) = metric.name.strip_suffix("_total").map_or((metric.name, "gauge"), |it| (it, "counter"));
+        let _ = writeln!(out, "# HELP {family} {}.\n# TYPE {family} {kind}", metric.help);
+        let mut count = 0_usize;
+        metric.for_each(sources, &mut |labels, value| {
+            count += 1;
+            if count <= MAX_SERIES {
+                let _ = writeln!(out, "{}{{{labels}}} {value}", metric.name);
+            }
+        });
+        omitted += count.saturating_sub(MAX_SERIES);
+    }
+    let name = "kafka_lab_omitted_series";
+    let _ = writeln!(out, "# HELP {name} Series over the limit for one metric.\n# TYPE {name} gauge\n{name} {omitted}");
+}
+
+impl fmt::Display for Labels<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "node=\"{}\"", self.node.0)?;
+        for (name, value) in [("consumergroup", self.group), ("topic", self.topic), ("current_state", self.state)] {
+            match value {
+                // A group ID may be any text.
+                Some(value) if value.contains(['\\', '"', '\n']) => {
+                    let escaped = value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+                    write!(f, ",{name}=\"{escaped}\"")?;
+                }
+                Some(value) => write!(f, ",{name}=\"{value}\"")?,
+                None => {}
+            }
+        }
+        self.partition.map_or(Ok(()), |partition| write!(f, ",partition=\"{partition}\""))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lab_common::id::{NodeId, TopicPartition};
+
+    use super::*;
+    use crate::view::{BrokerView, GroupView};
+
+    #[test]
+    fn group_ids_are_escaped_and_series_are_bounded() {
+        let committed = (0..MAX_SERIES as i32 + 2).map(|index| (TopicPartition::new("t", index), 7)).collect();
+        let group = GroupView { id: "a\"\\\nb".into(), committed, ..GroupView::default() };
+        let broker = BrokerView { groups: vec![group], ..BrokerView::default() };
+        let mut text = String::new();
+        write_text(&[Source { node: NodeId(1), broker: Some(&broker), controller: None }], &mut text);
+        let offsets: Vec<_> = text.lines().filter(|it| it.starts_with("kafka_consumergroup_current_offset")).collect();
+        assert!(offsets[0].ends_with(r#"{node="1",consumergroup="a\"\\\nb",topic="t",partition="0"} 7"#));
+        assert_eq!(offsets.len(), MAX_SERIES);
+        assert!(text.ends_with("kafka_lab_omitted_series 2\n"));
+    }
+}

@@ -1,0 +1,55 @@
+//! The goal function `metric`, which reads the values that `/metrics` exports.
+
+use lab_runtime::{
+    metrics::{Labels, METRICS, Metric, Source},
+    view::{NodeView, ProcessState},
+};
+
+use super::{GoalError, Value, closest, functions::Call};
+
+/// The labels by which `metric` can select series.
+pub(super) const LABELS: &[&str] = &["node", "topic", "partition", "group"];
+
+/// Returns the sum of the matching series of the running nodes, or `None` if there is no such series.
+pub(super) fn sum(call: &Call<'_, '_>) -> Result<Option<i64>, GoalError> {
+    let (mut name, mut at, mut wanted) = (String::new(), 0, Vec::new());
+    for arg in call.args {
+        let value = arg.value.value(call.scope)?;
+        match &arg.name {
+            Some(label) => wanted.push((label.as_str(), value)),
+            None => (name, at) = (value.to_string(), arg.value.at),
+        }
+    }
+    let metric = Metric::named(&name).ok_or_else(|| unknown(at, &name))?;
+    let runs = |node: &&NodeView| matches!(node.process, ProcessState::Alive | ProcessState::Stopping);
+    let nodes = call.scope.evidence.view.nodes.iter().filter(runs);
+    let sources: Vec<_> = nodes
+        .map(|it| Source { node: it.id, broker: it.broker.as_ref(), controller: it.controller.as_ref() })
+        .collect();
+    let (mut sum, mut series) = (None, 0);
+    metric.for_each(&sources, &mut |labels, value| {
+        series += 1;
+        if wanted.iter().all(|(name, wanted)| label(&labels, name) == *wanted) {
+            sum = Some(value.saturating_add(sum.unwrap_or(0)));
+        }
+    });
+    call.scope.budget.spend(series)?;
+    Ok(sum)
+}
+
+fn label(labels: &Labels<'_>, name: &str) -> Value {
+    match name {
+        "node" => labels.node.into(),
+        "topic" => labels.topic.into(),
+        "partition" => labels.partition.into(),
+        _ => labels.group.into(),
+    }
+}
+
+fn unknown(at: usize, name: &str) -> GoalError {
+    let suffixes = |full: &'static str| full.match_indices('_').map(move |(at, _)| &full[at + 1..]).chain([full]);
+    let known = METRICS.iter().flat_map(|metric| suffixes(metric.name)).filter(|it| Metric::named(it).is_some());
+    let cure =
+        closest(name, known).map_or_else(|| "use a name from /metrics".into(), |it| format!("did you mean {it:?}?"));
+    GoalError::new(at, format!("no single metric is named {name:?}"), cure)
+}
