@@ -90,8 +90,10 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
 ];
 
 /// The dynamic broker settings that have their own test instead of an entry in `CASES`. Most of those tests are in this
-/// file. `log.preallocate` needs a real disk, so it is tested in `native/tests/settings.rs`.
+/// file. `log.preallocate` needs a real disk, so it is tested in `native/tests/settings.rs`. `cordoned.log.dirs` is
+/// tested in `core/testdata/sim/cordon.txt`.
 const TESTED_SEPARATELY: &[&str] = &[
+    "cordoned.log.dirs",
     "group.consumer.assignment.interval.ms",
     "group.share.assignment.interval.ms",
     "log.preallocate",

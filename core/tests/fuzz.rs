@@ -17,6 +17,11 @@ fn invariants_hold_with_consumer_groups() {
     }
 }
 
+#[test]
+fn invariants_hold_during_operations() {
+    assert_busy_and_correct(0, fuzz::ANY_OPERATIONS);
+}
+
 fn assert_busy_and_correct(seed: u64, scenario: &str) {
     let outcome = fuzz::run(seed, scenario).expect("the scenario exists");
     assert!(outcome.sim_ms >= 90_000, "the run was too short: {outcome:?}");

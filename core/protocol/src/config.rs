@@ -22,6 +22,22 @@ pub struct Voter {
 /// The name of a broker's listener unless `listeners` overrides it.
 pub const DEFAULT_LISTENER: &str = "PLAINTEXT";
 
+/// The only `replica.selector.class` that Kafka includes (KIP-392).
+pub const RACK_AWARE_REPLICA_SELECTOR: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
+/// Checks a value of `replica.selector.class`.
+///
+/// # Errors
+/// If it names another class than [`RACK_AWARE_REPLICA_SELECTOR`].
+pub fn check_replica_selector(class: &str) -> Result<(), String> {
+    match class {
+        "" | RACK_AWARE_REPLICA_SELECTOR => Ok(()),
+        _ => Err(format!(
+            "replica.selector.class must be {RACK_AWARE_REPLICA_SELECTOR}, because Java plug-ins cannot be loaded"
+        )),
+    }
+}
+
 /// One entry of `advertised.listeners` (KIP-103).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdvertisedListener {
@@ -120,6 +136,9 @@ pub struct NodeConfig {
     pub replica_fetch_backoff_ms: u64,
     pub replica_socket_timeout_ms: u64,
     pub replica_high_watermark_checkpoint_interval_ms: u64,
+    /// [`RACK_AWARE_REPLICA_SELECTOR`], or empty if consumers always fetch from the leader.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub replica_selector_class: String,
     pub fetch_max_bytes: i32,
     pub offsets_topic_num_partitions: i32,
     pub offsets_topic_replication_factor: i16,
@@ -234,6 +253,7 @@ impl Default for NodeConfig {
             replica_fetch_backoff_ms: 1000,
             replica_socket_timeout_ms: 30_000,
             replica_high_watermark_checkpoint_interval_ms: 5000,
+            replica_selector_class: String::new(),
             fetch_max_bytes: 55 << 20,
             offsets_topic_num_partitions: 50,
             offsets_topic_replication_factor: 3,

@@ -142,6 +142,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Broker,
         "A write by the transaction coordinator times out after request.timeout.ms. Kafka waits for up to the transaction timeout.",
     ),
+    of(
+        Area::Broker,
+        "A broker reports cordoned.log.dirs in its heartbeats only while it has or had a cordon. A controller accepts any value sent directly to it, whereas Kafka's accepts only one that removes directories.",
+    ),
     of(Area::Broker, "PushTelemetry is never throttled; Kafka throttles clients that push too often."),
     of(Area::Broker, "The response to a rejected batch lists at most 10,000 invalid records. Kafka lists all."),
     of(
@@ -260,7 +264,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Clients,
         "A producer fails a whole batch that the broker rejects with MESSAGE_TOO_LARGE. The Java producer splits it and retries (KIP-126).",
     ),
-    of(Area::Clients, "Assignors are not rack-aware. The Java assignors are, when members have a rack."),
+    of(
+        Area::Clients,
+        "If a follower's log disagrees with a consumer's position, the consumer sends one fetch without client.rack, so that the leader checks the position. Java's consumer uses OffsetForLeaderEpoch.",
+    ),
     of(
         Area::Configuration,
         "Kafka settings that the lab does not implement are stored and shown, but have no effect: the node's log, the events and the documentation in DescribeConfigs report this for each.",
@@ -296,11 +303,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Missing,
-        "Replication throttling: leader.replication.throttled.replicas and related settings are stored and have no effect, so reassignments run at full speed.",
-    ),
-    of(Area::Missing, "Cordoning: cordoned.log.dirs is stored and has no effect on the placement of new replicas."),
-    of(
-        Area::Missing,
         "Transaction versions before 2 in the lab's own clients. After a transaction times out, an application continues with a new producer ID, whereas a Java application aborts, or creates a new producer if it tried to commit. External clients have full transaction support, except for two-phase commit (KIP-939).",
     ),
     of(
@@ -309,10 +311,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(Area::Missing, "Tiered storage."),
     of(Area::Missing, "Multiple log directories: a broker has exactly one."),
-    of(
-        Area::Missing,
-        "Fetching from the closest replica (replica.selector.class): leaders never redirect a consumer to a follower in its rack. Followers do serve consumers that fetch from them (KIP-392).",
-    ),
     of(
         Area::Missing,
         "Kerberos, delegation tokens, AWS IAM, and Java plug-ins such as custom authorizers, callback handlers and principal builders. A node configured with one does not start.",

@@ -33,29 +33,38 @@ public class Cases {
         return partitions.stream().map(TopicPartition::toString).sorted().collect(Collectors.joining(between));
     }
 
+    static Node[] replicas(Random random) {
+        return IntStream.range(0, 1 + random.nextInt(2)).map(i -> random.nextInt(3)).distinct()
+            .mapToObj(id -> new Node(id, "host", 9092, "" + "abc".charAt(id))).toArray(Node[]::new);
+    }
+
     public static void main(String[] args) {
         System.out.println("# Written by Cases.java with the Java client of Apache Kafka 4.3.1.");
         Random random = new Random(1);
-        for (int i = 0; i < 400; i++) {
+        for (int i = 0; i < 800; i++) {
+            // In the second half, replicas and most members have racks.
+            boolean racks = i >= 400;
             AbstractAssignor assignor = AbstractAssignor.values()[i % 4];
             boolean sticky = assignor == AbstractAssignor.STICKY || assignor == AbstractAssignor.COOPERATIVE;
             int topics = 1 + random.nextInt(3), consumers = 1 + random.nextInt(i % 10 == 9 ? 20 : 5);
             Map<String, Integer> counts = new TreeMap<>();
-            for (int t = 0; t < topics; t++) counts.put("t" + t, 1 + random.nextInt(7));
+            for (int t = 0; t < topics; t++) counts.put("t" + t, racks && t > 0 && random.nextBoolean() ? counts.get("t0") : 1 + random.nextInt(7));
             List<TopicPartition> all = new ArrayList<>();
             counts.forEach((t, n) -> IntStream.range(0, n).forEach(p -> all.add(new TopicPartition(t, p))));
-            List<PartitionInfo> infos = all.stream().map(p -> new PartitionInfo(p.topic(), p.partition(), null, new Node[0], new Node[0])).toList();
+            List<PartitionInfo> infos = all.stream().map(p -> new PartitionInfo(p.topic(), p.partition(), null, racks ? replicas(random) : new Node[0], new Node[0])).toList();
             Cluster cluster = new Cluster("c", List.of(), infos, Set.of(), Set.of());
             Map<String, Subscription> members = new HashMap<>();
             StringBuilder input = new StringBuilder(assignor.assignor.name() + "\ntopics");
             counts.forEach((t, n) -> input.append(" " + t + "=" + n));
+            if (racks) input.append("\nracks" + infos.stream().map(p -> " " + p.topic() + "-" + p.partition() + "="
+                + Arrays.stream(p.replicas()).map(Node::rack).collect(Collectors.joining())).collect(Collectors.joining()));
             Collections.shuffle(all, random);
             int next = 0;
             List<String> order = new ArrayList<>();
             for (int c = 0; c < consumers; c++) order.add(new String[] {"consumer-", "c", "x-7-"}[random.nextInt(3)] + c + "-" + Integer.toHexString(random.nextInt(1 << 16)));
             for (String id : order) {
                 List<String> wanted = new ArrayList<>(counts.keySet());
-                if ((!sticky || i % 16 > 11) && topics > 1 && random.nextInt(3) == 0) wanted.remove(random.nextInt(wanted.size()));
+                if ((!sticky || i % 16 > (racks ? 7 : 11)) && topics > 1 && random.nextInt(3) == 0) wanted.remove(random.nextInt(wanted.size()));
                 List<TopicPartition> owned = new ArrayList<>();
                 int generation = -1;
                 if (sticky && random.nextInt(4) != 0) {
@@ -70,14 +79,16 @@ public class Cases {
                     owned.sort(Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition));
                 }
                 String instance = random.nextInt(4) == 0 ? "i" + random.nextInt(100) : null;
+                Optional<String> rack = racks && random.nextInt(6) != 0 ? Optional.of("" + "aabbccd".charAt(random.nextInt(7))) : Optional.empty();
                 boolean eager = assignor == AbstractAssignor.STICKY;
                 Subscription subscription = new Subscription(wanted,
                     eager && !owned.isEmpty() ? userData(owned, generation) : null,
-                    eager ? List.of() : owned, eager ? -1 : generation, Optional.empty());
+                    eager ? List.of() : owned, eager ? -1 : generation, rack);
                 if (instance != null) subscription.setGroupInstanceId(Optional.of(instance));
                 members.put(id, subscription);
                 input.append("\nmember " + id + " topics=" + String.join(",", wanted) + " owned=" + text(owned, ",")
-                    + (generation >= 0 && !(eager && owned.isEmpty()) ? " generation=" + generation : "") + (instance == null ? "" : " instance=" + instance));
+                    + (generation >= 0 && !(eager && owned.isEmpty()) ? " generation=" + generation : "") + (instance == null ? "" : " instance=" + instance)
+                    + rack.map(name -> " rack=" + name).orElse(""));
             }
             Map<String, Assignment> assigned = assignor.make().assign(cluster, new GroupSubscription(members)).groupAssignment();
             System.out.println("\n" + input + "\n----");

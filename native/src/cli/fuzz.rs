@@ -39,7 +39,8 @@ pub(super) struct FuzzArgs {
     #[arg(long, default_value_t = 0)]
     start: u64,
     /// A scenario name, or one of: any (a random scenario per seed), any-consumer-groups and any-share-groups (the same
-    /// with those group types), built (clusters like those of the page's builder), all (a random scenario, sandbox and groups in turn)
+    /// with those group types), any-operations (the same with racks, throttles and cordons),
+    /// built (clusters like those of the page's builder), all (a random scenario, sandbox and groups in turn)
     #[arg(long, default_value = fuzz::ALL, value_name = "NAME")]
     scenario: String,
     /// Print how often each event, error and invariant branch was covered. With 1,000 seeds or more, fail if one was

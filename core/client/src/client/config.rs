@@ -173,6 +173,10 @@ pub struct ConsumerConfig {
     pub group_id: Option<String>,
     /// The `group.instance.id`. Setting it makes the consumer a static member (KIP-345).
     pub group_instance_id: Option<String>,
+    /// The `client.rack`, which lets the consumer fetch from a replica in that rack (KIP-392) and be assigned
+    /// partitions that have one (KIP-881).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_rack: Option<String>,
     pub group_protocol: GroupProtocol,
     /// The assignor that the coordinator should use, with the consumer protocol.
     pub group_remote_assignor: Option<String>,
@@ -226,6 +230,7 @@ impl Default for ConsumerConfig {
             seed: 0,
             group_id: None,
             group_instance_id: None,
+            client_rack: None,
             group_protocol: GroupProtocol::Classic,
             group_remote_assignor: None,
             pattern: None,

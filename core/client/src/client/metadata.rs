@@ -7,7 +7,7 @@ use lab_common::id::{Endpoint, NodeId, TopicPartition, Uuid};
 use lab_protocol::wire::{
     error::ErrorCode,
     frame,
-    metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse},
+    metadata::{MetadataRequest, MetadataRequestTopic, MetadataResponse, MetadataResponseTopic},
 };
 use lab_runtime::{net::backoff_ms, seam::Ctx, trace::EventKind};
 
@@ -40,6 +40,8 @@ pub(super) struct Metadata {
 pub(super) struct Topic {
     pub(super) id: Uuid,
     pub(super) partitions: Vec<Leader>,
+    /// The racks of each partition's replicas. Empty if no broker has a rack.
+    pub(super) racks: BTreeMap<i32, BTreeSet<String>>,
     /// The topic's error code from the last Metadata response.
     pub(super) error: i16,
     /// Whether the latest attempt to write or read the topic was denied.
@@ -210,6 +212,7 @@ impl Metadata {
                 // The topic was recreated, so discard the cached state.
                 *topic = Topic { id: found.topic_id, ..Topic::default() };
             }
+            topic.racks = replica_racks(found, response);
             let count = found.partitions.iter().map(|p| p.partition_index + 1).max().unwrap_or(0).max(0) as usize;
             if count <= found.partitions.len() {
                 topic.partitions.resize(count.max(topic.partitions.len()), Leader { id: -1, epoch: -1 });
@@ -274,4 +277,13 @@ impl Metadata {
         let aged = self.updated_ms.map(|at| at + self.settings.max_age_ms);
         if self.stale { Some(self.not_before_ms) } else { aged.map(|at| at.max(self.not_before_ms)) }
     }
+}
+
+/// Returns the racks of the replicas of each partition of `topic`. A fenced broker is not listed, and so has no rack.
+fn replica_racks(topic: &MetadataResponseTopic, response: &MetadataResponse) -> BTreeMap<i32, BTreeSet<String>> {
+    let racks: BTreeMap<i32, &String> =
+        response.brokers.iter().filter_map(|broker| Some((broker.node_id, broker.rack.as_ref()?))).collect();
+    let of = |replicas: &[i32]| replicas.iter().filter_map(|id| racks.get(id).copied().cloned()).collect();
+    let partitions = topic.partitions.iter().filter(|_| !racks.is_empty());
+    partitions.map(|p| (p.partition_index, of(&p.replica_nodes))).collect()
 }

@@ -26,9 +26,10 @@ pub const PRODUCER_SETTINGS: [&str; 14] = [
 
 /// The settings that [`ConsumerConfig::set`] accepts. Those without a dot are specific to Kafka Lab and control the
 /// simulated application.
-pub const CONSUMER_SETTINGS: [&str; 30] = [
+pub const CONSUMER_SETTINGS: [&str; 31] = [
     "auto.commit.interval.ms",
     "auto.offset.reset",
+    "client.rack",
     "default.api.timeout.ms",
     "enable.auto.commit",
     "fetch.max.bytes",
@@ -130,6 +131,7 @@ impl ConsumerConfig {
         match name {
             "auto.commit.interval.ms" => self.auto_commit_interval_ms.to_string(),
             "auto.offset.reset" => self.auto_offset_reset.name(),
+            "client.rack" => self.client_rack.clone().unwrap_or_default(),
             "default.api.timeout.ms" => self.default_api_timeout_ms.to_string(),
             "enable.auto.commit" => self.enable_auto_commit.to_string(),
             "fetch.max.bytes" => self.fetch_max_bytes.to_string(),
@@ -219,13 +221,17 @@ impl ConsumerConfig {
         Ok(())
     }
 
-    /// Sets the group, the subscription or a setting of the group protocol. An empty value restores the default of a
+    /// Sets the group, the rack, the subscription or a setting of the group protocol. An empty value restores the default of a
     /// setting that only one protocol supports.
     fn set_of_membership(&mut self, name: &str, value: &str) -> Result<(), String> {
         let wrong = |wanted: &str| format!("{name}={value}: expected {wanted}");
         let number = || value.parse::<u64>().map_err(|_| wrong("a number"));
         let text = Some(value.to_owned()).filter(|_| !value.is_empty());
         match name {
+            "client.rack" if value.len() > i16::MAX as usize => {
+                return Err("client.rack is longer than 32767 bytes".into());
+            }
+            "client.rack" => self.client_rack = text,
             "group.id" => self.group_id = text,
             "group.instance.id" => self.group_instance_id = text,
             "group.protocol" => {

@@ -33,8 +33,8 @@ const PRODUCER: &str = "acks batch.size buffer.memory compression.type delivery.
                         max.in.flight.requests.per.connection max.request.size metadata.max.age.ms retries \
                         retry.backoff.max.ms key.serializer value.serializer transactional.id transaction.timeout.ms \
                         transaction aborts";
-const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.offset.reset default.api.timeout.ms \
-                        enable.auto.commit fetch.max.bytes fetch.max.wait.ms fetch.min.bytes group.id group.instance.id \
+const CONSUMER: &str = "allow.auto.create.topics auto.commit.interval.ms auto.offset.reset client.rack \
+                        default.api.timeout.ms enable.auto.commit fetch.max.bytes fetch.max.wait.ms fetch.min.bytes group.id group.instance.id \
                         group.protocol group.remote.assignor heartbeat.interval.ms isolation.level \
                         max.partition.fetch.bytes max.poll.interval.ms max.poll.records metadata.max.age.ms \
                         partition.assignment.strategy retry.backoff.max.ms session.timeout.ms key.deserializer \

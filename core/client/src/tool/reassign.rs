@@ -33,7 +33,7 @@ pub(super) const REASSIGN_PARTITIONS: Spec = Spec {
     about: "Move the replicas of partitions to other brokers",
     usage: "--list | (--execute | --verify | --cancel) --reassignment-json-file FILE [OPTIONS]",
     flags: "execute verify cancel list reassignment-json-file= additional preserve-throttles \
-            disallow-replication-factor-change generate! broker-list! topics-to-move-json-file! throttle! \
+            disallow-replication-factor-change throttle= generate! broker-list! topics-to-move-json-file! \
             replica-alter-log-dirs-throttle! disable-rack-aware! timeout! bootstrap-controller!",
     run: Run::Asks(run),
     refused: |refusal, _| format!("Error: {}", refusal.text),
@@ -88,7 +88,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     let action = flags.one_action(&["generate", "execute", "verify", "cancel", "list"], ", ")?;
     let used = match action {
         "list" => "",
-        "execute" => "reassignment-json-file additional disallow-replication-factor-change",
+        "execute" => "reassignment-json-file additional disallow-replication-factor-change throttle",
         _ => "reassignment-json-file preserve-throttles",
     };
     flags.only(action, used)?;
@@ -205,7 +205,11 @@ fn execute(
     out: &mut Out,
 ) -> Result<(), Stop> {
     moves.iter().try_for_each(Move::validate)?;
-    if !flags.has("additional") && !ongoing(cluster)?.is_empty() {
+    // As in Kafka, a negative rate means no throttle.
+    let throttle = flags.number::<i64>("throttle")?.filter(|rate| *rate >= 0);
+    let is_additional = flags.has("additional");
+    let ongoing = if is_additional && throttle.is_none() { Vec::new() } else { ongoing(cluster)? };
+    if !is_additional && !ongoing.is_empty() {
         return failed("Cannot execute because a reassignment is in progress. Use --additional to start another one.");
     }
     let before = current_assignment(moves, metadata, cluster)?;
@@ -215,6 +219,9 @@ fn execute(
          --reassignment-json-file option during rollback",
         before.join(",")
     )?;
+    if let Some(rate) = throttle {
+        throttles::set(rate, moves, &ongoing, metadata, cluster, out)?;
+    }
     let mut request = reassign(moves.iter().map(|one| (one.partition(), Some(one.replicas.clone()))));
     request.allow_replication_factor_change = !flags.has("disallow-replication-factor-change");
     change(&request, cluster)?;

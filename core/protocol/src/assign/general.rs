@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lab_common::{hash::java_hash, id::TopicPartition};
 
-use super::{Assignment, Member};
+use super::{Assignment, Member, Racks};
 
 pub(super) struct General<'a> {
     topics: &'a BTreeMap<String, i32>,
@@ -31,6 +31,7 @@ impl<'a> General<'a> {
         topics: &'a BTreeMap<String, i32>,
         members: &[&'a Member],
         owned: &BTreeMap<String, Vec<TopicPartition>>,
+        racks: &Racks<'_>,
     ) -> Assignment {
         let mut general = Self {
             topics,
@@ -50,13 +51,13 @@ impl<'a> General<'a> {
             }
             let mut kept = owned.get(&member.id).cloned().unwrap_or_default();
             let before = kept.len();
-            kept.retain(|p| wanted.contains(&p.topic.as_str()));
+            kept.retain(|p| wanted.contains(&p.topic.as_str()) && !racks.is_far(&member.id, p));
             revoked |= kept.len() < before;
             general.owner.extend(kept.iter().map(|p| (p.clone(), member.id.as_str())));
             general.wanted.insert(&member.id, wanted);
             general.current.insert(&member.id, kept);
         }
-        general.balance(!revoked);
+        general.balance(!revoked, racks);
         general.current.into_iter().map(|(id, partitions)| (id.to_owned(), partitions)).collect()
     }
 
@@ -74,17 +75,14 @@ impl<'a> General<'a> {
         consumers
     }
 
-    fn balance(&mut self, nothing_revoked: bool) {
+    fn balance(&mut self, nothing_revoked: bool, racks: &Racks<'_>) {
         let mut all = self.all_partitions();
         let mut left: Vec<TopicPartition> = all.iter().filter(|p| !self.owner.contains_key(*p)).cloned().collect();
         let fresh = self.by_load().last().is_none_or(|c| self.current[c].is_empty());
-        for partition in &left {
-            let taker = self.by_load().into_iter().find(|c| self.wanted[c].contains(&partition.topic.as_str()));
-            if let Some(taker) = taker {
-                self.current.get_mut(taker).expect("it is listed").push(partition.clone());
-                self.owner.insert(partition.clone(), taker);
-            }
+        if racks.is_used() {
+            self.assign_to_least_loaded(&left, &|member, partition| !racks.is_far(member, partition));
         }
+        self.assign_to_least_loaded(&left, &|_, _| true);
         let movable = |p: &TopicPartition| self.takers[p.topic.as_str()].len() >= 2;
         all.retain(&movable);
         left.retain(&movable);
@@ -101,6 +99,17 @@ impl<'a> General<'a> {
             self.current = before;
         }
         self.current.extend(fixed);
+    }
+
+    /// Gives each of `partitions` that has no owner to the least loaded subscriber that `suits` it, if there is one.
+    fn assign_to_least_loaded(&mut self, partitions: &[TopicPartition], suits: &dyn Fn(&str, &TopicPartition) -> bool) {
+        for partition in partitions {
+            let may = |c: &&str| self.wanted[*c].contains(&partition.topic.as_str()) && suits(c, partition);
+            if let Some(taker) = self.by_load().into_iter().find(may).filter(|_| !self.owner.contains_key(partition)) {
+                self.current.get_mut(taker).expect("it is listed").push(partition.clone());
+                self.owner.insert(partition.clone(), taker);
+            }
+        }
     }
 
     fn max_assignment_size(&self, consumer: &str) -> usize {

@@ -1,22 +1,24 @@
 //! The partition assignors of Kafka's Java client (`ConsumerPartitionAssignor`), which a group leader runs. For the
 //! same members they compute the same assignment as Java.
 //!
-//! Racks are ignored, as they are in the Java client when members have no rack.
+//! The range and sticky assignors prefer members in a rack that has a replica of the partition (KIP-881).
 
 mod range;
 mod round_robin;
 mod sticky;
 
 mod general;
+mod racks;
 
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lab_common::id::TopicPartition;
 use serde::{Deserialize, Serialize};
 
+use self::racks::Racks;
 use crate::wire::{
     consumer_protocol::{ConsumerProtocolSubscription, TopicPartitions},
     primitive::{Format, Reader, Value, Writer},
@@ -24,6 +26,9 @@ use crate::wire::{
 
 /// The partitions assigned to each member, by member ID.
 pub type Assignment = BTreeMap<String, Vec<TopicPartition>>;
+
+/// The racks that have a replica of each partition.
+pub type ReplicaRacks = BTreeMap<TopicPartition, BTreeSet<String>>;
 
 /// A partition assignor of the classic consumer group protocol, as selected by `partition.assignment.strategy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +50,8 @@ pub struct Member {
     pub owned: Vec<TopicPartition>,
     /// The group generation in which the member was assigned the partitions in `owned`, or `None` if it reported none.
     pub generation: Option<i32>,
+    /// The member's `client.rack`.
+    pub rack: Option<String>,
 }
 
 impl Assignor {
@@ -73,11 +80,24 @@ impl Assignor {
     /// Runs this assignor, and returns the partitions assigned to each of `members`. `topics` maps each topic name to
     /// its partition count. A subscription to a topic that is missing from `topics` is ignored.
     pub fn assign(self, topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
+        self.assign_with_racks(topics, &ReplicaRacks::new(), members)
+    }
+
+    /// Like [`Self::assign`], but gives members the partitions that have a replica in their rack, as far as balance
+    /// allows. As in Java, the round-robin assignor ignores racks.
+    pub fn assign_with_racks(
+        self,
+        topics: &BTreeMap<String, i32>,
+        racks: &ReplicaRacks,
+        members: &[Member],
+    ) -> Assignment {
+        let has_racks = members.iter().any(|member| member.rack.is_some());
         match self {
+            Self::Range if has_racks => racks::assign_ranges(topics, racks, members),
             Self::Range => range::assign(topics, members),
             Self::RoundRobin => round_robin::assign(topics, members),
-            Self::Sticky => sticky::assign(topics, members),
-            Self::CooperativeSticky => sticky::assign_cooperatively(topics, members),
+            Self::Sticky => sticky::assign(topics, racks, members),
+            Self::CooperativeSticky => sticky::assign_cooperatively(topics, racks, members),
         }
     }
 
@@ -119,6 +139,7 @@ impl Assignor {
             topics: subscription.topics.clone(),
             owned,
             generation,
+            rack: subscription.rack_id.clone().filter(|rack| !rack.is_empty()),
         }
     }
 }

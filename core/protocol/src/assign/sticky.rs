@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use lab_common::{bug, hash::java_hash, id::TopicPartition};
 
-use super::{Assignment, Member, empty_assignment, general::General};
+use super::{Assignment, Member, Racks, ReplicaRacks, empty_assignment, general::General};
 
 /// The placeholder generation for a member whose subscription does not report one.
 const NO_GENERATION: i32 = -1;
@@ -22,8 +22,12 @@ struct Computed {
 
 /// Computes the cooperative-sticky assignment. A partition that changes owner is left unassigned: its old owner revokes
 /// it first, and the next rebalance assigns it.
-pub(super) fn assign_cooperatively(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
-    let Computed { mut assignment, moving } = compute(topics, members, false);
+pub(super) fn assign_cooperatively(
+    topics: &BTreeMap<String, i32>,
+    racks: &ReplicaRacks,
+    members: &[Member],
+) -> Assignment {
+    let Computed { mut assignment, moving } = compute(topics, racks, members, false);
     for (partition, to) in moving.into_iter().filter(|_| !bug!(MoveWithoutRevocation)) {
         if let Some(given) = assignment.get_mut(&to) {
             given.retain(|p| *p != partition);
@@ -32,21 +36,22 @@ pub(super) fn assign_cooperatively(topics: &BTreeMap<String, i32>, members: &[Me
     assignment
 }
 
-pub(super) fn assign(topics: &BTreeMap<String, i32>, members: &[Member]) -> Assignment {
-    compute(topics, members, true).assignment
+pub(super) fn assign(topics: &BTreeMap<String, i32>, racks: &ReplicaRacks, members: &[Member]) -> Assignment {
+    compute(topics, racks, members, true).assignment
 }
 
-fn compute(topics: &BTreeMap<String, i32>, members: &[Member], eager: bool) -> Computed {
+fn compute(topics: &BTreeMap<String, i32>, racks: &ReplicaRacks, members: &[Member], eager: bool) -> Computed {
     // Kafka counts only topics that have a subscriber.
     let wanted = |topic: &String| members.iter().any(|m| m.topics.contains(topic));
     let topics: BTreeMap<String, i32> =
         topics.iter().filter(|(t, _)| wanted(t)).map(|(t, &n)| (t.clone(), n)).collect();
     let claims = Claims::of(&topics, members, eager);
+    let racks = Racks::new(&topics, racks, members);
     let sets: Vec<BTreeSet<&String>> = members.iter().map(|m| m.topics.iter().collect()).collect();
     if sets.windows(2).all(|pair| pair[0] == pair[1]) {
-        Constrained::new(&topics, members, &claims).build(&topics, &claims)
+        Constrained::new(&topics, members, &claims, &racks).build(&topics, &claims, &racks)
     } else {
-        assign_general(&topics, members, &claims)
+        assign_general(&topics, members, &claims, &racks)
     }
 }
 
@@ -121,7 +126,7 @@ struct Constrained {
 }
 
 impl Constrained {
-    fn new(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims) -> Self {
+    fn new(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims, racks: &Racks<'_>) -> Self {
         let total = topics.values().map(|&n| usize::try_from(n).unwrap_or(0)).sum::<usize>();
         let consumers = members.len().max(1);
         let mut builder = Self {
@@ -136,13 +141,15 @@ impl Constrained {
             moving: BTreeMap::new(),
         };
         for member in in_java_order(members) {
-            builder.keep_owned(&member.id, claims);
+            builder.keep_owned(&member.id, claims, racks);
         }
         builder
     }
 
-    fn keep_owned(&mut self, member: &str, claims: &Claims) {
-        let mut owned = claims.owned[member].clone();
+    fn keep_owned(&mut self, member: &str, claims: &Claims, racks: &Racks<'_>) {
+        let (far, mut owned): (Vec<_>, Vec<_>) =
+            claims.owned[member].iter().cloned().partition(|p| racks.is_far(member, p));
+        self.revoked.extend(far.into_iter().map(|partition| (partition, member.to_owned())));
         owned.retain(|p| !claims.disputed.contains(p));
         owned.sort_by_key(|p| (p.partition, p.topic.clone()));
         let keep = if owned.len() < self.min_quota {
@@ -166,12 +173,15 @@ impl Constrained {
         self.assignment.insert(member.to_owned(), owned);
     }
 
-    fn build(mut self, topics: &BTreeMap<String, i32>, claims: &Claims) -> Computed {
+    fn build(mut self, topics: &BTreeMap<String, i32>, claims: &Claims, racks: &Racks<'_>) -> Computed {
         let kept: BTreeSet<TopicPartition> = self.assignment.values().flatten().cloned().collect();
         let all = topics.iter().flat_map(|(t, &n)| (0..n).map(|p| TopicPartition::new(t.as_str(), p)));
-        let left: Vec<TopicPartition> = all.filter(|p| !kept.contains(p)).collect();
+        let mut left: Vec<TopicPartition> = all.filter(|p| !kept.contains(p)).collect();
         self.under_min.sort();
         self.exactly_min.make_contiguous().sort();
+        if racks.is_used() {
+            self.assign_within_racks(&mut left, claims, racks);
+        }
         let mut at = 0;
         for partition in left {
             let from_under = !self.under_min.is_empty();
@@ -183,13 +193,7 @@ impl Constrained {
             } else {
                 self.exactly_min.pop_front().expect("as many places are left as partitions")
             };
-            let given = self.assignment.get_mut(&member).expect("every member is in it");
-            given.push(partition.clone());
-            let count = given.len();
-            let taken = self.revoked.get(&partition).is_some_and(|from| *from != member);
-            if taken || claims.disputed.contains(&partition) {
-                self.moving.insert(partition, member.clone());
-            }
+            let count = self.give(partition, &member, claims);
             if !from_under {
                 continue;
             }
@@ -202,10 +206,51 @@ impl Constrained {
         }
         Computed { assignment: self.assignment, moving: self.moving }
     }
+
+    /// Assigns partitions round-robin to the members in their replicas' racks, and leaves the others in `left`. Those
+    /// with the fewest such members go first (`assignRackAwareRoundRobin`).
+    fn assign_within_racks(&mut self, left: &mut Vec<TopicPartition>, claims: &Claims, racks: &Racks<'_>) {
+        left.sort_by_cached_key(|partition| racks.count_near(partition));
+        let mut next = 0;
+        left.retain(|partition| {
+            let is_near = |member: &String| racks.is_near(member, partition);
+            let unfilled = self.under_min.len();
+            if let Some(at) = (0..unfilled).map(|i| (next + i) % unfilled).find(|&at| is_near(&self.under_min[at])) {
+                let member = self.under_min[at].clone();
+                next = at + 1;
+                if self.give(partition.clone(), &member, claims) == self.min_quota {
+                    self.under_min.remove(at);
+                    next = at;
+                    self.exactly_min.extend((self.over_min < self.over_min_expected).then_some(member));
+                }
+                next = next.checked_rem(self.under_min.len()).unwrap_or(0);
+                return false;
+            }
+            let at = self.exactly_min.iter().position(is_near);
+            let Some(member) = at.and_then(|at| self.exactly_min.remove(at)) else { return true };
+            self.give(partition.clone(), &member, claims);
+            self.over_min += 1;
+            if self.over_min == self.over_min_expected {
+                self.exactly_min.clear();
+            }
+            false
+        });
+    }
+
+    /// Assigns `partition` to `member`, and returns the number of partitions that the member then has.
+    fn give(&mut self, partition: TopicPartition, member: &str, claims: &Claims) -> usize {
+        let taken = self.revoked.get(&partition).is_some_and(|from| from != member);
+        if taken || claims.disputed.contains(&partition) {
+            self.moving.insert(partition.clone(), member.to_owned());
+        }
+        let given = self.assignment.get_mut(member).expect("every member is in it");
+        given.push(partition);
+        given.len()
+    }
 }
 
-fn assign_general(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims) -> Computed {
-    let assignment = General::assign(topics, &in_java_order(members), &claims.owned);
+fn assign_general(topics: &BTreeMap<String, i32>, members: &[Member], claims: &Claims, racks: &Racks<'_>) -> Computed {
+    let assignment = General::assign(topics, &in_java_order(members), &claims.owned, racks);
     // `computePartitionsTransferringOwnership`: partitions added to one member and revoked from another.
     let revoked = members.iter().flat_map(|m| m.owned.iter().filter(|p| !assignment[&m.id].contains(p)));
     let revoked: BTreeSet<&TopicPartition> = revoked.collect();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use lab_common::id::TopicPartition;
 
-use super::{Assignor, Member};
+use super::{Assignor, Member, ReplicaRacks};
 
 fn partition(text: &str) -> TopicPartition {
     let (topic, partition) = text.rsplit_once('-').unwrap();
@@ -20,7 +20,7 @@ fn partitions_go_where_the_java_client_sends_them() {
         let (input, expected) = case.split_once("\n----\n").unwrap();
         let mut lines = input.lines();
         let assignor = Assignor::parse(lines.next().unwrap()).unwrap();
-        let mut topics = BTreeMap::new();
+        let (mut topics, mut racks) = (BTreeMap::new(), ReplicaRacks::new());
         let mut members = Vec::new();
         for line in lines {
             let words: Vec<&str> = line.split(' ').collect();
@@ -31,22 +31,30 @@ fn partitions_go_where_the_java_client_sends_them() {
                 }));
                 continue;
             }
+            if words[0] == "racks" {
+                let pairs = words[1..].iter().map(|w| w.split_once('=').unwrap());
+                racks.extend(pairs.map(|(name, list)| (partition(name), list.chars().map(String::from).collect())));
+                continue;
+            }
             let mut member = Member { id: words[1].into(), ..Member::default() };
             for (key, value) in words[2..].iter().filter_map(|w| w.split_once('=')).filter(|(_, v)| !v.is_empty()) {
                 match key {
                     "topics" => member.topics = value.split(',').map(str::to_owned).collect(),
                     "owned" => member.owned = value.split(',').map(partition).collect(),
                     "generation" => member.generation = Some(value.parse().unwrap()),
+                    "rack" => member.rack = Some(value.to_owned()),
                     _ => member.instance_id = Some(value.to_owned()),
                 }
             }
             // Round-trip through the subscription, as the group leader receives it.
-            let subscription = assignor.subscription(&member.topics, &member.owned, member.generation.unwrap_or(-1));
+            let mut subscription =
+                assignor.subscription(&member.topics, &member.owned, member.generation.unwrap_or(-1));
+            subscription.rack_id = member.rack;
             let back = assignor.member(&member.id, member.instance_id.as_deref(), &subscription);
             assert_eq!((&back.topics, back.owned.len()), (&member.topics, member.owned.len()), "{case}");
             members.push(back);
         }
-        let assigned = assignor.assign(&topics, &members);
+        let assigned = assignor.assign_with_racks(&topics, &racks, &members);
         let mut printed = String::new();
         for (member, partitions) in assigned {
             let mut all: Vec<String> = partitions.iter().map(ToString::to_string).collect();
@@ -57,7 +65,7 @@ fn partitions_go_where_the_java_client_sends_them() {
         assert_eq!(printed.trim_end(), expected.trim_end(), "{input}");
         count += 1;
     }
-    assert!(count >= 300, "only {count} cases");
+    assert!(count >= 700, "only {count} cases");
 }
 
 /// Checks that the sticky assignor assigns each existing partition exactly once, whatever the members report as owned.

@@ -32,8 +32,10 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "compression.type",
     "delete.retention.ms",
     "file.delete.delay.ms",
+    "follower.replication.throttled.replicas",
     "index.interval.bytes",
     "internal.segment.bytes",
+    "leader.replication.throttled.replicas",
     "max.compaction.lag.ms",
     "max.message.bytes",
     "message.timestamp.after.max.ms",
@@ -238,6 +240,7 @@ pub static FIELDS: &[Field] = fields! {
     "replica.fetch.wait.max.ms" replica_fetch_wait_max_ms number;
     "replica.high.watermark.checkpoint.interval.ms" replica_high_watermark_checkpoint_interval_ms number;
     "replica.lag.time.max.ms" replica_lag_time_max_ms number;
+    "replica.selector.class" replica_selector_class text;
     "replica.socket.timeout.ms" replica_socket_timeout_ms number;
     "request.timeout.ms" request_timeout_ms number;
     "share.coordinator.cold.partition.snapshot.interval.ms" share_coordinator_cold_partition_snapshot_interval_ms number;

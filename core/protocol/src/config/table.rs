@@ -111,6 +111,8 @@ impl ConfigKey {
                     || fields::NODE_ACTED_ON.contains(&self.name)
                     || fields::CONNECTION_LIMITS.contains(&self.name)
                     || self.name.trim_start_matches("controller.").starts_with("quota.window.")
+                    || self.name.starts_with("replication.quota.window.")
+                    || self.name == "cordoned.log.dirs"
                     || fields::is_tls_key(self.name)
 || fields::SASL_ACTED_ON.contains(&self.name)
                     // A broker key also counts if it supplies the default of an implemented topic or group key.
@@ -120,7 +122,8 @@ impl ConfigKey {
                         .any(|key| key.synonyms.iter().any(|s| s.name == self.name) && key.is_acted_on())
             }
             Scope::Group => !self.name.starts_with("streams."),
-            Scope::Quota | Scope::ClientMetrics => false,
+            Scope::Quota => self.name.ends_with(".replication.throttled.rate"),
+            Scope::ClientMetrics => false,
         }
     }
 

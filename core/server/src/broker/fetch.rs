@@ -17,6 +17,7 @@ use lab_runtime::{reply::Reply, seam::Ctx};
 use super::{Broker, api::Api};
 use crate::replica::{
     fetch::{FetchPlan, PlannedPartition, Replica},
+    selector::ClientLocation,
     session::{self, AuthorizedFor, Requester},
 };
 
@@ -42,9 +43,8 @@ impl Api for FetchRequest {
         let of_quota = if replica.is_some() { i32::MAX } else { broker.replicas.fetch_quota.max_in_window(&reply) };
         let max_bytes = self.max_bytes.min(broker.config.fetch_max_bytes).min(of_quota);
         let min_bytes = size(self.min_bytes).min(size(max_bytes));
-        let read_committed = self.isolation_level == 1;
-        let max_wait_ms = u64::try_from(self.max_wait_ms).unwrap_or(0);
-        let now = ctx.now.mono;
+        let (read_committed, max_wait_ms) = (self.isolation_level == 1, u64::try_from(self.max_wait_ms).unwrap_or(0));
+        let (now, client) = (ctx.now.mono, broker.locate_consumer(&self, &reply));
         let unknown_isolation = !(0..=1).contains(&self.isolation_level);
         let asked = if unknown_isolation { self.topics.clone() } else { Vec::new() };
         if let Some(acls_version) = broker.authorizer.acls_version() {
@@ -86,6 +86,7 @@ impl Api for FetchRequest {
                     partitions,
                     session,
                     behind: Vec::new(),
+                    client,
                 };
                 broker.replicas.fetch(ctx, &broker.image, plan, reply, max_wait_ms);
             }
@@ -105,6 +106,13 @@ fn follower(request: &FetchRequest, version: i16) -> Option<Replica> {
 }
 
 impl Broker {
+    /// Returns the location of the consumer that sent `request`, if this broker may direct it to a follower (KIP-392).
+    fn locate_consumer(&self, request: &FetchRequest, reply: &Reply) -> Option<Box<ClientLocation>> {
+        let is_selected = !self.config.replica_selector_class.is_empty() && !request.rack_id.is_empty();
+        (is_selected && follower(request, reply.version).is_none())
+            .then(|| Box::new(ClientLocation { rack: request.rack_id.clone(), listener: reply.listener_name().into() }))
+    }
+
     /// Sets TOPIC_AUTHORIZATION_FAILED on each of a Fetch request's `partitions` that the sender may not read. A
     /// follower (`by_follower`) needs ClusterAction on the cluster, and a consumer needs Read on each topic
     /// (`KafkaApis.handleFetchRequest`).

@@ -1,6 +1,7 @@
 //! The broker lifecycle: register, catch up with the metadata log, get unfenced, send heartbeats, and hand over
 //! leadership before shutdown (KIP-631; Kafka: `BrokerLifecycleManager`).
 
+use lab_common::id::Uuid;
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
     broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse, Feature, Listener},
@@ -12,7 +13,7 @@ use lab_runtime::{
 };
 
 use super::{Broker, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose};
-use crate::metadata::features;
+use crate::metadata::{configs::Layers, features};
 
 /// The initial and maximum backoff before a rejected registration is retried.
 const RETRY_MS: std::ops::RangeInclusive<u64> = 100..=1000;
@@ -171,8 +172,22 @@ impl Broker {
                 .then_some(self.config.directory_id)
                 .into_iter()
                 .collect(),
-            ..Default::default()
+            cordoned_log_dirs: self.cordon_to_report(),
         }
+    }
+
+    /// Whether `cordoned.log.dirs` covers this broker's log directory (KIP-1066). The config may name only `*` or that
+    /// directory.
+    pub(super) fn is_cordoned(&self) -> bool {
+        Layers::of(&self.image, &self.config).value("cordoned.log.dirs").is_some_and(|dirs| !dirs.trim().is_empty())
+    }
+
+    /// Returns the cordoned directories for a heartbeat. Returns `None`, which means no change, before the broker has
+    /// read its dynamic configs, and while neither they nor its registration have a cordon.
+    pub(super) fn cordon_to_report(&self) -> Option<Vec<Uuid>> {
+        let registration = self.image.broker(self.config.node_id).filter(|_| self.lifecycle.ready)?;
+        let dirs = Vec::from_iter(self.is_cordoned().then_some(self.config.directory_id));
+        (!dirs.is_empty() || registration.is_cordoned()).then_some(dirs)
     }
 
     pub(super) fn handle_registration_response(

@@ -40,6 +40,7 @@ impl Api for DescribeLogDirsRequest {
         let dir = DescribeLogDirsResult {
             log_dir: broker.config.log_dir.clone(),
             topics: by_topic(described),
+            is_cordoned: broker.is_cordoned(),
             ..Default::default()
         };
         let response = DescribeLogDirsResponse { results: vec![dir], ..Default::default() };
@@ -84,6 +85,8 @@ impl Api for AlterReplicaLogDirsRequest {
                 ErrorCode::InvalidTopicException
             } else if !here {
                 ErrorCode::LogDirNotFound
+            } else if broker.is_cordoned() {
+                ErrorCode::InvalidReplicaAssignment
             } else if let Some(topic_id) = broker.image.topic_id(topic) {
                 // The replica is already in the requested directory.
                 let found = broker.replicas.find(&broker.image, PartitionKey { topic_id, partition });

@@ -210,6 +210,9 @@ impl Broker {
         }
         if delta.brokers_configured {
             self.apply_connection_limits(ctx);
+            if self.cordon_to_report().is_some() {
+                self.lifecycle.schedule_immediately(ctx.now.mono);
+            }
             self.replicas.reconfigure(ctx, &self.image, None);
         } else {
             delta.configured.iter().for_each(|topic| self.replicas.reconfigure(ctx, &self.image, Some(topic)));

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use lab_common::{
     bug,
-    id::{EventId, NodeId},
+    id::{EventId, NodeId, Uuid},
 };
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
@@ -167,6 +167,7 @@ impl Command for BrokerHeartbeatRequest {
             );
         }
         let end_of_batch = state.next_offset + batch.len() as i64 - 1;
+        cordon(&broker, self.cordoned_log_dirs.as_deref(), &mut batch);
         let session = state.sessions.brokers.get_mut(&id).expect("registered brokers have a session");
         session.metadata_offset = self.current_metadata_offset;
         session.disk_is_full = disk_is_full;
@@ -260,6 +261,18 @@ fn begin_controlled_shutdown(broker: &BrokerRegistration, state: &State<'_>, bat
     }
     let why = format!("broker {} is shutting down", broker.id);
     election::remove_from_isrs(broker.id, state, batch, (ElectionTrigger::ControlledShutdown, &why));
+}
+
+/// Records the cordoned log directories that a heartbeat reports, if they have changed (KIP-1066;
+/// `ReplicationControlManager.handleDirectoriesCordoned`).
+fn cordon(broker: &BrokerRegistration, reported: Option<&[Uuid]>, batch: &mut Batch) {
+    let is_subset = |these: &[Uuid], those: &[Uuid]| these.iter().all(|dir| those.contains(dir));
+    let known = broker.cordoned_dirs();
+    // Only the broker's own directories can affect placement.
+    let own = reported.map(|dirs| broker.log_dirs.iter().copied().filter(|dir| dirs.contains(dir)).collect::<Vec<_>>());
+    if let Some(dirs) = own.filter(|dirs| !is_subset(dirs, known) || !is_subset(known, dirs)) {
+        batch.push(BrokerRegistrationChangeRecord { cordoned_log_dirs: Some(dirs), ..change_of(broker) });
+    }
 }
 
 fn change_of(broker: &BrokerRegistration) -> BrokerRegistrationChangeRecord {

@@ -29,7 +29,7 @@ pub(super) fn place(
         error(ErrorCode::InvalidReplicationFactor, what)
     };
     if racks.unfenced == 0 {
-        return refuse("All brokers are currently fenced.".into());
+        return refuse("All brokers are currently fenced, or have all their log directories cordoned.".into());
     }
     if replication_factor > racks.total {
         return refuse(format!(
@@ -89,7 +89,7 @@ impl Racks {
         let mut by_name: BTreeMap<Option<String>, Rack> = BTreeMap::new();
         let (mut total, mut unfenced) = (0, 0);
         // Brokers are iterated in ID order, so the rings are sorted.
-        for broker in state.image.brokers().filter(|b| !b.in_controlled_shutdown) {
+        for broker in state.image.brokers().filter(|b| !b.in_controlled_shutdown && !b.is_cordoned()) {
             let rack = by_name.entry(broker.rack.clone()).or_default();
             let ring = if broker.fenced { &mut rack.fenced } else { &mut rack.unfenced };
             ring.brokers.push(broker.id);

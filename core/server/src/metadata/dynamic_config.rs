@@ -90,6 +90,7 @@ fn retention_ms(layers: &Layers<'_>) -> i64 {
 /// Kafka's message for the first violation.
 pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
     check_groups(layers)?;
+    lab_protocol::config::check_replica_selector(&layers.node.replica_selector_class)?;
     let number = |name: &str| layers.number(name).unwrap_or_default();
     let roll = time_ms(layers, &[("log.roll.ms", 1), ("log.roll.hours", HOUR_MS)]);
     require(roll >= Some(1), "log.roll.ms must be greater than or equal to 1")?;
@@ -100,6 +101,8 @@ pub fn check_together(layers: &Layers<'_>) -> Result<(), String> {
     require(retention >= 1 || retention == -1, why)?;
     let dirs = layers.value("log.dirs").or_else(|| layers.value("log.dir")).unwrap_or_default();
     let cordoned = layers.value("cordoned.log.dirs").unwrap_or_default();
+    let is_all_or_listed = items(&cordoned).len() == 1 || !items(&cordoned).contains(&"*");
+    require(is_all_or_listed, "When cordoned.log.dirs is set to *, it must not contain other values")?;
     let missing: Vec<&str> =
         items(&cordoned).into_iter().filter(|dir| *dir != "*" && !items(&dirs).contains(dir)).collect();
     require(

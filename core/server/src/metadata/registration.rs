@@ -54,12 +54,24 @@ pub struct BrokerRegistration {
     pub fenced: bool,
     pub in_controlled_shutdown: bool,
     pub log_dirs: Vec<Uuid>,
+    /// The log directories that take no new replicas (KIP-1066), or `None` if the broker has not reported any.
+    pub cordoned_log_dirs: Option<Vec<Uuid>>,
 }
 
 impl BrokerRegistration {
     /// Whether the broker may lead partitions and join ISRs (Kafka: `ClusterControlManager.isActive`).
     pub fn is_active(&self) -> bool {
         !self.fenced && !self.in_controlled_shutdown
+    }
+
+    /// Whether all log directories are cordoned, so that the controller places no new replicas on the broker
+    /// (`BrokerRegistration.hasUncordonedDirs`).
+    pub fn is_cordoned(&self) -> bool {
+        !self.log_dirs.is_empty() && self.log_dirs.iter().all(|dir| self.cordoned_dirs().contains(dir))
+    }
+
+    pub(crate) fn cordoned_dirs(&self) -> &[Uuid] {
+        self.cordoned_log_dirs.as_deref().unwrap_or_default()
     }
 
     /// Returns the address at which other brokers reach this broker on `listener`.
@@ -104,6 +116,7 @@ impl BrokerRegistration {
             fenced: record.fenced,
             in_controlled_shutdown: record.in_controlled_shutdown,
             log_dirs: record.log_dirs.clone(),
+            cordoned_log_dirs: record.cordoned_log_dirs.clone(),
         }
     }
 
@@ -137,12 +150,12 @@ impl BrokerRegistration {
             fenced: self.fenced,
             in_controlled_shutdown: self.in_controlled_shutdown,
             log_dirs: self.log_dirs.clone(),
-            cordoned_log_dirs: None,
+            cordoned_log_dirs: self.cordoned_log_dirs.clone(),
         }
     }
 
     /// Applies a change record to the broker's registration. It can fence or unfence the broker, start a controlled
-    /// shutdown, and replace the log directories. It cannot end a controlled shutdown, which takes a new registration
+    /// shutdown, and replace the log directories or the cordoned ones. It cannot end a controlled shutdown, which takes a new registration
     /// (Kafka: `BrokerRegistrationFencingChange`, `BrokerRegistrationInControlledShutdownChange`).
     pub(super) fn change(&mut self, change: &BrokerRegistrationChangeRecord) {
         match change.fenced {
@@ -155,6 +168,9 @@ impl BrokerRegistration {
         }
         if !change.log_dirs.is_empty() {
             self.log_dirs.clone_from(&change.log_dirs);
+        }
+        if change.cordoned_log_dirs.is_some() {
+            self.cordoned_log_dirs.clone_from(&change.cordoned_log_dirs);
         }
     }
 }

@@ -31,6 +31,7 @@ use super::{
     manager::{CompletedResponse, ReplicaManager},
     partition::Partition,
     purgatory::ParkedFetch,
+    selector::ClientLocation,
     session::{CaughtUp, Requester, SessionContext},
 };
 use crate::metadata::image::MetadataImage;
@@ -45,6 +46,11 @@ const RACK_SINCE: i16 = 11;
 /// Kafka responds to such a fetch immediately. In a simulation without network latency, an immediate response would
 /// make the consumer retry forever while the clock stands still.
 const AHEAD_WAIT_MS: u64 = 10;
+
+/// The encoded size of a response without partitions.
+const RESPONSE_BYTES: usize = 16;
+/// The encoded size of a partition's fields other than its records.
+const PARTITION_BYTES: usize = 37;
 
 /// A Fetch request that is ready to execute: its topics have been looked up, and its partitions merged with those of
 /// its fetch session.
@@ -66,6 +72,8 @@ pub struct FetchPlan {
     /// The partitions that already had records to return when the fetch was delayed, as sorted indexes into
     /// `partitions`.
     pub behind: Vec<usize>,
+    /// Set if a consumer with a rack sent the request, and this broker has a `replica.selector.class`.
+    pub client: Option<Box<ClientLocation>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -123,7 +131,7 @@ struct PartitionRead {
     data: PartitionData,
     bytes: usize,
     /// Whether the fetch must be responded to immediately, without waiting for more data, because this partition has an
-    /// error or a diverging epoch.
+    /// error, a diverging epoch or a preferred read replica.
     urgent: bool,
     /// Whether the consumer or follower has caught up on this partition, so that its fetch session can skip the
     /// partition until it changes.
@@ -183,6 +191,7 @@ impl ReplicaManager {
     pub fn fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut plan: FetchPlan, reply: Reply, max_wait_ms: u64) {
         #[cfg(debug_assertions)]
         super::partitions::uncounted(|| self.assert_idle_unchanged(ctx.disk, image, &plan));
+        self.leader_quota.measure(ctx.now.mono);
         let slices = self.read(ctx.disk, image, &plan);
         if let Some(replica) = plan.replica {
             for (planned, slice) in plan.partitions.iter().zip(&slices) {
@@ -214,6 +223,7 @@ impl ReplicaManager {
     pub(super) fn complete_parked_fetch(&mut self, ctx: &mut Ctx, image: &MetadataImage, mut parked: ParkedFetch) {
         // Partitions may have been added while the fetch waited.
         parked.plan.partitions.sort_by_key(|planned| planned.order);
+        self.leader_quota.measure(ctx.now.mono);
         let slices = self.read(ctx.disk, image, &parked.plan);
         self.finish_fetch(ctx, image, parked.plan, parked.reply, slices);
     }
@@ -227,7 +237,9 @@ impl ReplicaManager {
         if partition.offline.is_some() || diverging(partition, planned).is_some() {
             return true;
         }
-        planned.fetch_offset < end_for(partition, plan) && (plan.min_bytes <= 1 || self.has_enough(disk, image, plan))
+        planned.fetch_offset < end_for(partition, plan)
+            && !self.should_leader_throttle(partition, plan)
+            && (plan.min_bytes <= 1 || self.has_enough(disk, image, plan))
     }
 
     /// Whether at least `min_bytes` of records are available for a fetch, so that it need not wait
@@ -237,6 +249,9 @@ impl ReplicaManager {
         let mut accumulated = 0;
         for (at, planned) in plan.partitions.iter().enumerate() {
             let Ok(partition) = self.readable(image, plan, planned) else { return true };
+            if self.should_leader_throttle(partition, plan) {
+                continue;
+            }
             let was_at_end = plan.behind.binary_search(&at).is_err();
             match partition.log.backlog(disk, planned.fetch_offset, end_for(partition, plan), was_at_end) {
                 Ok(Backlog::Bytes(bytes)) => accumulated += bytes.min(u64::try_from(planned.max_bytes).unwrap_or(0)),
@@ -270,7 +285,8 @@ impl ReplicaManager {
         // The first batch is returned even if it exceeds the limit, or it could never be read (KIP-74).
         let mut min_one = true;
         let mut read_one = |planned: &PlannedPartition| {
-            let read = self.read_partition(disk, image, plan, planned, left, min_one);
+            let redirect = self.redirect(image, plan, planned);
+            let read = redirect.map_or_else(|| self.read_partition(disk, image, plan, planned, left, min_one), Ok);
             let slice = read.unwrap_or_else(|error| PartitionRead {
                 data: self.fetch_error_response(image, plan, planned, error),
                 bytes: 0,
@@ -283,6 +299,14 @@ impl ReplicaManager {
             slice
         };
         plan.partitions.iter().map(&mut read_one).collect()
+    }
+
+    /// Returns a response without records that names the preferred read replica, if there is one (KIP-392).
+    fn redirect(&self, image: &MetadataImage, plan: &FetchPlan, planned: &PlannedPartition) -> Option<PartitionRead> {
+        let (client, partition) = (plan.client.as_ref()?, self.readable(image, plan, planned).ok()?);
+        let preferred_read_replica = client.preferred_read_replica(partition, planned.fetch_offset, image)?.0;
+        let data = PartitionData { preferred_read_replica, aborted_transactions: None, ..offsets(partition, plan) };
+        Some(PartitionRead { data, bytes: 0, urgent: true, is_level: false, position: Ordering::Equal })
     }
 
     fn read_partition(
@@ -304,19 +328,10 @@ impl ReplicaManager {
                 _ => ErrorCode::UnknownLeaderEpoch,
             });
         }
-        let start = partition.log.log_start_offset();
-        if planned.fetch_offset < start {
+        if planned.fetch_offset < partition.log.log_start_offset() {
             return Err(ErrorCode::OffsetOutOfRange);
         }
-        let mut data = PartitionData {
-            partition_index: planned.index,
-            high_watermark: partition.high_watermark(),
-            last_stable_offset: partition.last_stable_offset(),
-            log_start_offset: start,
-            aborted_transactions: plan.read_committed.then(Vec::new),
-            records: Records::Bytes(bytes::Bytes::new()),
-            ..Default::default()
-        };
+        let mut data = offsets(partition, plan);
         if let Some((epoch, end_offset)) = diverging(partition, planned).transpose()? {
             data.diverging_epoch = EpochEndOffset { epoch, end_offset };
             data.aborted_transactions = None;
@@ -330,7 +345,7 @@ impl ReplicaManager {
         let limit = planned.max_bytes.min(left);
         let end = end_for(partition, plan);
         let position = planned.fetch_offset.cmp(&end);
-        if planned.fetch_offset >= end || (limit == 0 && !min_one) {
+        if planned.fetch_offset >= end || (limit == 0 && !min_one) || self.should_leader_throttle(partition, plan) {
             let is_level = planned.fetch_offset >= end && self.may_become_idle(partition, plan.replica);
             return Ok(PartitionRead { data, bytes: 0, urgent: false, is_level, position });
         }
@@ -443,17 +458,21 @@ impl ReplicaManager {
                 self.close_session(std::mem::take(&mut response.session_id));
             }
         }
-        let mut leaders = Vec::new();
+        let (mut leaders, mut throttled_bytes) = (Vec::new(), RESPONSE_BYTES);
         for (planned, slice) in plan.partitions.into_iter().zip(slices) {
             if let Ok(key) = planned.key {
                 self.stats.fetched(image, key.topic_id, plan.replica.is_some(), slice.bytes, slice.data.error_code);
             }
             let is_news = self.sessions.must_respond(&plan.session, &planned, &slice.data, slice.bytes);
-            if slice.is_level {
+            // The preferred read replica can change while the partition does not.
+            if slice.is_level && plan.client.is_none() {
                 self.sessions.mark_idle(&plan.session, &planned);
             }
-            if !is_news {
+            if !is_news && slice.data.preferred_read_replica < 0 {
                 continue;
+            }
+            if planned.key.is_ok_and(|key| self.leader_quota.is_throttled(key)) {
+                throttled_bytes += slice.bytes + PARTITION_BYTES;
             }
             // Followers already know the brokers' addresses.
             if plan.replica.is_none() && slice.data.current_leader.leader_id >= 0 {
@@ -471,11 +490,28 @@ impl ReplicaManager {
                 }),
             }
         }
+        // Every response to a follower is a sample of the rate (`KafkaApis.sizeOfThrottledPartitions`).
+        if plan.replica.is_some() {
+            self.leader_quota.record(throttled_bytes, ctx.now.mono);
+        }
         response.node_endpoints = super::leader_endpoints(image, leaders, reply.listener_name())
             .map(|(node_id, host, port, rack)| NodeEndpoint { node_id, host, port, rack })
             .collect();
         let reply = Reply { cause: ctx.out.cause(), ..reply };
         self.answers.push(CompletedResponse::Fetch(reply, response));
+    }
+}
+
+/// Returns the response for `partition` without any records.
+fn offsets(partition: &Partition, plan: &FetchPlan) -> PartitionData {
+    PartitionData {
+        partition_index: partition.key.partition,
+        high_watermark: partition.high_watermark(),
+        last_stable_offset: partition.last_stable_offset(),
+        log_start_offset: partition.log.log_start_offset(),
+        aborted_transactions: plan.read_committed.then(Vec::new),
+        records: Records::Bytes(bytes::Bytes::new()),
+        ..Default::default()
     }
 }
 
@@ -519,8 +555,6 @@ impl ReplicaManager {
     /// Charges a consumer's response, given the bytes of records per partition, to `consumer_byte_rate`. Returns the
     /// throttle time. If that is positive, nothing is charged and the caller must withhold the records.
     pub(crate) fn charge_fetch(&mut self, reply: &Reply, partitions: impl Iterator<Item = usize>, now: Time) -> i32 {
-        /// The encoded size of a partition's fields other than its records.
-        const PARTITION_BYTES: usize = 37;
         if !self.fetch_quota.is_enabled() {
             return 0;
         }

@@ -40,6 +40,7 @@ use super::{
     purgatory::{Expired, Purgatory},
     session::Sessions,
     settings::Settings,
+    throttle::ReplicationQuota,
     walk::{STEP, Walk},
 };
 use crate::metadata::image::MetadataImage;
@@ -77,6 +78,8 @@ pub struct ReplicaManager {
     pub(crate) sessions: Sessions,
     /// `consumer_byte_rate`, which Fetch and ShareFetch requests share.
     pub(crate) fetch_quota: QuotaManager,
+    pub(super) leader_quota: ReplicationQuota,
+    pub(super) follower_quota: ReplicationQuota,
     pub(crate) fetchers: BTreeMap<NodeId, Fetcher>,
     pub(super) alter_partition: AlterPartitionManager,
     /// This broker's epoch, sent in Fetch and AlterPartition requests.
@@ -155,6 +158,8 @@ impl ReplicaManager {
             dirty: BTreeMap::new(),
             answers: Vec::new(),
             fetch_quota: QuotaManager::default(),
+            leader_quota: ReplicationQuota::new(&config),
+            follower_quota: ReplicationQuota::new(&config),
             changed: BTreeSet::new(),
             high_watermarks_changed: true,
             logs_changed: true,
@@ -234,6 +239,8 @@ impl ReplicaManager {
     /// Reloads the settings of this broker's replicas of `topic` from the metadata `image`, after a config change. If
     /// `topic` is `None`, reloads the settings of all replicas.
     pub fn reconfigure(&mut self, ctx: &mut Ctx, image: &MetadataImage, topic: Option<&str>) {
+        self.leader_quota.configure("leader", image, &self.config, topic);
+        self.follower_quota.configure("follower", image, &self.config, topic);
         let keys: Vec<PartitionKey> = match topic {
             Some(name) => image.topic_id(name).into_iter().flat_map(|id| self.of_topic(id)).map(|p| p.key).collect(),
             None => self.partitions.keys().copied().collect(),
@@ -311,6 +318,7 @@ impl ReplicaManager {
     pub fn complete_delayed_requests(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
         while let Some((key, cause)) = self.dirty.pop_first() {
             ctx.out.because(cause);
+            self.leader_quota.measure(ctx.now.mono);
             self.try_complete_produces(ctx, image, key);
             self.try_complete_deletions(image, key);
             for (id, at) in self.purgatory.waiting_for_data(key) {

@@ -8,6 +8,8 @@
 //! | Completing a delayed Produce (acks=all); `min.insync.replicas` on append | `produce.rs` |
 //! | Completing a delayed Fetch; how far a consumer may read | `fetch.rs` |
 //! | Truncating a follower's diverging log | `fetcher/response.rs` |
+//! | Replication throttles | `throttle.rs` |
+//! | Directing a consumer to a follower in its rack | `selector.rs` |
 
 pub mod leader;
 mod mutations;
@@ -32,6 +34,8 @@ pub mod fetch;
 mod fetcher;
 pub mod produce;
 mod stats;
+pub mod selector;
+mod throttle;
 mod walk;
 
 use lab_common::id::{NodeId, Uuid};

@@ -10,6 +10,7 @@ mod deletions;
 mod exemptions;
 mod faults;
 mod groups;
+mod operations;
 mod shrink;
 
 use lab_common::id::NodeId;
@@ -85,6 +86,9 @@ pub const ANY_CONSUMER_GROUPS: &str = "any-consumer-groups";
 /// Like [`ANY`], with share groups (KIP-932).
 pub const ANY_SHARE_GROUPS: &str = "any-share-groups";
 
+/// Like [`ANY`], with racks, follower fetching, throttled reassignments and cordoned brokers.
+pub const ANY_OPERATIONS: &str = "any-operations";
+
 /// The name of the fuzz scenario that fills in the web page's cluster builder form at random. If the builder rejects
 /// the form, nothing is simulated, and the run is recorded as having one fault.
 pub const BUILT: &str = "built";
@@ -129,6 +133,7 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY => Some(any::generate(seed, |_| {})),
         ANY_CONSUMER_GROUPS => Some(any::generate(seed, any::Generator::consumer_groups)),
         ANY_SHARE_GROUPS => Some(any::generate(seed, any::Generator::share_groups)),
+        ANY_OPERATIONS => Some(any::generate(seed, any::Generator::operations)),
         _ => None,
     };
     // Background traffic would keep the logs from ever becoming quiescent.
@@ -207,22 +212,37 @@ struct Fuzz {
     any: bool,
     /// Whether members are restarted with another group protocol.
     migrates: bool,
+    /// Whether an operator's action precedes each fault.
+    operates: bool,
+    /// The tool commands that must still succeed to undo those actions.
+    cleanup: Vec<String>,
 }
 
 impl Fuzz {
     fn new(seed: u64, name: &str, until: Time) -> Result<Self, String> {
-        let any = [ANY, ANY_CONSUMER_GROUPS, ANY_SHARE_GROUPS].contains(&resolve_name(seed, name));
+        let any = [ANY, ANY_CONSUMER_GROUPS, ANY_SHARE_GROUPS, ANY_OPERATIONS].contains(&resolve_name(seed, name));
         Ok(Self {
             until,
             any,
             migrates: name == ANY_CONSUMER_GROUPS,
+            operates: name == ANY_OPERATIONS,
             ..Self::of(World::new(scenario(seed, name)?, seed))
         })
     }
 
     fn of(world: World) -> Self {
         let rng = fastrand::Rng::with_seed(world.seed() ^ 0xFA_17);
-        Self { until: Time::MAX, rng, world, faults: 0, filled: Vec::new(), any: false, migrates: false }
+        Self {
+            until: Time::MAX,
+            rng,
+            world,
+            faults: 0,
+            filled: Vec::new(),
+            any: false,
+            migrates: false,
+            operates: false,
+            cleanup: Vec::new(),
+        }
     }
 
     /// Undoes all injected faults, waits for the cluster to recover, and runs the final invariant checks. If the
@@ -230,6 +250,7 @@ impl Fuzz {
     /// if the cluster does not recover in time.
     fn heal_and_converge(&mut self, enough: impl Fn(&World) -> bool) -> Result<(), String> {
         self.heal();
+        self.cleanup = self.cleanup_commands();
         self.converge(&enough)?;
         if enough(&self.world) {
             return Ok(());
@@ -354,6 +375,9 @@ impl Fuzz {
                     consumer: consumer.id,
                     command: ConsumerCommand::Processing { ms: 0 },
                 });
+            }
+            if now < limit && self.clean_up() {
+                continue;
             }
             let topic = self.world.scenario().topics.first().map(|topic| topic.name.clone());
             let is_known = view.active_controller().is_some() && now < limit;

@@ -161,6 +161,8 @@ pub struct Scenario {
     pub latency_us: u64,
     /// The maximum random latency added to each request or response, in microseconds.
     pub jitter_us: u64,
+    /// The bytes per second that each broker can send to clients and other brokers together, or 0 for no limit.
+    pub bandwidth: u64,
     /// The time that a simulated disk takes for one fsync, in microseconds. It runs from a node's `Sync` request until
     /// the node receives `Synced`.
     pub fsync_us: u64,
@@ -262,6 +264,7 @@ impl Scenario {
             accidents: Vec::new(),
             latency_us: 4000,
             jitter_us: 500,
+            bandwidth: 0,
             fsync_us: 2000,
             job_us: 100,
             opens_at: Time::from_ms(5000),

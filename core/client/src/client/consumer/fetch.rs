@@ -15,14 +15,17 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{seam::Ctx, trace::EventKind};
 
-use super::{Consumer, FetchedRecord, Tag, position::Position};
-use crate::client::producer::is_stale_metadata;
+use super::{Consumer, FetchedRecord, Tag, position::Position, read_replica::ReadReplica};
+use crate::client::{links::Peer, producer::is_stale_metadata};
 
 impl Consumer {
     pub(super) fn fetch(&mut self, ctx: &mut Ctx<'_>) {
         let waiting: usize = self.positions.values().map(|p| p.records.len()).sum();
         if waiting >= self.config.max_buffered_records {
             return;
+        }
+        if self.config.client_rack.is_some() {
+            self.expire_read_replicas(ctx.ms());
         }
         for (leader, partitions) in
             self.by_leader(ctx.ms(), |p| p.fetch_offset.is_some() && !p.paused && p.unreadable.is_none())
@@ -39,12 +42,16 @@ impl Consumer {
                 min_bytes: self.config.fetch_min_bytes,
                 max_bytes: self.config.fetch_max_bytes,
                 isolation_level: self.config.read_committed.into(),
+                rack_id: self.config.client_rack.clone().unwrap_or_default(),
                 ..FetchRequest::default()
             };
             let mut wanted = Vec::new();
             for partition in &partitions {
                 let position = self.positions.get_mut(partition).expect("listed from it");
                 (position.busy, position.asked) = (true, position.fetch_offset);
+                if position.replica == ReadReplica::LeaderOnly {
+                    request.rack_id.clear();
+                }
                 let known = self.metadata.leader(&partition.topic, partition.partition);
                 let asked = FetchPartition {
                     partition: partition.partition,
@@ -73,6 +80,7 @@ impl Consumer {
     pub(super) fn handle_fetch_response(
         &mut self,
         ctx: &mut Ctx<'_>,
+        from: Peer,
         partitions: &[(TopicPartition, i64)],
         version: i16,
         frame: &Bytes,
@@ -100,7 +108,7 @@ impl Consumer {
                 continue;
             }
             match self.find_partition_data(&response, partition) {
-                Some(answer) => self.handle_partition_data(ctx, partition, answer),
+                Some(answer) => self.handle_partition_data(ctx, from, partition, answer),
                 // A throttled response is empty. The connection waits for the throttle time (KIP-219).
                 None if response.throttle_time_ms > 0 => {
                     let position = self.positions.get_mut(partition).expect("checked above");
@@ -122,7 +130,13 @@ impl Consumer {
         topic.partitions.iter().find(|p| p.partition_index == partition.partition)
     }
 
-    fn handle_partition_data(&mut self, ctx: &mut Ctx<'_>, partition: &TopicPartition, answer: &PartitionData) {
+    fn handle_partition_data(
+        &mut self,
+        ctx: &mut Ctx<'_>,
+        from: Peer,
+        partition: &TopicPartition,
+        answer: &PartitionData,
+    ) {
         let error = ErrorCode::from_code(answer.error_code);
         self.metadata.note_access(&partition.topic, error);
         let Some(position) = self.positions.get_mut(partition) else { return };
@@ -131,7 +145,22 @@ impl Consumer {
             position.busy = false;
             return;
         }
+        let is_follower = position.replica.follower() == Some(from);
+        if error == ErrorCode::None && !is_follower {
+            position.replica = ReadReplica::Leader;
+        }
         match error {
+            // The follower may only be behind, so the position stays (`FetchCollector.handleInitializeErrors`).
+            _ if is_follower && (error == ErrorCode::OffsetOutOfRange || answer.diverging_epoch.epoch >= 0) => {
+                (position.busy, position.replica) = (false, ReadReplica::LeaderOnly);
+            }
+            ErrorCode::None if answer.preferred_read_replica >= 0 && self.config.client_rack.is_some() => {
+                (position.busy, position.high_watermark) = (false, answer.high_watermark);
+                if !self.prefer_replica(partition, answer.preferred_read_replica, ctx.ms()) {
+                    self.metadata.expire();
+                    self.retry_later(ctx, partition, ErrorCode::ReplicaNotAvailable);
+                }
+            }
             ErrorCode::None if answer.diverging_epoch.epoch >= 0 => {
                 // The log was truncated (KIP-320), so rewind to the point of divergence.
                 let end = answer.diverging_epoch.end_offset;
@@ -143,7 +172,9 @@ impl Consumer {
             }
             ErrorCode::None => {
                 (position.busy, position.failures) = (false, 0);
-                position.high_watermark = answer.high_watermark;
+                // A follower learns the high watermark later than the leader that named it.
+                let known = if is_follower { position.high_watermark } else { i64::MIN };
+                position.high_watermark = answer.high_watermark.max(known);
                 self.buffer_records(partition, answer);
             }
             ErrorCode::OffsetOutOfRange => {

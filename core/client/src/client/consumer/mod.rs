@@ -11,6 +11,7 @@ mod fetch;
 mod list_offsets;
 pub(super) mod pool;
 mod position;
+mod read_replica;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -25,7 +26,7 @@ use lab_runtime::{
 };
 
 pub use self::application::{OffsetCommits, PollingConfig};
-use self::{application::Application, position::Position};
+use self::{application::Application, position::Position, read_replica::ReadReplica};
 use super::security::AccessError;
 use super::{
     ConsumerConfig, GroupProtocol,
@@ -244,14 +245,17 @@ impl Consumer {
                 NetworkEvent::Answer { tag: Tag::Metadata, version, frame, .. } => {
                     self.metadata.handle_response(ctx, &mut self.links, version, &frame, &mut self.rng);
                 }
-                NetworkEvent::Disconnected { .. } => self.metadata.expire(),
+                NetworkEvent::Disconnected { node, .. } => {
+                    self.drop_read_replica(node.0);
+                    self.metadata.expire();
+                }
                 NetworkEvent::Lost { tag: Tag::Metadata, .. } => self.metadata.handle_failure(ctx, &mut self.rng),
                 NetworkEvent::Answer { tag: Tag::ListOffsets(partitions), version, frame, .. } => {
                     self.handle_list_offsets_response(ctx, &partitions, version, &frame);
                 }
                 NetworkEvent::Answer { node, tag: Tag::Fetch(partitions), version, frame } => {
                     self.fetching.remove(&node.0);
-                    self.handle_fetch_response(ctx, &partitions, version, &frame);
+                    self.handle_fetch_response(ctx, node.0, &partitions, version, &frame);
                 }
                 NetworkEvent::Lost { node, tag: Tag::ListOffsets(partitions) | Tag::Fetch(partitions) } => {
                     self.fetching.remove(&node.0);
@@ -262,8 +266,9 @@ impl Consumer {
         }
     }
 
-    /// Groups by leader the assigned partitions for which `wanted` returns `true`. Omits partitions that have a request
-    /// in flight, are backing off or have no known leader. An unknown leader also triggers a metadata refresh.
+    /// Groups by leader, or by preferred read replica, the assigned partitions for which `wanted` returns `true`. Omits
+    /// partitions that have a request in flight, are backing off or have no known leader. An unknown leader also
+    /// triggers a metadata refresh.
     fn by_leader(&mut self, now_ms: u64, wanted: fn(&Position) -> bool) -> BTreeMap<Peer, Vec<TopicPartition>> {
         let mut leaders: BTreeMap<Peer, Vec<TopicPartition>> = BTreeMap::new();
         for (partition, position) in &self.positions {
@@ -271,7 +276,10 @@ impl Consumer {
                 continue;
             }
             match self.metadata.leader(&partition.topic, partition.partition) {
-                Some(leader) => leaders.entry(leader.id).or_default().push(partition.clone()),
+                Some(leader) => {
+                    let follower = position.replica.follower().filter(|_| position.fetch_offset.is_some());
+                    leaders.entry(follower.unwrap_or(leader.id)).or_default().push(partition.clone());
+                }
                 None => self.metadata.expire(),
             }
         }
@@ -282,6 +290,9 @@ impl Consumer {
         let Some(position) = self.positions.get_mut(partition) else { return };
         (position.busy, position.asked) = (false, None);
         position.failures += 1;
+        if position.replica.follower().is_some() {
+            position.replica = ReadReplica::Leader;
+        }
         let (base, max) = (self.config.retry_backoff_ms, self.config.retry_backoff_max_ms);
         position.not_before_ms = ctx.ms() + backoff_ms(base, max, position.failures, &mut self.rng);
         self.last_error = Some(error.name().into());

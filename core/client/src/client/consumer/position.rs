@@ -6,7 +6,7 @@ use lab_common::bug;
 use lab_protocol::wire::batch::BatchError;
 use lab_runtime::command::OffsetReset;
 
-use super::FetchedRecord;
+use super::{FetchedRecord, read_replica::ReadReplica};
 use crate::client::OffsetAndEpoch;
 
 const LATEST: i64 = -1;
@@ -35,6 +35,7 @@ pub(super) struct Position {
     pub(super) given_epoch: i32,
     /// The high watermark from the last fetch response, or -1 before the first.
     pub(super) high_watermark: i64,
+    pub(super) replica: ReadReplica,
     pub(super) busy: bool,
     /// The decoding error, if the record at `fetch_offset` is corrupt. The partition is not fetched again until the
     /// application seeks past that record.
@@ -60,6 +61,7 @@ impl Position {
             last_epoch: -1,
             given_epoch: committed.map_or(-1, |committed| committed.leader_epoch),
             high_watermark: -1,
+            replica: ReadReplica::Leader,
             busy: false,
             unreadable: None,
             failures: 0,

@@ -82,6 +82,7 @@ impl Membership {
             request.rebalance_timeout_ms = self.config.max_poll_interval_ms.min(i32::MAX as u64) as i32;
             request.subscribed_topic_names = Some(self.config.topics.clone());
             request.subscribed_topic_regex.clone_from(&self.config.pattern);
+            request.rack_id.clone_from(&self.config.client_rack);
             request.server_assignor.clone_from(&self.config.group_remote_assignor);
         }
         let listed_partitions = !self.heartbeats.knows_partitions;
@@ -120,9 +121,10 @@ impl Membership {
             let version = self.links.negotiate::<ConsumerGroupHeartbeatRequest>(coordinator, i16::MAX);
             return version.map(|version| self.links.send(ctx, coordinator, version, &request, tag)).is_some();
         }
-        let ConsumerGroupHeartbeatRequest { group_id, member_id, member_epoch, subscribed_topic_names, .. } = request;
-        let request =
-            ShareGroupHeartbeatRequest { group_id, member_id, member_epoch, rack_id: None, subscribed_topic_names };
+        let ConsumerGroupHeartbeatRequest {
+            group_id, member_id, member_epoch, rack_id, subscribed_topic_names, ..
+        } = request;
+        let request = ShareGroupHeartbeatRequest { group_id, member_id, member_epoch, rack_id, subscribed_topic_names };
         let version = self.links.negotiate::<ShareGroupHeartbeatRequest>(coordinator, i16::MAX);
         version.map(|version| self.links.send(ctx, coordinator, version, &request, tag)).is_some()
     }

@@ -144,6 +144,8 @@ pub(super) struct Membership {
     /// The partition count of each topic at the time this member computed the group's assignment. A change triggers a
     /// rebalance. `None` unless this member is the group leader.
     shared_out: Option<BTreeMap<String, i32>>,
+    /// The racks of the partitions' replicas at that time.
+    assigned_racks: lab_protocol::assign::ReplicaRacks,
 
     /// Owned partitions whose committed offsets have not been fetched yet.
     unpositioned: BTreeSet<TopicPartition>,
@@ -190,6 +192,7 @@ impl Membership {
             owned_as: (String::new(), -1),
             had: (Vec::new(), -1),
             shared_out: None,
+            assigned_racks: BTreeMap::new(),
             unpositioned: BTreeSet::new(),
             fetching_offsets: false,
             committed: BTreeMap::new(),

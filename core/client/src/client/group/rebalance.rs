@@ -69,7 +69,8 @@ impl Membership {
             // An eager member owns nothing while it joins. Only the sticky assignor receives its previous assignment.
             let eager = !self.is_cooperative() && *assignor != Assignor::Sticky;
             let owned: &[TopicPartition] = if eager { &[] } else { &had };
-            let subscription = assignor.subscription(&self.config.topics, owned, generation);
+            let mut subscription = assignor.subscription(&self.config.topics, owned, generation);
+            subscription.rack_id.clone_from(&self.config.client_rack);
             JoinGroupRequestProtocol {
                 name: assignor.name().to_owned(),
                 metadata: consumer_protocol::encode(&subscription),
@@ -158,10 +159,11 @@ impl Membership {
         };
         let members: Vec<assign::Member> = response.members.iter().map(member).collect();
         let topics = self.shared_out.insert(counts(members.iter().flat_map(|m| &m.topics), metadata));
+        self.assigned_racks = replica_racks(topics.keys(), metadata);
         if response.skip_assignment {
             return Vec::new();
         }
-        let assignment = assignor.assign(topics, &members);
+        let assignment = assignor.assign_with_racks(topics, &self.assigned_racks, &members);
         assignment
             .into_iter()
             .map(|(member_id, partitions)| {
@@ -176,7 +178,10 @@ impl Membership {
     pub(super) fn rejoin_if_metadata_changed(&mut self, metadata: &Metadata) {
         let Some(shared_out) = &self.shared_out else { return };
         let now = counts(shared_out.keys().chain(&self.config.topics), metadata);
-        if self.stage == Stage::Stable && now != *shared_out {
+        // A leader with a rack also rebalances when replicas move between racks (KIP-881, `MetadataSnapshot`).
+        let has_moved =
+            || self.config.client_rack.is_some() && replica_racks(now.keys(), metadata) != self.assigned_racks;
+        if self.stage == Stage::Stable && (now != *shared_out || has_moved()) {
             self.rejoin = true;
         }
     }
@@ -249,4 +254,12 @@ impl Membership {
 
 fn counts<'a>(topics: impl Iterator<Item = &'a String>, metadata: &Metadata) -> BTreeMap<String, i32> {
     topics.filter_map(|t| Some((t.clone(), metadata.topic(t)?.partitions.len() as i32))).collect()
+}
+
+fn replica_racks<'a>(topics: impl Iterator<Item = &'a String>, metadata: &Metadata) -> assign::ReplicaRacks {
+    let mut all = assign::ReplicaRacks::new();
+    for (name, topic) in topics.filter_map(|name| Some((name, metadata.topic(name)?))) {
+        all.extend(topic.racks.iter().map(|(&index, racks)| (TopicPartition::new(name, index), racks.clone())));
+    }
+    all
 }

@@ -1,14 +1,18 @@
-//! Removes the replication throttles that a reassignment has set (`ReassignPartitionsCommand.clearAllThrottles`).
+//! Sets and removes the replication throttles of a reassignment (KIP-73; Kafka: `ReassignPartitionsCommand`).
 
-use std::{collections::BTreeSet, fmt::Write};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Write,
+};
 
-use lab_common::printable::printable;
-use lab_protocol::wire::metadata::MetadataResponse;
+use lab_common::{id::TopicPartition, printable::printable};
+use lab_protocol::wire::{list_partition_reassignments::OngoingPartitionReassignment, metadata::MetadataResponse};
 
-use super::Move;
+use super::{Move, current_replicas};
 use crate::tool::{
     admin::{BROKER, TOPIC, alter_configs},
     cluster::{Cluster, Stop},
+    json::Entry,
     streams::Out,
     topics::ids,
 };
@@ -20,6 +24,56 @@ const BROKER_THROTTLES: [&str; 3] = [
 ];
 const TOPIC_THROTTLES: [&str; 2] = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
+/// Throttles the new `moves` and the `ongoing` reassignments to `rate` bytes per second on each broker involved: the
+/// existing replicas as leaders, and the new ones as followers (`modifyReassignmentThrottle`).
+pub(super) fn set(
+    rate: i64,
+    moves: &[Move],
+    ongoing: &[(TopicPartition, OngoingPartitionReassignment)],
+    metadata: &MetadataResponse,
+    cluster: &mut Cluster<'_, '_>,
+    out: &mut Out,
+) -> Result<(), Stop> {
+    out.push_str(
+        "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is \
+         removed.\n",
+    );
+    let without = |all: &[i32], others: &[i32]| all.iter().copied().filter(|id| !others.contains(id)).collect();
+    // The sources and the destinations of each partition.
+    let mut plan: BTreeMap<TopicPartition, [Vec<i32>; 2]> = BTreeMap::new();
+    for (partition, p) in ongoing {
+        plan.insert(partition.clone(), [without(&p.replicas, &p.adding_replicas), p.adding_replicas.clone()]);
+    }
+    for one in moves {
+        let current = || [current_replicas(metadata, &one.partition()).unwrap_or_default(), Vec::new()];
+        let [sources, destinations] = plan.entry(one.partition()).or_insert_with(current);
+        *destinations = without(&one.replicas, sources);
+    }
+    let mut topics: BTreeMap<&str, [BTreeSet<String>; 2]> = BTreeMap::new();
+    for (partition, sides) in &plan {
+        for (pairs, brokers) in topics.entry(&partition.topic).or_default().iter_mut().zip(sides) {
+            pairs.extend(brokers.iter().map(|broker| format!("{}:{broker}", partition.partition)));
+        }
+    }
+    for (topic, sides) in topics {
+        let lists = sides.map(|pairs| Vec::from_iter(pairs).join(","));
+        alter_configs(
+            cluster,
+            TOPIC,
+            topic,
+            TOPIC_THROTTLES.into_iter().zip(lists.iter().map(|it| Some(it.as_str()))),
+        )?;
+    }
+    let rate = rate.to_string();
+    for broker in plan.values().flatten().flatten().collect::<BTreeSet<_>>() {
+        let rates = BROKER_THROTTLES[..2].iter().map(|key| (*key, Some(rate.as_str())));
+        alter_configs(cluster, BROKER, &broker.to_string(), rates)?;
+    }
+    writeln!(out, "The inter-broker throttle limit was set to {rate} B/s")?;
+    Ok(())
+}
+
+/// Removes the throttles from all brokers, and from the topics of `moves` (`clearAllThrottles`).
 pub(super) fn clear(
     moves: &[Move],
     metadata: &MetadataResponse,

@@ -39,6 +39,10 @@ pub struct Fetcher {
     /// The partitions that may need to be added, updated or removed in the next incremental Fetch request. The leader's
     /// fetch session remembers the others.
     changed: BTreeSet<PartitionKey>,
+    /// The partitions that the follower's replication throttle kept out of the last Fetch request (KIP-73).
+    throttled: BTreeSet<PartitionKey>,
+    /// The time of the next attempt to fetch, after the throttle left no partition to fetch.
+    throttled_until: Time,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -124,10 +128,13 @@ impl Fetcher {
             delayed: BTreeSet::new(),
             lost: BTreeSet::new(),
             changed: BTreeSet::new(),
+            throttled: BTreeSet::new(),
+            throttled_until: Time::ZERO,
         }
     }
 
     fn follow(&mut self, key: PartitionKey) {
+        self.throttled_until = Time::ZERO;
         self.followed.insert(key, Followed::default());
         self.changed.insert(key);
     }
@@ -173,7 +180,7 @@ impl Fetcher {
     /// Returns the earliest time at which this replica fetcher may send a request or reconnect, once both its error
     /// backoff and its reconnect backoff have passed.
     fn resumes_at(&self) -> Time {
-        self.not_before.max(self.network.retry_at(self.leader))
+        self.not_before.max(self.throttled_until).max(self.network.retry_at(self.leader))
     }
 
     /// Returns the time at which this replica fetcher must next run, either to send a request or to time one out.
@@ -185,6 +192,16 @@ impl Fetcher {
         let all_delayed = self.delayed.len() == self.followed.len();
         let first = self.delayed.first().filter(|_| all_delayed).map_or(Time::ZERO, |&(until, _)| until);
         Some(first.max(self.resumes_at()))
+    }
+
+    /// Ends the fetch session, because no partition can be fetched now. If the throttle is a cause, the next attempt is
+    /// at `retry_at` (`AbstractFetcherThread.maybeFetch`).
+    fn skip_fetch(&mut self, retry_at: Time) {
+        let ended = std::mem::take(&mut self.session);
+        if !self.throttled.is_empty() {
+            // A full fetch that names the old session closes it, so that sessions do not pile up on the leader.
+            (self.session.id, self.throttled_until) = (ended.id, retry_at);
+        }
     }
 
     /// Pauses all fetches from this leader until `backoff_ms` after `now`.

@@ -13,7 +13,7 @@ use lab_runtime::{
     seam::{Ctx, Time},
 };
 
-use super::{FetcherRequest, Followed, OffsetResetStep, SentState, Session};
+use super::{FetcherRequest, Followed, OffsetResetStep, SentState};
 use crate::replica::{PartitionKey, manager::ReplicaManager};
 
 const LATEST: i64 = -1;
@@ -48,9 +48,22 @@ impl ReplicaManager {
         }
     }
 
+    /// Decides which partitions the follower's replication throttle keeps out of the next request to `leader`.
+    fn throttle_fetch(&mut self, now: Time, leader: NodeId) {
+        let is_exceeded = self.follower_quota.measure(now);
+        let followed = self.fetchers.get(&leader).filter(|_| is_exceeded).into_iter().flat_map(|f| f.followed.keys());
+        let throttled: BTreeSet<PartitionKey> =
+            followed.copied().filter(|&key| self.may_follower_throttle(key)).collect();
+        if let Some(fetcher) = self.fetchers.get_mut(&leader) {
+            fetcher.changed.extend(throttled.symmetric_difference(&fetcher.throttled));
+            fetcher.throttled = throttled;
+        }
+    }
+
     /// Builds the next Fetch request for the partitions followed from `leader`, or returns `None` if none can be
     /// fetched now. Within an established fetch session, the request lists only the partitions that changed.
     fn fetch_request(&mut self, now: Time, leader: NodeId) -> Option<FetchRequest> {
+        self.throttle_fetch(now, leader);
         let config = &self.config;
         let fetcher = self.fetchers.get_mut(&leader)?;
         let session = &mut fetcher.session;
@@ -66,6 +79,7 @@ impl ReplicaManager {
         let mut forgotten_topics: BTreeMap<Uuid, Vec<i32>> = BTreeMap::new();
         for key in news {
             let followed = fetcher.followed.get(&key).filter(|f| f.delayed_until <= now && f.lost.is_none());
+            let followed = followed.filter(|_| !fetcher.throttled.contains(&key));
             let partition = followed.and_then(|_| self.partitions.get(&key)).filter(|p| p.offline.is_none());
             let Some(partition) = partition else {
                 if session.told.remove(&key).is_some() {
@@ -89,8 +103,7 @@ impl ReplicaManager {
             });
         }
         if session.told.is_empty() {
-            // No partitions are left, so the next fetch starts a new session.
-            *session = Session::default();
+            fetcher.skip_fetch(now.plus_ms(config.replica_fetch_backoff_ms.max(1)));
             return None;
         }
         Some(FetchRequest {

@@ -168,6 +168,9 @@ impl ReplicaManager {
         if partition.log.increment_log_start_offset(ctx.disk, start)? {
             partition.log_start_moved();
         }
+        if self.follower_quota.is_throttled(key) {
+            self.follower_quota.record(data.records.len(), ctx.now.mono);
+        }
         self.changed(key);
         // Consumers may have delayed fetches on a follower too (KIP-392,
         // `ReplicaManager.completeDelayedFetchRequests`).

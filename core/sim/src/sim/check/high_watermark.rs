@@ -37,6 +37,11 @@ struct ReplicaState {
 }
 
 impl HighWatermark {
+    /// Returns the log end offset of a replica, or `None` if its broker is down or has not opened it.
+    pub(super) fn log_end(&self, id: NodeId, key: PartitionKey) -> Option<i64> {
+        self.replicas.get(&(id, key)).map(|seen| seen.log_end)
+    }
+
     pub(super) fn check(
         &mut self,
         id: NodeId,

@@ -10,7 +10,7 @@ use lab_protocol::wire::{
 };
 use lab_server::{controller::Controller, metadata::record::MetadataRecord, replica::PartitionKey};
 
-use super::Findings;
+use super::{Findings, reassignment::Completed};
 
 /// The `PartitionChangeRecord` leader value that leaves the leader and its epoch unchanged.
 const NO_LEADER_CHANGE: i32 = -2;
@@ -26,6 +26,8 @@ const BROKER: i8 = 4;
 pub(super) struct PartitionState {
     pub(super) replicas: Vec<i32>,
     pub(super) isr: Vec<i32>,
+    /// The replicas that a reassignment is adding.
+    adding: Vec<i32>,
     elr: Vec<i32>,
     last_known_elr: Vec<i32>,
     pub(super) leader: i32,
@@ -49,6 +51,8 @@ pub(super) struct Ledger {
     /// The history of each partition: its replicas, ISR and leader in every partition epoch, keyed by that epoch.
     partitions: BTreeMap<PartitionKey, BTreeMap<i32, PartitionState>>,
     names: BTreeMap<Uuid, String>,
+    /// The reassignments that have completed and have not been checked yet.
+    pub(super) completed: Vec<Completed>,
     /// Maps each registered broker's id to (whether it is fenced, whether it is in controlled shutdown). Used to decide
     /// which brokers may be elected.
     brokers: BTreeMap<i32, (bool, bool)>,
@@ -76,6 +80,12 @@ impl Ledger {
         let mut joined = Vec::new();
         for (key, before, after) in changes {
             self.check_election(key, &before, &after, found);
+            // A cancellation removes only the replicas that were being added.
+            let is_removed = |replica: &i32| !after.replicas.contains(replica) && !before.adding.contains(replica);
+            if before.replicas.iter().any(is_removed) && after.recovery != RECOVERING {
+                let (replicas, isr) = (after.replicas.clone(), after.isr.clone());
+                self.completed.push(Completed { key, name: self.name(key), replicas, isr });
+            }
             let in_sync = |replica: &&i32| !before.isr.contains(replica);
             if after.leader_epoch == before.leader_epoch {
                 let replicas = after.isr.iter().filter(in_sync);
@@ -221,6 +231,7 @@ impl Ledger {
                 let there = PartitionState {
                     replicas: numbers(&p.replicas),
                     isr: numbers(&p.isr),
+                    adding: numbers(&p.adding_replicas),
                     elr: numbers(&p.elr),
                     last_known_elr: numbers(&p.last_known_elr),
                     leader: p.leader,
@@ -242,6 +253,7 @@ fn initial_state(r: PartitionRecord) -> PartitionState {
     PartitionState {
         replicas: r.replicas,
         isr: r.isr,
+        adding: r.adding_replicas,
         elr: r.eligible_leader_replicas.unwrap_or_default(),
         last_known_elr: r.last_known_elr.unwrap_or_default(),
         leader: r.leader,
@@ -259,6 +271,7 @@ impl PartitionState {
         Self {
             replicas: r.replicas.unwrap_or_else(|| self.replicas.clone()),
             isr: r.isr.unwrap_or_else(|| self.isr.clone()),
+            adding: r.adding_replicas.unwrap_or_else(|| self.adding.clone()),
             elr: r.eligible_leader_replicas.unwrap_or_else(|| self.elr.clone()),
             last_known_elr: r.last_known_elr.unwrap_or_else(|| self.last_known_elr.clone()),
             leader: if leads_anew { r.leader } else { self.leader },

@@ -23,6 +23,7 @@ mod pipelines;
 mod producer_state;
 mod producers;
 mod reads;
+mod reassignment;
 mod retention;
 mod storage;
 mod transactions;
@@ -217,6 +218,9 @@ impl Checks {
         for batch in self.metadata.log(id, raft, disk, found) {
             for joined in self.ledger.read(&batch, found) {
                 self.high_watermark.joined(joined, self.committed.end(joined.key), found);
+            }
+            for completed in std::mem::take(&mut self.ledger.completed) {
+                self.check_reassignment(&completed, found);
             }
         }
     }

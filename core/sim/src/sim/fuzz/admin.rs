@@ -56,7 +56,7 @@ impl Fuzz {
         Action::CreateTopic { topic: spec.name, partitions, replication_factor, configs: spec.configs }
     }
 
-    fn some_brokers(&mut self) -> Vec<i32> {
+    pub(super) fn some_brokers(&mut self) -> Vec<i32> {
         let mut brokers: Vec<i32> = self.world.scenario().brokers.iter().map(|id| id.0).collect();
         random::shuffle(&mut self.rng, &mut brokers);
         brokers.truncate(self.rng.u64(1..4) as usize);

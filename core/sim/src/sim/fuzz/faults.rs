@@ -84,6 +84,11 @@ impl Fuzz {
                 self.advance_to(self.world.now().plus_ms(BURST_MS))?;
                 self.wait_for_traffic()?;
             }
+            if self.operates {
+                self.operate();
+                let head_start_ms = self.rng.u64(..BURST_MS);
+                self.advance_to(self.world.now().plus_ms(head_start_ms))?;
+            }
             undo.extend(self.inject_random_fault(&kinds));
             if self.migrates && self.rng.bool() {
                 undo.extend(self.migrate_member());

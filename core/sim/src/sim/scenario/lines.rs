@@ -176,6 +176,7 @@ impl Scenario {
             Choice::new("latency", ms(self.latency_us), ms(otherwise.latency_us)),
             Choice::new("jitter", ms(self.jitter_us), ms(otherwise.jitter_us)),
             Choice::new("fsync", ms(self.fsync_us), ms(otherwise.fsync_us)),
+            Choice::new("bandwidth", self.bandwidth, otherwise.bandwidth),
             Choice::new("opens", self.opens_at.as_ms(), otherwise.opens_at.as_ms()),
             Choice::new("compatibility", self.compatibility.name(), otherwise.compatibility.name()),
         ];

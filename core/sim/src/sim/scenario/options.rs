@@ -18,8 +18,9 @@ use crate::{
     sim::limits::{MAX_BROKERS, MAX_TOPIC_PARTITIONS},
 };
 
-const KNOWN: [&str; 16] = [
+const KNOWN: [&str; 17] = [
     "authorizer",
+    "bandwidth",
     "compatibility",
     "quiet",
     "static",
@@ -36,6 +37,9 @@ const KNOWN: [&str; 16] = [
     "jitter",
     "fsync",
 ];
+
+/// The lowest `bandwidth`, in bytes per second. Below it, the fetches of an idle cluster can fill the link.
+const MIN_BANDWIDTH: u64 = 10_000;
 
 const USAGE: &str = "write quiet, static (members), linger=MILLISECONDS, topics=off, consumers=off, brokers=N, \
                      controllers=N, without=CLIENT, partitions=N, rf=N, min=N (of topics), latency=MS, jitter=MS, \
@@ -105,6 +109,14 @@ impl Scenario {
             ("without", _) => return self.remove_client(value),
             ("latency", _) => self.latency_us = us()?,
             ("jitter", _) => self.jitter_us = us()?,
+            ("bandwidth", _) => match number("bytes per second")? {
+                1..MIN_BANDWIDTH => {
+                    return Err(format!(
+                        "{key}={value} is too small; write at least {MIN_BANDWIDTH}, or 0 for no limit"
+                    ));
+                }
+                bandwidth => self.bandwidth = bandwidth,
+            },
             ("fsync", _) => self.fsync_us = us()?,
             ("opens", _) => self.opens_at = lab_runtime::seam::Time::from_ms(at_most("milliseconds", 600_000)?),
             ("partitions" | "rf", _) => {
@@ -178,6 +190,9 @@ pub(super) fn node_setting(
     let known = table::key(Scope::Broker, key).ok_or_else(|| unknown(key))?;
     let field = field(key).ok_or_else(|| format!("{key}: the lab does not implement this setting yet; remove it"))?;
     let value = known.parse(value)?;
+    if key == "replica.selector.class" {
+        lab_protocol::config::check_replica_selector(&value)?;
+    }
     // The default for new topics, and the sizes of the internal topics.
     if key.ends_with("num.partitions") && value.parse().is_ok_and(|count: u64| count > MAX_TOPIC_PARTITIONS) {
         return Err(format!("{key}={value} is too large; write at most {MAX_TOPIC_PARTITIONS}"));

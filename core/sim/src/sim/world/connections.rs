@@ -26,6 +26,16 @@ impl World {
         Time(self.now.0 + self.scenario.latency_us + jitter + link.extra_us + bytes as u64 / BYTES_PER_US)
     }
 
+    /// Returns how long a frame waits for the scenario's `bandwidth`. Frames to controllers do not wait: TCP would
+    /// interleave a heartbeat with a large response, whereas this queue holds whole frames.
+    fn queue_us(&mut self, from: NodeIndex, to: NodeIndex, bytes: usize) -> u64 {
+        let scenario = &self.scenario;
+        let is_limited = scenario.bandwidth > 0
+            && self.nodes[from].role == Role::Broker
+            && !scenario.controllers.contains(&self.nodes[to].id);
+        if is_limited { self.net.queue_us(from, bytes, scenario.bandwidth, self.now) } else { 0 }
+    }
+
     pub(super) fn send(&mut self, ix: NodeIndex, conn: ConnId, parts: Vec<Part>, cause: Option<EventId>) {
         let bytes = self.assemble_frame(ix, parts);
         if let Some(bytes) = bytes.as_ref().filter(|_| !conn.is_outbound()) {
@@ -42,7 +52,7 @@ impl World {
         let Some(side) = self.side_of(key, ix, conn) else { return };
         self.guard.count_frame(&bytes, side == 0);
         let (from, to) = self.net.conns[&key].path(side);
-        let latency = self.now_plus_latency(from, to, bytes.len());
+        let latency = Time(self.now_plus_latency(from, to, bytes.len()).0 + self.queue_us(from, to, bytes.len()));
         let c = self.net.conns.get_mut(&key).expect("looked up above");
         let arrives_at = latency.max(c.flows[side].last_arrival);
         let info = Sent { from: self.nodes[from].id, to: self.nodes[to].id, response: side == 1, arrives_at };
