@@ -376,7 +376,10 @@ impl Fuzz {
                     command: ConsumerCommand::Processing { ms: 0 },
                 });
             }
-            if now < limit && self.clean_up() {
+            if self.clean_up() {
+                if now.ms_since(begun) >= CONVERGENCE_MS {
+                    return Err(format!("everything converges after healing: {:?} keeps failing", self.cleanup.last()));
+                }
                 continue;
             }
             let topic = self.world.scenario().topics.first().map(|topic| topic.name.clone());

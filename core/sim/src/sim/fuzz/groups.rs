@@ -76,7 +76,7 @@ impl Generator {
         self.remove(|key| KEYS.iter().any(|classic| key.ends_with(classic)) && !key.starts_with("broker."));
     }
 
-    fn remove(&mut self, is_removed: impl Fn(&str) -> bool) {
+    pub(super) fn remove(&mut self, is_removed: impl Fn(&str) -> bool) {
         let kept = self.text.split(',').filter(|option| option.split_once('=').is_none_or(|(key, _)| !is_removed(key)));
         self.text = kept.collect::<Vec<_>>().join(",");
     }

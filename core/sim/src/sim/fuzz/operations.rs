@@ -14,6 +14,8 @@ const RATES: &str = "leader.replication.throttled.rate,follower.replication.thro
 
 impl Generator {
     pub(super) fn operations(&mut self) {
+        // A broker rejects every dynamic config while its cleaner's buffer is below Kafka's minimum.
+        self.remove(|key| key == "log.cleaner.dedupe.buffer.size");
         let scenario = Scenario::parse(&self.text).expect("a generated scenario is valid");
         let racks = &RACKS[..self.rng.u8(2..=3) as usize];
         for broker in &scenario.brokers {
