@@ -81,11 +81,6 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ),
     ("DeadBrokerForgotten", "controller::tests::script::text_files", "no invariant covers dead brokers"),
     (
-        "ReassignmentEndsEarly",
-        "controller::tests::script::text_files",
-        "a replica that is not in sync has to be elected right after the move",
-    ),
-    (
         "JoinAtHighWatermark",
         "replica::leader::tests::expands_only_beyond_the_start_of_the_epoch",
         "three leaders have to follow each other within seconds",
