@@ -95,7 +95,7 @@ impl EventHistory {
         for event in self.until(now).iter().rev().filter(|event| event.node == node) {
             match event.kind {
                 EventKind::Stopped => ended = ended.or(Some(event)),
-                EventKind::Killed | EventKind::PowerLost => {
+                EventKind::Killed | EventKind::PowerLost | EventKind::DiskFailed => {
                     return ended.filter(|ended| ended.at.ms_since(event.at) > KILL_ENDS_MS).or(Some(event));
                 }
                 EventKind::Paused if ended.is_none() => return Some(event),

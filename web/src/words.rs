@@ -14,6 +14,7 @@ use crate::model;
 pub const HELP: &str = "Kafka's own tools, with their own flags: kafka-topics, kafka-console-producer, kafka-console-consumer,
 kafka-consumer-groups, kafka-configs, kafka-get-offsets, kafka-metadata-quorum and more; Tab completes them
 kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose-rack RACK · slow-disk ID MS · disk-full ID · disk-free ID
+disk-fail ID: the broker halts · disk-replace ID: it gets an empty disk, which its next start refills
 cut A B [--one-way] · slow A B MS · reset A B · heal
 add-broker [RACK] · add-consumer [ID] · another-consumer LIKE_ID · remove-consumer ID
 consumer ID seek TOPIC-N OFFSET · consumer ID pause TOPIC-N · consumer ID resume TOPIC-N · consumer ID processing MS
@@ -25,7 +26,7 @@ produce also takes a table, a queue or an application that serves requests in pl
 wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"orders\").p(0).isr) == 2";
 
 /// The names of the web console's commands, separated by whitespace. They are used for tab completion.
-pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
+pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-replace cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
                          produce configure load topics admin play wait until help";
 
 pub fn help(view: &ClusterView) -> String {

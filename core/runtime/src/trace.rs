@@ -69,6 +69,8 @@ pub enum EventKind {
     DiskFull {
         full: bool,
     },
+    DiskFailed,
+    DiskReplaced,
     /// A user ran one of Kafka's CLI tools.
     Typed {
         line: String,

@@ -226,7 +226,7 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     of(
         Area::Replication,
-        "Kafka treats every failed write as a failed log directory and halts when it has no other. Here a broker with a full disk stays up: it reports the directory as offline in its heartbeats (KIP-858), leaves every ISR that has another member, keeps serving reads of the other partitions, and rejoins when space is free. After any other disk failure the partition is offline and the broker asks to be fenced.",
+        "Kafka treats every failed write as a failed log directory and halts when it has no other. Here a broker with a full disk stays up: it reports the directory as offline in its heartbeats (KIP-858), leaves every ISR that has another member, keeps serving reads of the other partitions, and rejoins when space is free. After another I/O error in one log, that partition is offline and the broker asks to be fenced. When the whole directory fails, the broker halts as Kafka does: immediately in the simulator, and within a second natively, where Kafka halts at its next failed write.",
     ),
     of(
         Area::Controller,

@@ -56,6 +56,7 @@ impl Attached {
             events: events.clone(),
             cluster_id: observer.cluster_id().to_owned(),
             bootstrap: bootstrap.bootstrap.clone(),
+            current_bootstrap: watch::channel(bootstrap.bootstrap.clone()).1,
             cannot: unsupported_features().into(),
             ready: watch::channel(true).1,
             security: SecuritySource::Fixed(bootstrap.security.clone()),

@@ -1,6 +1,7 @@
 //! The command-line interface. This file defines the commands and dispatches each to its own module.
 
 mod attach;
+mod brokers;
 mod complete;
 mod configs;
 mod consume;
@@ -77,6 +78,12 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Add a broker to the running cluster
+    AddBroker(brokers::AddArgs),
+    /// Cordon a broker, and move all its replicas to other brokers
+    DrainBroker(brokers::DrainArgs),
+    /// Stop and unregister a broker that has no replicas, and remove it from the cluster
+    RemoveBroker(brokers::RemoveArgs),
     /// Kill a node without a clean shutdown (SIGKILL)
     Kill(OneNode),
     /// Shut a node down cleanly
@@ -87,6 +94,10 @@ enum Command {
     Pause(OneNode),
     /// Resume a paused node (SIGCONT)
     Resume(OneNode),
+    /// Make a broker's disk fail, so that the broker halts
+    DiskFail(OneNode),
+    /// Replace a broker's failed disk with an empty one
+    DiskReplace(brokers::ReplaceArgs),
     /// Cut the network link between two nodes
     Cut {
         /// ID of one node
@@ -308,6 +319,11 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::Format(args) => format::run(&args),
         Command::Node(args) => node::run(args),
         Command::Status { dir, json } => faults::status(&dir.path(), json),
+        Command::AddBroker(args) => brokers::add(&args),
+        Command::DrainBroker(args) => brokers::drain(&args),
+        Command::RemoveBroker(args) => brokers::remove(&args),
+        Command::DiskFail(one) => faults::node(&one, |node| Action::DiskFail { node }),
+        Command::DiskReplace(args) => brokers::replace_disk(&args),
         Command::Kill(one) => faults::node(&one, |node| Action::Kill { node }),
         Command::Stop(one) => faults::node(&one, |node| Action::Stop { node }),
         Command::Start(one) => faults::node(&one, |node| Action::Start { node }),

@@ -21,7 +21,22 @@ use crate::{
 
 /// The `kafka-lab` subcommands that select their cluster with `--dir`: `status` and the fault injection commands. When
 /// `kafka-lab practice` runs one of them, it adds `--dir` with the practice cluster's directory.
-const BY_DIRECTORY: [&str; 9] = ["status", "kill", "stop", "start", "pause", "resume", "cut", "slow", "heal"];
+const BY_DIRECTORY: [&str; 14] = [
+    "status",
+    "kill",
+    "stop",
+    "start",
+    "pause",
+    "resume",
+    "cut",
+    "slow",
+    "heal",
+    "add-broker",
+    "drain-broker",
+    "remove-broker",
+    "disk-fail",
+    "disk-replace",
+];
 /// The subcommands that are Kafka clients and select their cluster with `--bootstrap`. `kafka-lab practice` adds that
 /// option when it runs one of them.
 const CLIENTS: [&str; 8] = ["tool", "topics", "produce", "consume", "groups", "configs", "quorum", "perf"];

@@ -59,7 +59,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
     let (done, mut answers) = mpsc::channel::<ServerMessage>(ACTIONS);
     let hello = ServerMessage::Hello {
         cluster_id: cluster.cluster_id.clone(),
-        bootstrap: cluster.bootstrap.clone(),
+        bootstrap: cluster.current_bootstrap.borrow().clone(),
         cannot: cluster.cannot.to_vec(),
     };
     if !send(&mut socket, &hello).await {
@@ -122,7 +122,7 @@ fn handle_message(
     match serde_json::from_str::<ClientMessage>(text) {
         Ok(ClientMessage { id, ask: LiveRequest::Act(Action::Type { line }) }) => {
             let tell = tell.clone();
-            let target = cluster.security.target(&cluster.bootstrap);
+            let target = cluster.target();
             let error =
                 target.and_then(|target| terminal.type_line(target, line, move |typed| drop(tell.send(typed)))).err();
             Some(ServerMessage::Done { id, error })

@@ -6,6 +6,7 @@ pub(crate) mod embedded;
 mod journal;
 mod listen;
 mod lock;
+mod log_dir;
 mod machine;
 mod preflight;
 mod redact;
@@ -189,9 +190,7 @@ async fn run_async(
         let started = started.map_err(|_| Failure::new(format!("the {} exited during startup", machine.name)))?;
         started.map_err(|error| Failure::new(format!("{}: {error}", config.data_dir.display())))?;
     }
-    let addresses: Vec<String> =
-        config.broker_listeners.iter().chain(&config.controller_listeners).map(ToString::to_string).collect();
-    info!("node {} is up, its addresses are {}", config.node.node_id, addresses.join(" and "));
+    log_addresses(&config);
 
     let (mut orders, writer) = match supervisor {
         Some(stream) => {
@@ -208,8 +207,10 @@ async fn run_async(
         tokio::spawn(http::serve_node(listener, ask_report.clone()));
     }
     let mut node = Supervised::new(machines, writer);
+    let mut disk_failure = std::pin::pin!(log_dir::failure(config.data_dir.clone()));
     loop {
         select! {
+            failure = &mut disk_failure => return Err(failure),
             why = stop.recv() => {
                 info!("{why}: stopping");
                 break;
@@ -235,6 +236,12 @@ async fn run_async(
     stop_all(&mut node.machines).await;
     info!("node {} has stopped", config.node.node_id);
     Ok(())
+}
+
+fn log_addresses(config: &ServerConfig) {
+    let addresses: Vec<String> =
+        config.broker_listeners.iter().chain(&config.controller_listeners).map(ToString::to_string).collect();
+    info!("node {} is up, its addresses are {}", config.node.node_id, addresses.join(" and "));
 }
 
 /// A node's running broker and controller, with its connection to the supervisor and its reporting schedule. The

@@ -22,27 +22,27 @@ impl Supervisor {
             Err(reply) => reply,
         };
         let result = match action {
-            Action::Kill { node } => {
-                let result = self.change_process(node, EventKind::Killed, |process| {
-                    process.end_expected = true;
-                    process.signal(Signal::KILL);
-                });
-                if result.is_ok() {
-                    return self.wait(node, true, reply);
-                }
-                result
-            }
-            Action::Stop { node } => {
-                let result = self.change_process(node, EventKind::StopAsked, NodeProcess::ask_to_stop);
-                if result.is_ok() {
-                    return self.wait(node, true, reply);
-                }
-                result
-            }
+            Action::Kill { node } => match self.change_process(node, EventKind::Killed, NodeProcess::kill) {
+                Ok(()) => return self.wait(node, true, reply),
+                Err(why) => Err(why),
+            },
+            Action::Stop { node } => match self.change_process(node, EventKind::StopAsked, NodeProcess::ask_to_stop) {
+                Ok(()) => return self.wait(node, true, reply),
+                Err(why) => Err(why),
+            },
             Action::Start { node } => match self.start_again(node) {
                 Ok(()) => return self.wait(node, false, reply),
                 Err(why) => Err(why),
             },
+            Action::AddBroker { rack } => match self.add_broker(rack) {
+                Ok(node) => return self.wait(node, false, reply),
+                Err(failure) => Err(failure.to_string()),
+            },
+            Action::DiskFail { node } => match self.fail_disk(node) {
+                Ok(true) => return self.wait(node, true, reply),
+                result => result.map(drop).map_err(|failure| failure.to_string()),
+            },
+            Action::DiskReplace { node } => self.replace_disk(node, false).map_err(|failure| failure.to_string()),
             Action::Pause { node } => self.change_process(node, EventKind::Paused, |process| {
                 process.signal(Signal::STOP);
                 process.state = ProcessState::Paused;
@@ -119,7 +119,7 @@ impl Supervisor {
         })
     }
 
-    fn known(&mut self, id: NodeId) -> Result<&mut NodeProcess, String> {
+    pub(super) fn known(&mut self, id: NodeId) -> Result<&mut NodeProcess, String> {
         let ids = self.nodes.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
         self.nodes.get_mut(&id).ok_or_else(|| format!("there is no node {id}; the nodes are {ids}"))
     }
@@ -186,7 +186,7 @@ impl Supervisor {
         LinkTable { faults, endpoints: self.layout.endpoints() }
     }
 
-    fn send_links(&self) {
+    pub(super) fn send_links(&self) {
         let table = self.link_table();
         self.nodes.values().for_each(|node| node.order(Order::Links { table: table.clone() }));
     }
@@ -197,7 +197,6 @@ fn unsupported_reason(action: &Action) -> &'static str {
     match action {
         Action::PowerLoss { .. } => "it would have to cut the power of this machine; Kill ends the process",
         Action::LoseRack { .. } => "all its nodes are on this machine; kill those of the rack one by one",
-        Action::AddBroker { .. } => "the number of brokers is fixed when the cluster is created",
         Action::Load { .. } => "load comes from a Kafka client, such as kafka-producer-perf-test",
         Action::AddConsumer { .. }
         | Action::AnotherConsumer { .. }

@@ -12,10 +12,14 @@ use std::{
     time::Duration,
 };
 
-use lab_core::view::Action;
+use lab_core::{
+    id::NodeId,
+    view::{Action, ActiveView},
+};
 use serde::{Deserialize, Serialize};
 use tokio::net::UnixListener;
 
+pub use super::brokers::BrokerChange;
 use super::{Handle, status::Status};
 use crate::{
     failure::{Failure, Outcome, While},
@@ -28,13 +32,26 @@ pub use crate::deprecated::supervisor_control::*;
 #[serde(tag = "ask", rename_all = "snake_case")]
 pub enum Request {
     Status,
-    Act { act: Action },
+    Act {
+        act: Action,
+    },
+    /// Requests the brokers and partitions as the active controller has them now.
+    Assignment,
+    Brokers {
+        change: BrokerChange,
+    },
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Reply {
     pub error: Option<String>,
     pub status: Option<Status>,
+    /// The response to [`Request::Assignment`], or `None` if no active controller reported in time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub assignment: Option<ActiveView>,
+    /// The broker that a successful [`Request::Brokers`] concerned.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub broker: Option<NodeId>,
 }
 
 /// A request to a cluster's supervisor process, tagged with the cluster directory that it is meant for. A copied
@@ -98,10 +115,9 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
                     if request.as_ref().is_ok_and(|request| request.dir.is_some() && request.dir != own_id) {
                         break;
                     }
-                    let reply = match request.map(|addressed| addressed.request) {
-                        Ok(Request::Status) => Reply { status: handle.status().await, error: None },
-                        Ok(Request::Act { act }) => Reply { error: handle.act(act).await.err(), status: None },
-                        Err(error) => Reply { error: Some(error.to_string()), status: None },
+                    let reply = match request {
+                        Ok(addressed) => respond(&handle, addressed.request).await,
+                        Err(error) => Reply { error: Some(error.to_string()), ..Reply::default() },
                     };
                     if writer.send(&reply).await.is_err() {
                         break;
@@ -111,6 +127,20 @@ pub fn serve(dir: &Path, handle: Handle) -> Outcome {
         }
     });
     Ok(())
+}
+
+async fn respond(handle: &Handle, request: Request) -> Reply {
+    let mut reply = Reply::default();
+    match request {
+        Request::Status => reply.status = handle.status().await,
+        Request::Act { act } => reply.error = handle.act(act).await.err(),
+        Request::Assignment => reply.assignment = handle.assignment().await,
+        Request::Brokers { change } => match handle.change_brokers(change).await {
+            Ok(broker) => reply.broker = Some(broker),
+            Err(error) => reply.error = Some(error),
+        },
+    }
+    reply
 }
 
 /// Sends a request to the supervisor of the cluster in `dir`, and returns its reply.

@@ -138,7 +138,7 @@ impl Credentials {
             create_private_dir(&entry.dir)?;
             restrict([entry.dir.clone(), entry.dir.join(KEYSTORE), entry.dir.join(CONFIG_FILE)]);
             let renew = !layout.existed || has_new_host && entry.kind != NodeKind::Controller;
-            self.write_keystore(cluster_id, entry, renew)
+            self.write_keystore(cluster_id, entry, layout.file.was_added(entry.id), renew)
         })
     }
 
@@ -181,15 +181,25 @@ impl Credentials {
         Ok(())
     }
 
+    /// Creates the directory and the key store of a broker that is added to a running cluster.
+    pub(super) fn add_broker(&self, cluster_id: &str, entry: &NodeEntry) -> Outcome {
+        create_private_dir(&entry.dir)?;
+        self.write_keystore(cluster_id, entry, true, true)
+    }
+
     /// Issues the certificate of the node `entry` if it has none, or if `renew` is set.
-    fn write_keystore(&self, cluster_id: &str, entry: &NodeEntry, renew: bool) -> Outcome {
+    ///
+    /// A broker that `was_added` gets the principal of node 1 with a key of its own, because the controllers accept
+    /// only the principals in `super.users`, which cannot change while they run.
+    fn write_keystore(&self, cluster_id: &str, entry: &NodeEntry, was_added: bool, renew: bool) -> Outcome {
         let path = entry.dir.join(KEYSTORE);
         if path.exists() && !renew {
             return Ok(());
         }
         let host = properties::address_of(&entry.address).map(|endpoint| endpoint.host).unwrap_or_default();
         let ca_key = read_required(&self.dir.join(CA_KEY))?;
-        let keystore = certificates::issue(cluster_id, &ca_key, &format!("node-{}", entry.id), &host);
+        let name = format!("node-{}", if was_added { 1 } else { entry.id.0 });
+        let keystore = certificates::issue(cluster_id, &ca_key, &name, &host);
         replace_private_file(&path, keystore.doing(|| format!("cannot issue {}", path.display()))?.as_bytes())
     }
 
@@ -231,6 +241,17 @@ const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginMod
 /// location of the cluster directory.
 pub(super) fn relocate_stores(bytes: Vec<u8>, entry: &NodeEntry) -> Vec<u8> {
     relocate(bytes, &entry.dir.with_file_name(DIRECTORY), Some(&entry.dir))
+}
+
+/// Points `bytes`, a copy of the `server.properties` of the node `model`, at the key store in `node_dir`. A key store that
+/// the user has configured instead of the generated one is kept.
+pub(super) fn with_own_keystore(bytes: Vec<u8>, model: &NodeEntry, node_dir: &Path) -> Vec<u8> {
+    const KEY: &str = "ssl.keystore.location";
+    let pairs = properties::load(&bytes).unwrap_or_default();
+    if pairs.iter().any(|(key, value)| key == KEY && Path::new(value) == model.dir.join(KEYSTORE)) {
+        return properties::set(&bytes, KEY, &node_dir.join(KEYSTORE).display().to_string());
+    }
+    bytes
 }
 
 /// Points the properties in `bytes` that name the generated CA or key store at `credentials_dir` and `node_dir`. Kafka

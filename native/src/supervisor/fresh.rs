@@ -33,7 +33,8 @@ impl OldCluster {
     /// Finds the files of the cluster in `dir`. Returns `None` if the directory holds no cluster.
     pub(crate) fn find(dir: &Path) -> Option<Self> {
         if let Ok(Some(file)) = layout::read(dir) {
-            let node_dirs = file.nodes.into_iter().map(|node| node.dir).collect();
+            let ids = file.nodes.iter().map(|node| node.id).chain(file.removed);
+            let node_dirs = ids.map(|id| layout::node_dir(dir, id)).collect();
             return Some(Self {
                 dir: dir.to_owned(),
                 cluster_id: Some(file.cluster_id),

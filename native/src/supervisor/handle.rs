@@ -7,14 +7,14 @@ use lab_core::{
     live::UnsupportedFeature,
     sim::Scenario,
     trace::Event,
-    view::{Action, ClusterView},
+    view::{Action, ActiveView, ClusterView},
 };
 use tokio::{
     sync::{broadcast, mpsc, oneshot, watch},
     time::Instant,
 };
 
-use super::{PUBLISH, layout::Layout, status::Status};
+use super::{PUBLISH, brokers::BrokerChange, layout::Layout, status::Status};
 use crate::{
     admin::{Security, Target},
     http::metrics::NodeMetrics,
@@ -34,6 +34,9 @@ pub(crate) enum Message {
     Act(Action, oneshot::Sender<Result<(), String>>),
     Status(oneshot::Sender<Status>),
     Figures(oneshot::Sender<Vec<NodeMetrics>>),
+    /// Requests the active controller's brokers and partitions. The reply is `None` unless it sends a new report.
+    Assignment(oneshot::Sender<Option<ActiveView>>),
+    Brokers(BrokerChange, oneshot::Sender<Result<NodeId, String>>),
     /// Adjusts the count of connected browsers: 1 when one connects, and -1 when one disconnects.
     Watchers(i32),
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
@@ -52,7 +55,10 @@ pub struct Handle {
     pub view: watch::Receiver<Arc<ClusterView>>,
     pub events: broadcast::Sender<Arc<Vec<Event>>>,
     pub cluster_id: String,
+    /// The brokers' addresses when the cluster started.
     pub bootstrap: String,
+    /// The brokers' addresses now, after any brokers were added or removed.
+    pub(crate) current_bootstrap: watch::Receiver<String>,
     /// The simulator features that are unavailable on this cluster.
     pub cannot: Arc<[UnsupportedFeature]>,
     /// Whether every broker has been registered and unfenced.
@@ -93,6 +99,23 @@ impl Handle {
         answer.await.unwrap_or_else(|_| Err(gone()))
     }
 
+    /// Returns the cluster's current brokers, with the security settings of the clients that act for the page.
+    pub(crate) fn target(&self) -> Result<Target, String> {
+        self.security.target(&self.current_bootstrap.borrow())
+    }
+
+    pub(super) async fn change_brokers(&self, change: BrokerChange) -> Result<NodeId, String> {
+        let (reply, answer) = oneshot::channel();
+        let _ = self.messages.send(Message::Brokers(change, reply));
+        answer.await.unwrap_or_else(|_| Err("the cluster is being stopped".into()))
+    }
+
+    pub(super) async fn assignment(&self) -> Option<ActiveView> {
+        let (reply, answer) = oneshot::channel();
+        self.messages.send(Message::Assignment(reply)).ok()?;
+        answer.await.ok().flatten()
+    }
+
     /// Returns the bytes of a request or response that a node captured for the web page. The parameter `frame` is the
     /// ID of its `Sent` event. Returns `None` if the node no longer has the bytes.
     pub async fn frame(&self, frame: EventId) -> Option<CapturedFrame> {
@@ -104,7 +127,7 @@ impl Handle {
     /// Starts a lesson on this cluster, after stopping the previous lesson's clients. Creates the topics of `scenario`,
     /// deletes consumer groups left from its earlier runs, and starts its clients.
     pub async fn lesson(&self, scenario: Scenario) -> Result<(), String> {
-        let (bootstrap, topics) = (self.security.target(&self.bootstrap)?, scenario.clone());
+        let (bootstrap, topics) = (self.target()?, scenario.clone());
         let gone = || "the cluster is being stopped".to_owned();
         // Brokers that have just started respond slowly to topic requests, which may then time out.
         self.ready.clone().wait_for(|ready| *ready).await.map_err(|_| gone())?;

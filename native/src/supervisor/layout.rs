@@ -12,13 +12,16 @@ use std::{
 use lab_core::{
     id::{Endpoint, NodeId, NodeKind},
     view::Preset,
+    wire::metadata_records::UserScramCredentialRecord,
 };
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use super::presets::presets;
 use super::{
     confine, control,
     credentials::{self, Credentials},
+    disks,
     files::{replace_file, replace_private_file},
 };
 use crate::{
@@ -34,6 +37,8 @@ pub use crate::deprecated::supervisor_layout::*;
 
 pub(super) const CLUSTER_FILE: &str = "cluster.json";
 pub(super) const CONFIG_FILE: &str = "server.properties";
+/// The limit for brokers and for controllers, beyond which their IDs and ports would overlap.
+pub(super) const MAX_NODES: u16 = 99;
 
 /// The options of `kafka-lab up` that define a cluster: its node counts, ports, addresses and extra broker settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,13 +61,13 @@ impl ClusterSpec {
     /// first port. The host and extra settings are left unset.
     pub(crate) fn stored(file: &ClusterFile) -> Self {
         let count = |other: NodeKind| file.nodes.iter().filter(|node| node.kind != other).count() as u16;
-        let first = file.nodes.iter().find(|node| node.kind != NodeKind::Controller);
-        let first = first.and_then(|node| properties::address_of(&node.address));
+        // Broker 1 may have been removed.
+        let port_of_first = |node: &NodeEntry| port_of(&node.address).wrapping_sub(broker_index(node));
         Self {
             brokers: count(NodeKind::Controller),
             controllers: count(NodeKind::Broker),
             combined: file.nodes.iter().any(|node| node.kind == NodeKind::Combined),
-            port: first.map_or(0, |endpoint| endpoint.port),
+            port: file.brokers().next().map_or(0, port_of_first),
             config: Vec::new(),
             host: None,
             bind: None,
@@ -100,7 +105,7 @@ impl ClusterSpec {
                 format!(
                     "{name}://{},CONTROLLER://{HOST}:{}",
                     self.bound(port),
-                    controller_port(self, combined_index(entry))
+                    controller_port(self, broker_index(entry))
                 )
             }
             _ => format!("{name}://{}", self.bound(port)),
@@ -123,6 +128,12 @@ pub struct ClusterFile {
     /// Whether the cluster was created with `--secure`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub secure: bool,
+    /// The number of brokers with which the cluster was created, or `None` if none has been added or removed since.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub initial_brokers: Option<u16>,
+    /// The IDs of the brokers that were removed, which are not used again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<NodeId>,
 }
 
 impl ClusterFile {
@@ -227,7 +238,7 @@ pub fn read(dir: &Path) -> Outcome<Option<ClusterFile>> {
     Ok(Some(file))
 }
 
-fn node_dir(dir: &Path, id: NodeId) -> PathBuf {
+pub(super) fn node_dir(dir: &Path, id: NodeId) -> PathBuf {
     dir.join(format!("node-{id}"))
 }
 
@@ -249,7 +260,7 @@ impl Layout {
         let mut layout = Self { dir, file, existed, _lock: lock };
         layout.check_topology(wish)?;
         if wish.host.is_some() {
-            let ClusterFile { bootstrap, nodes, .. } = plan(&layout.dir, wish)?;
+            let ClusterFile { bootstrap, nodes, .. } = layout.plan_existing(wish)?;
             (layout.file.bootstrap, layout.file.nodes) = (bootstrap, nodes);
         }
         let open_credentials =
@@ -282,21 +293,6 @@ impl Layout {
         // above.
         layout.save()?;
         Ok(layout)
-    }
-
-    /// Adds the presets for `__share_group_state` to the nodes' `configs`, if the cluster was created before the lab had
-    /// share groups. A key that any node already sets is left alone.
-    fn add_share_presets(&mut self, configs: &mut [Vec<u8>], wish: &ClusterSpec) {
-        for preset in presets(wish.brokers, &wish.config).into_iter().filter(|preset| preset.key.starts_with("share."))
-        {
-            let is_set = |config: &Vec<u8>| {
-                properties::load(config).is_ok_and(|all| all.iter().any(|(key, _)| *key == preset.key))
-            };
-            if !configs.iter().any(is_set) && self.file.presets.iter().all(|known| known.key != preset.key) {
-                configs.iter_mut().for_each(|config| *config = properties::set(config, &preset.key, &preset.value));
-                self.file.presets.push(preset);
-            }
-        }
     }
 
     /// Validates the options for a new cluster in `dir` without writing anything. Returns each node's configuration.
@@ -355,7 +351,7 @@ impl Layout {
             return Err(Failure::new(cause)
                 .next("Nothing was changed. Use another --dir, or start over with --fresh, which deletes its data."));
         }
-        let wanted = plan(&self.dir, wish)?;
+        let wanted = self.plan_existing(wish)?;
         let shape = |file: &ClusterFile| -> Vec<(NodeId, &'static str, u16)> {
             file.nodes.iter().map(|n| (n.id, process_roles::text(n.kind), port_of(&n.address))).collect()
         };
@@ -371,10 +367,30 @@ impl Layout {
                 list(&wanted)
             ))
             .next(
-                "Omit the flags that differ, use another --dir, or start over with --fresh, which deletes its data.",
+                "Omit the flags that differ, use another --dir, or start over with --fresh, which deletes its data.\n  \
+                 `kafka-lab add-broker` and `kafka-lab remove-broker` resize a running cluster.",
             ));
         }
         Ok(())
+    }
+
+    /// Returns the nodes that `wish` specifies for this cluster. After brokers were added or removed, both the initial
+    /// and the current number of brokers specify the current ones, so the command that created the cluster still works.
+    fn plan_existing(&self, wish: &ClusterSpec) -> Outcome<ClusterFile> {
+        let current = self.file.brokers().count() as u16;
+        let Some(brokers) = self.file.initial_brokers.filter(|count| [*count, current].contains(&wish.brokers)) else {
+            return plan(&self.dir, wish);
+        };
+        let mut wanted = plan(&self.dir, &ClusterSpec { brokers, ..wish.clone() })?;
+        wanted.nodes.retain(|node| node.kind != NodeKind::Broker);
+        wanted.nodes.extend(self.file.nodes.iter().filter(|node| node.kind == NodeKind::Broker).map(|node| {
+            NodeEntry {
+                address: wish.advertised(wish.port.saturating_add(broker_index(node))).to_string(),
+                ..node.clone()
+            }
+        }));
+        wanted.update_bootstrap();
+        Ok(wanted)
     }
 
     /// Returns the initial `server.properties` for a node of a new cluster. Fails if the node's directory already holds
@@ -395,14 +411,25 @@ impl Layout {
     }
 
     /// Formats the data directories that are not formatted yet: all of a new cluster's, or those that a user has
-    /// emptied.
+    /// emptied. A failed disk stays failed.
     pub fn format_nodes(&self) -> Outcome {
-        let users = if self.file.secure { Credentials::read(&self.dir)?.scram_records()? } else { Vec::new() };
-        for entry in &self.file.nodes {
-            let config = node::read_config(&entry.dir.join(CONFIG_FILE))?;
-            if !config.data_dir.join(lab_core::node::META_PROPERTIES).exists() {
-                node::format_with(&config, &self.file.cluster_id, &BTreeMap::new(), &users)?;
-            }
+        let users = self.initial_users()?;
+        let mut working = self.file.nodes.iter().filter(|entry| !disks::has_failed(entry));
+        working.try_for_each(|entry| self.format_with(entry, &users))
+    }
+
+    pub(super) fn format_node(&self, entry: &NodeEntry) -> Outcome {
+        self.format_with(entry, &self.initial_users()?)
+    }
+
+    fn initial_users(&self) -> Outcome<Vec<UserScramCredentialRecord>> {
+        if self.file.secure { Credentials::read(&self.dir)?.scram_records() } else { Ok(Vec::new()) }
+    }
+
+    fn format_with(&self, entry: &NodeEntry, users: &[UserScramCredentialRecord]) -> Outcome {
+        let config = node::read_config(&entry.dir.join(CONFIG_FILE))?;
+        if !config.data_dir.join(lab_core::node::META_PROPERTIES).exists() {
+            node::format_with(&config, &self.file.cluster_id, &BTreeMap::new(), users)?;
         }
         Ok(())
     }
@@ -493,9 +520,8 @@ fn controller_port(wish: &ClusterSpec, index: u16) -> u16 {
     wish.port.saturating_add(100).saturating_add(index)
 }
 
-/// Returns the 0-based index of a node that is both broker and controller: its ID minus 1. The index selects the node's
-/// controller port.
-fn combined_index(entry: &NodeEntry) -> u16 {
+/// Returns the 0-based index of a broker, which selects its ports: its ID minus 1.
+fn broker_index(entry: &NodeEntry) -> u16 {
     (entry.id.0 - 1) as u16
 }
 
@@ -516,7 +542,7 @@ fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
     if wish.brokers == 0 || wish.controllers == 0 {
         return Err(Failure::usage("a cluster needs at least one broker and one controller"));
     }
-    if wish.brokers > 99 || wish.controllers > 99 {
+    if wish.brokers > MAX_NODES || wish.controllers > MAX_NODES {
         return Err(Failure::usage("at most 99 brokers and 99 controllers: their ids and ports would overlap"));
     }
     if u32::from(wish.port) + 100 + u32::from(wish.controllers.max(wish.brokers)) > 65_535 || wish.port == 0 {
@@ -551,24 +577,7 @@ fn plan(dir: &Path, wish: &ClusterSpec) -> Outcome<ClusterFile> {
         nodes,
         presets: presets(wish.brokers, &wish.config),
         secure: wish.secure,
+        initial_brokers: None,
+        removed: Vec::new(),
     })
-}
-
-/// Returns the broker settings that Kafka Lab changes from Kafka's defaults to make a cluster of `brokers` brokers
-/// usable. Keys that the user has set in `config` are omitted.
-pub(crate) fn presets(brokers: u16, config: &[(String, String)]) -> Vec<PresetEntry> {
-    let copies = brokers.min(3).to_string();
-    let mut wanted = vec![("group.initial.rebalance.delay.ms", "0".to_owned(), "3000")];
-    if brokers < 3 {
-        wanted.push(("offsets.topic.replication.factor", copies.clone(), "3"));
-        wanted.push(("share.coordinator.state.topic.replication.factor", copies.clone(), "3"));
-        wanted.push(("share.coordinator.state.topic.min.isr", "1".to_owned(), "2"));
-        wanted.push(("transaction.state.log.replication.factor", copies, "3"));
-        wanted.push(("transaction.state.log.min.isr", "1".to_owned(), "2"));
-    }
-    wanted
-        .into_iter()
-        .filter(|(key, ..)| !config.iter().any(|(given, _)| given == key))
-        .map(|(key, value, kafka_default)| PresetEntry { key: key.into(), value, kafka_default: kafka_default.into() })
-        .collect()
 }

@@ -5,15 +5,18 @@
 //! come from the supervisor, never from a node's last report.
 
 mod actions;
+pub(crate) mod brokers;
 mod certificates;
 mod confine;
 pub mod control;
 pub(crate) mod credentials;
+mod disks;
 mod files;
 pub(crate) mod fresh;
 mod handle;
 pub mod layout;
 pub(crate) mod practice;
+mod presets;
 mod process;
 mod shutdown;
 pub mod status;
@@ -23,7 +26,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use lab_core::{
     id::{EventId, NodeId},
     trace::{Event, EventKind},
-    view::{ClientView, ClusterView, LinkView, NodeView, ProcessState},
+    view::{ActiveView, ClientView, ClusterView, LinkView, NodeView, ProcessState},
 };
 use tokio::{
     select,
@@ -61,6 +64,8 @@ pub struct Supervisor {
     messages: mpsc::UnboundedSender<Message>,
     inbox: mpsc::UnboundedReceiver<Message>,
     publish_view: watch::Sender<Arc<ClusterView>>,
+    /// Announces the brokers' addresses whenever a broker is added or removed.
+    bootstrap: watch::Sender<String>,
     events: broadcast::Sender<Arc<Vec<Event>>>,
     event_count: u64,
     /// The events that have not been sent to connected browsers yet. They are sent together once per `PUBLISH`
@@ -111,6 +116,7 @@ struct PendingQuery {
 enum Reply {
     Status(oneshot::Sender<Status>),
     Figures(oneshot::Sender<Vec<NodeMetrics>>),
+    Assignment(oneshot::Sender<Option<ActiveView>>),
 }
 
 impl Supervisor {
@@ -119,7 +125,9 @@ impl Supervisor {
         let (publish_view, view) = watch::channel(Arc::default());
         let (events, _) = broadcast::channel(64);
         let (ready, told_ready) = watch::channel(false);
+        let (bootstrap, current_bootstrap) = watch::channel(layout.file.bootstrap.clone());
         let handle = Handle {
+            current_bootstrap,
             messages: messages.clone(),
             view,
             events: events.clone(),
@@ -138,6 +146,7 @@ impl Supervisor {
             messages,
             inbox,
             publish_view,
+            bootstrap,
             events,
             event_count: 0,
             untold: Vec::new(),
@@ -166,7 +175,9 @@ impl Supervisor {
         // Start the controllers first, so that the brokers find a quorum.
         let (controllers, brokers): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| !self.nodes[id].is_broker());
         for id in controllers.into_iter().chain(brokers) {
-            if let Err(failure) = self.start(id) {
+            if disks::has_failed(&self.nodes[&id].entry) {
+                warn!("{}", disks::cannot_start(id));
+            } else if let Err(failure) = self.start(id) {
                 self.failed = Some(failure);
                 break;
             }
@@ -228,6 +239,10 @@ impl Supervisor {
             Message::Act(action, reply) => self.act(action, reply),
             Message::Status(reply) => self.request_reports(Reply::Status(reply)),
             Message::Figures(reply) => self.request_reports(Reply::Figures(reply)),
+            Message::Assignment(reply) => self.request_reports(Reply::Assignment(reply)),
+            Message::Brokers(change, reply) => {
+                let _ = reply.send(self.change_brokers(change).map_err(|failure| failure.to_string()));
+            }
             Message::Frame(frame, reply) => {
                 // The requesting node reports both directions, so the event ID names the node that has the bytes.
                 if let Some(node) = self.nodes.get(&frame.node()).filter(|node| node.runs()) {
@@ -329,6 +344,9 @@ impl Supervisor {
         let table = self.link_table();
         let metrics_port = self.metrics_port.map(|port| metrics_port(port, id)).transpose()?;
         let node = self.nodes.get_mut(&id).expect("known");
+        if disks::has_failed(&node.entry) {
+            return Err(disks::cannot_start(id));
+        }
         // The node's files may have been edited since the cluster started.
         self.layout.check_node(&node.entry)?;
         let metrics = metrics_port.map(|port| (self.metrics_host.as_deref(), port));
@@ -386,6 +404,10 @@ impl Supervisor {
             match asked.reply {
                 Reply::Status(reply) => drop(reply.send(self.status())),
                 Reply::Figures(reply) => drop(reply.send(self.metrics())),
+                Reply::Assignment(reply) => {
+                    let current = self.active_controller().filter(|(id, _)| !asked.missing.contains(id));
+                    let _ = reply.send(current.map(|(_, active)| active));
+                }
             }
         }
     }
@@ -442,13 +464,13 @@ impl Supervisor {
     }
 
     /// Whether every broker is unfenced, and is registered at the active controller with its current broker epoch.
-    /// False if there is no active controller.
+    /// Brokers with a failed disk do not count. False if there is no active controller.
     fn all_ready(&self) -> bool {
         let view = self.view();
         let Some(active) = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref()) else {
             return false;
         };
-        self.nodes.values().filter(|node| node.is_broker()).all(|node| {
+        self.nodes.values().filter(|node| node.is_broker() && !disks::has_failed(&node.entry)).all(|node| {
             let Some(broker) = node.report.as_ref().and_then(|report| report.broker.as_ref()) else { return false };
             let registered = active.brokers.iter().find(|registration| registration.id == node.id());
             !broker.fenced && registered.is_some_and(|r| !r.fenced && r.broker_epoch == broker.broker_epoch)

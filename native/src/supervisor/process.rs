@@ -158,6 +158,11 @@ impl NodeProcess {
         pid.is_some_and(|pid| kill_process(pid, signal).is_ok())
     }
 
+    pub(super) fn kill(&mut self) {
+        self.end_expected = true;
+        self.signal(Signal::KILL);
+    }
+
     /// Sends SIGTERM, then SIGCONT so that a paused node can handle it.
     pub(super) fn ask_to_stop(&mut self) {
         self.end_expected = true;

@@ -46,6 +46,7 @@ impl Supervisor {
         while self.nodes.values().any(|node| node.runs() && which(node.is_broker())) {
             match timeout_at(deadline, self.inbox.recv()).await {
                 Ok(Some(Message::Act(_, reply))) => drop(reply.send(Err("the cluster is being stopped".into()))),
+                Ok(Some(Message::Brokers(..))) => {}
                 Ok(Some(message)) => self.handle_message(message),
                 Ok(None) | Err(_) => return,
             }

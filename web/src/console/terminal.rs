@@ -63,7 +63,7 @@ fn confirmation(lab: &Lab, action: &Action) -> String {
     let Some(request) = model::needs_time(action) else { return "done".into() };
     let when = if lab.is_live() { "" } else { " It is sent when the simulation runs." };
     match action {
-        Action::AddBroker { .. } => {
+        Action::AddBroker { .. } if !lab.is_live() => {
             let id = model::brokers(&lab.view()).map(|(node, _)| node.id).max().unwrap_or_default();
             format!(
                 "Started broker {id}. It registers when the simulation runs, and holds no replicas until you reassign one."

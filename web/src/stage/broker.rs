@@ -153,6 +153,7 @@ pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeI
                     EventKind::BrokerFenced { .. } => "fenced",
                     EventKind::Killed => "killed",
                     EventKind::PowerLost => "lost power",
+                    EventKind::DiskFailed => "disk failed",
                     EventKind::Paused => "paused",
                     _ => "stopped",
                 };

@@ -23,8 +23,9 @@ pub(crate) const MAX_BROKER_CARDS: usize = 5;
 /// is attached to an external cluster.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) struct Editing {
+    /// Whether the user may move replicas and add brokers.
     pub moves_replicas: bool,
-    /// Whether the user may add a broker or slow down a consumer. Only a simulated cluster supports these two changes.
+    /// Whether the user may slow down a consumer, which only a simulated cluster supports.
     pub changes_simulation: bool,
 }
 
@@ -50,7 +51,7 @@ pub(crate) struct AddBrokerProps {
 #[component]
 pub(crate) fn AddBroker(props: &AddBrokerProps) -> Html {
     let (lab, choose) = (use_lab(), use_choose());
-    if !use_editing().changes_simulation {
+    if !use_editing().moves_replicas {
         return Html::default();
     }
     let action = Action::AddBroker { rack: props.rack.clone() };
@@ -62,7 +63,9 @@ pub(crate) fn AddBroker(props: &AddBrokerProps) -> Html {
             choose.dispatch(UiAction::Layout(Layout::Fleet));
         }
         // The broker registers with the controller only while time runs.
-        lab.play(true);
+        if !lab.is_live() {
+            lab.play(true);
+        }
     });
     match &props.rack {
         None => html! { <button class="btn low" {onclick}><Icon name="plus" class="s" />{ "Add broker" }</button> },

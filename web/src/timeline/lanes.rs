@@ -161,6 +161,8 @@ fn action_marks(events: &[Event], clients: &[(NodeId, String)]) -> Vec<ActionMar
             EventKind::LinkReset { a, b } => ("reset", format!("{}–{}", named(*a), named(*b))),
             EventKind::DiskFull { full: true } => ("disk full", node()),
             EventKind::DiskFull { full: false } => ("disk free", node()),
+            EventKind::DiskFailed => ("disk failed", node()),
+            EventKind::DiskReplaced => ("new disk", node()),
             _ => continue,
         };
         match acts.last_mut().filter(|last| (last.at, last.verb) == (event.at, verb)) {

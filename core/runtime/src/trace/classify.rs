@@ -21,6 +21,8 @@ impl EventKind {
                 | Self::LinksHealed
                 | Self::LinkReset { .. }
                 | Self::DiskFull { .. }
+                | Self::DiskFailed
+                | Self::DiskReplaced
                 | Self::Typed { .. }
                 | Self::AdminAsked { .. }
                 | Self::Pipeline(PipelineEvent::Configured { .. })

@@ -18,6 +18,8 @@ impl EventKind {
             | Self::LinksHealed
             | Self::LinkReset { .. }
             | Self::DiskFull { .. }
+            | Self::DiskFailed
+            | Self::DiskReplaced
             | Self::Typed { .. }
             | Self::AdminAsked { .. }
             | Self::Sent(_) => "",

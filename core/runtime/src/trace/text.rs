@@ -45,6 +45,8 @@ impl EventKind {
             }
             Self::DiskFull { full: true } => format!("the disk of {who} is full"),
             Self::DiskFull { full: false } => format!("the disk of {who} has free space again"),
+            Self::DiskFailed => format!("the disk of {who} failed"),
+            Self::DiskReplaced => format!("the disk of {who} was replaced with an empty one"),
             Self::Typed { line } => format!("an operator ran {line}"),
             Self::AdminAsked { line } => format!("an operator sent {who} an admin request: {line}"),
             Self::ConfigChanged { resource, key, value, without_effect } => match value {

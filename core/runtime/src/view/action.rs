@@ -63,6 +63,14 @@ pub enum Action {
         node: NodeId,
         full: bool,
     },
+    /// Fails a broker's only disk. The broker halts, and cannot start until the disk is replaced.
+    DiskFail {
+        node: NodeId,
+    },
+    /// Gives a broker that is down an empty, formatted disk.
+    DiskReplace {
+        node: NodeId,
+    },
     /// Adds `ms` of latency to each of the node's fsyncs, until changed again.
     SlowDisk {
         node: NodeId,

@@ -80,6 +80,8 @@ events! { event, known;
         node: event.node,
         graceful: event.kind == EventKind::StopAsked,
     }
+    "DiskFailed": EventKind::DiskFailed => { node: event.node }
+    "DiskReplaced": EventKind::DiskReplaced => { node: event.node }
     "Started": EventKind::Started => { node: event.node }
     "Paused": EventKind::Paused => { node: event.node }
     "Resumed": EventKind::Resumed => { node: event.node }

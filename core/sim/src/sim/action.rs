@@ -32,6 +32,8 @@ pub fn print_action(action: &Action) -> String {
         Action::Reset { a, b } => format!("reset:{a}:{b}"),
         Action::DiskFull { node, full: true } => format!("disk-full:{node}"),
         Action::DiskFull { node, full: false } => format!("disk-free:{node}"),
+        Action::DiskFail { node } => format!("disk-fail:{node}"),
+        Action::DiskReplace { node } => format!("disk-replace:{node}"),
         Action::SlowDisk { node, ms } => format!("slow-disk:{node}:{ms}"),
         Action::Repeat { node, api_key, back } => format!("repeat:{node}:{api_key}:{back}"),
         Action::AddConsumer { consumer: None } => "add-consumer".into(),
@@ -116,13 +118,16 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         }
         "disk-full" => (Action::DiskFull { node: words.node(0)?, full: true }, 1),
         "disk-free" => (Action::DiskFull { node: words.node(0)?, full: false }, 1),
+        "disk-fail" => (Action::DiskFail { node: words.node(0)? }, 1),
+        "disk-replace" => (Action::DiskReplace { node: words.node(0)? }, 1),
         "produce" => (words.produce()?, 5),
         "load" => (words.load()?, 5),
         "create-topic" => (words.create_topic()?, usize::MAX),
         _ => {
             return Err(
                 "begins with a verb this lab does not know; it knows kill, stop, start, pause, resume, power-loss, \
-                        lose-rack, add-broker, cut, slow, heal, reset, disk-full, disk-free, slow-disk and those of clients"
+                        lose-rack, add-broker, cut, slow, heal, reset, disk-full, disk-free, disk-fail, disk-replace, \
+                        slow-disk and those of clients"
                     .into(),
             );
         }

@@ -55,6 +55,8 @@ pub(super) struct Node {
     /// being recorded.
     pub(super) recorder: Option<Box<Recorder>>,
     pub(super) disk: MemDisk,
+    /// Whether the disk has failed, so that the node cannot start.
+    pub(super) has_failed_disk: bool,
     pub(super) out: Outbox,
     /// The number of times this node's process has started. Completions of disk syncs and background jobs from an
     /// earlier start are dropped.
@@ -104,6 +106,7 @@ impl Node {
             recorder: None,
             disk: MemDisk::new(),
             out: Outbox::new(id, 0, tracing),
+            has_failed_disk: false,
             incarnation: 0,
             wake_at: None,
             idle_wakes: 0,

@@ -62,6 +62,8 @@ impl World {
             }
             Action::Reset { a, b } => self.reset(*a, *b),
             Action::DiskFull { node, full } => self.fill_disk(*node, *full),
+            Action::DiskFail { node } => self.fail_disk(*node),
+            Action::DiskReplace { node } => self.replace_disk(*node),
             Action::SlowDisk { node, ms } => self.slow_disk(*node, *ms),
             Action::Repeat { node, api_key, back } => self.repeat(*node, *api_key, *back),
             Action::Admin { command } => self.administer(command),
@@ -303,6 +305,9 @@ impl World {
         let ix = self.require_node(id)?;
         if self.nodes[ix].process.is_some() {
             return Err(format!("node {id} is already running"));
+        }
+        if self.nodes[ix].has_failed_disk {
+            return Err(format!("broker {id} cannot start, because its disk has failed; run disk-replace {id} first"));
         }
         let event = self.record_event(ix, None, || EventKind::Started);
         self.nodes[ix].ended_by = Some(event);

@@ -174,6 +174,8 @@ mod tests {
             admin(AdminCommand::Elect { partition: at.clone() }),
             Action::DiskFull { node: a, full: true },
             Action::DiskFull { node: a, full: false },
+            Action::DiskFail { node: a },
+            Action::DiskReplace { node: a },
             Action::Produce { producer: None, topic: topic.clone(), partition: None, key: None, value: "x".into() },
             Action::Produce {
                 producer: Some(NodeId(1002)),
