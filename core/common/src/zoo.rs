@@ -63,6 +63,14 @@ bugs! {
         /// (KAFKA-17333).
         ActiveBeforeReplay,
     }
+    "dynamic quorum" {
+        /// Injected bug: The quorum leader keeps counting the fetches of a removed voter toward a majority (KIP-853).
+        RemovedVoterCounts,
+        /// Injected bug: A quorum leader that has removed itself still counts its own log toward a majority.
+        RemovedLeaderCounts,
+        /// Injected bug: The quorum leader changes the voters again before the previous change is committed.
+        VoterChangeBeforeCommit,
+    }
     "controller" {
         /// Injected bug: A clean election picks the first replica in ISR order instead of assignment order.
         ElectionByIsrOrder,

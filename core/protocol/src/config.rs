@@ -76,6 +76,13 @@ pub struct NodeConfig {
     pub advertised_listeners: Vec<AdvertisedListener>,
     pub inter_broker_listener_name: String,
     pub voters: Vec<Voter>,
+    /// The controllers from which a node learns the leader of a dynamic quorum (`controller.quorum.bootstrap.servers`).
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub quorum_bootstrap_servers: Vec<Endpoint>,
+    /// Whether the node supports `kraft.version` 1 (KIP-853). It changes what nodes send, so it is off unless a scenario
+    /// sets `kraft.version`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub supports_dynamic_quorum: bool,
     /// The keys and values of the node's properties file, exactly as written. They are kept so that the node can report
     /// its static configuration.
     pub properties: BTreeMap<String, String>,
@@ -201,6 +208,8 @@ impl Default for NodeConfig {
             advertised_listeners: Vec::new(),
             inter_broker_listener_name: DEFAULT_LISTENER.into(),
             voters: Vec::new(),
+            quorum_bootstrap_servers: Vec::new(),
+            supports_dynamic_quorum: false,
             properties: BTreeMap::new(),
             acls: None,
             controller_quorum_election_timeout_ms: 1000,

@@ -17,7 +17,14 @@ use lab_protocol::{
 use lab_storage::disk::{Disk, DiskError};
 use thiserror::Error;
 
-use crate::metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord};
+use crate::{
+    controller::METADATA_DIR,
+    metadata::{configs, features::TRANSACTION_VERSION_LEVEL, record::MetadataRecord},
+    raft::{
+        VoterNode,
+        snapshot::{self, SnapshotKey},
+    },
+};
 pub use crate::{metadata::features::METADATA_VERSION_LEVEL, security::validate as validate_security};
 
 pub const META_PROPERTIES: &str = "meta.properties";
@@ -149,24 +156,47 @@ pub fn format_with_records(
     features: &BTreeMap<String, i16>,
     initial: Vec<MetadataRecord>,
 ) -> Result<MetaProperties, StartError> {
+    format_with_voters(disk, config, features, initial, &[])
+}
+
+/// Like [`format_with_records`]. Unless `voters` is empty, the new cluster has a dynamic quorum with these initial
+/// voters (KIP-853). If this node is one of them, its directory gets the id that is listed for it.
+pub fn format_with_voters(
+    disk: &mut dyn Disk,
+    config: &NodeConfig,
+    features: &BTreeMap<String, i16>,
+    initial: Vec<MetadataRecord>,
+    voters: &[VoterNode],
+) -> Result<MetaProperties, StartError> {
     if let Some(there) = MetaProperties::read(disk)? {
         return Err(StartError::AlreadyFormatted { node: there.node_id, cluster_id: there.cluster_id });
     }
     check_config(config)?;
     let mut rng = fastrand::Rng::with_seed(config.seed ^ (config.node_id.0 as u64).rotate_left(32));
     let directory_id = if config.directory_id.is_zero() { Uuid::random(&mut rng) } else { config.directory_id };
+    let listed = voters.iter().find(|voter| voter.key.id == config.node_id);
+    let directory_id = listed.map_or(directory_id, |voter| voter.key.directory_id);
     let meta =
         MetaProperties { cluster_id: config.cluster_id.clone(), node_id: config.node_id.to_string(), directory_id };
     let mut records = bootstrap_records();
-    // `metadata.version` stays first. The lab has only one level of it.
-    for (name, &feature_level) in features.iter().filter(|(name, _)| *name != configs::METADATA_VERSION) {
+    // `metadata.version` stays first. The lab has only one level of it. `kraft.version` is stored with the voters.
+    let has_record = |name: &str| name != configs::METADATA_VERSION && name != configs::KRAFT_VERSION;
+    for (name, &feature_level) in features.iter().filter(|(name, _)| has_record(name)) {
         records.retain(|record| !matches!(record, MetadataRecord::FeatureLevel(default) if default.name == *name));
         records.extend((feature_level > 0).then(|| FeatureLevelRecord { name: name.clone(), feature_level }.into()));
     }
     records.extend(initial);
     disk.replace(BOOTSTRAP_CHECKPOINT, &bootstrap_checkpoint(&records), true)?;
+    if !voters.is_empty() {
+        disk.replace(&initial_voters_path(), &snapshot::encode_with_voters(0, 0, voters, &[]), true)?;
+    }
     disk.replace(META_PROPERTIES, meta.text().as_bytes(), true)?;
     Ok(meta)
+}
+
+/// Returns the path of the checkpoint that holds the initial voters of a dynamic quorum.
+pub fn initial_voters_path() -> String {
+    format!("{METADATA_DIR}/{}", SnapshotKey::BOOTSTRAP.file_name())
 }
 
 /// Checks that the data directory is formatted for this node and cluster. Copies the directory id from

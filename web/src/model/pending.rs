@@ -12,6 +12,8 @@ pub fn needs_time(action: &Action) -> Option<String> {
         Action::CreateTopic { topic, .. } => format!("the topic {topic}"),
         Action::Admin { command } => admin_operation(command),
         Action::AddBroker { .. } => "the registration of a new broker".into(),
+        Action::AddController { node } => format!("the addition of voter {node}"),
+        Action::RemoveController { node } => format!("the removal of voter {node}"),
         Action::AddConsumer { .. } | Action::AnotherConsumer { .. } => "a consumer".into(),
         Action::RemoveConsumer { .. } => "the clean shutdown of a consumer".into(),
         Action::Stop { node } => format!("the clean shutdown of {node}"),

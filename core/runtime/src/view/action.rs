@@ -41,6 +41,20 @@ pub enum Action {
     AddBroker {
         rack: Option<String>,
     },
+    /// Starts a new controller with the next ID, as an observer of the quorum (KIP-853).
+    NewController,
+    /// Adds a controller to the voters of a dynamic quorum.
+    AddController {
+        node: NodeId,
+    },
+    /// Removes a controller from the voters of a dynamic quorum. It keeps running as an observer.
+    RemoveController {
+        node: NodeId,
+    },
+    /// Gives a controller that is down an empty disk, and so a new directory ID.
+    FormatController {
+        node: NodeId,
+    },
     Cut {
         a: NodeId,
         b: NodeId,

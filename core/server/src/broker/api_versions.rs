@@ -14,7 +14,8 @@ impl Api for ApiVersionsRequest {
         if let Some(client) = broker.conns.client_mut(reply.conn) {
             client.record_software(&self);
         }
-        let response = api_versions::describe(&broker.image, reply.version, &self, Listener::Broker);
+        let mut response = api_versions::describe(&broker.image, reply.version, &self, Listener::Broker);
+        api_versions::set_kraft_version(&mut response, &broker.config, broker.raft.kraft_version());
         broker.conns.respond::<Self>(ctx, &reply, &response);
     }
 }

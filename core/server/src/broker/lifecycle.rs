@@ -140,9 +140,8 @@ impl Broker {
             cluster_id: config.cluster_id.clone(),
             incarnation_id: config.incarnation_id,
             listeners,
-            features: features::SUPPORTED
-                .iter()
-                .map(|&(name, min_supported_version, max_supported_version)| Feature {
+            features: features::supported_by(config)
+                .map(|(name, min_supported_version, max_supported_version)| Feature {
                     name: name.into(),
                     min_supported_version,
                     max_supported_version,

@@ -161,6 +161,9 @@ impl Controller {
             self.conns.respond_now(ctx, &to, to.frame::<R>(&request.refuse(ErrorCode::PolicyViolation)));
             return;
         }
+        if batch.upgrades_kraft_version {
+            self.raft.upgrade_kraft_version(ctx);
+        }
         if self.write(ctx, batch).is_err() {
             self.conns.respond_now(ctx, &to, refused(ErrorCode::NotController));
             return;
@@ -194,6 +197,7 @@ impl Controller {
             config: &self.config,
             image: &active.image,
             index: &active.index,
+            raft: &self.raft,
             sessions: &mut active.sessions,
             rng: &mut self.rng,
             now: ctx.now.mono,

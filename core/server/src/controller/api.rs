@@ -27,6 +27,7 @@ pub(super) struct State<'a> {
     pub config: &'a NodeConfig,
     pub image: &'a MetadataImage,
     pub index: &'a Index,
+    pub raft: &'a crate::raft::Raft,
     pub sessions: &'a mut Sessions,
     pub rng: &'a mut fastrand::Rng,
     pub now: Time,

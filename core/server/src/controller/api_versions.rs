@@ -1,5 +1,6 @@
 //! ApiVersions (key 18) on the controller's listener (KIP-511, KIP-584; Kafka: `ControllerApis`).
 
+use lab_protocol::config::NodeConfig;
 use lab_protocol::wire::{
     api::ApiKey,
     api_versions::{ApiVersion, ApiVersionsRequest, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey},
@@ -7,7 +8,7 @@ use lab_protocol::wire::{
 };
 use lab_runtime::seam::Listener;
 
-use crate::metadata::{features::SUPPORTED, image::MetadataImage};
+use crate::metadata::{configs::KRAFT_VERSION, features::SUPPORTED, image::MetadataImage};
 
 /// Builds the ApiVersions response for a broker or controller `listener`: its API versions, and the supported and
 /// finalized features. The request's `version` must be a supported one. The response is INVALID_REQUEST if the client
@@ -44,6 +45,22 @@ pub fn describe(
         finalized_features_epoch: image.features_epoch(),
         finalized_features: image.features().map(finalized).collect(),
         ..Default::default()
+    }
+}
+
+/// Completes `response` with the node's support for `kraft.version`, and with its finalized `level`, which the quorum
+/// stores instead of the metadata image (KIP-853).
+pub(crate) fn set_kraft_version(response: &mut ApiVersionsResponse, config: &NodeConfig, level: i16) {
+    if let Some(supported) = response.supported_features.iter_mut().find(|feature| feature.name == KRAFT_VERSION) {
+        supported.max_version = config.supports_dynamic_quorum.into();
+    }
+    if level > 0 && response.error_code == ErrorCode::None.code() {
+        let name = KRAFT_VERSION.into();
+        response.finalized_features.push(FinalizedFeatureKey {
+            name,
+            max_version_level: level,
+            min_version_level: level,
+        });
     }
 }
 

@@ -2,7 +2,6 @@
 
 use lab_protocol::{
     authorize::{Operation, Resource},
-    config::Voter,
     wire::{
         describe_cluster::{DescribeClusterBroker, DescribeClusterRequest, DescribeClusterResponse},
         error::ErrorCode,
@@ -11,6 +10,7 @@ use lab_protocol::{
 use lab_runtime::reply::Reply;
 
 use super::Controller;
+use crate::raft::VoterNode;
 
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;
@@ -24,7 +24,9 @@ impl Controller {
             return error_response(error, error.message());
         }
         let brokers = match request.endpoint_type {
-            CONTROLLERS => self.config.voters.iter().map(described).collect(),
+            CONTROLLERS => {
+                self.raft.voters().iter().filter_map(|voter| described(voter, self.raft.listener())).collect()
+            }
             BROKERS => {
                 let message =
                     "The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER";
@@ -52,13 +54,14 @@ impl Controller {
     }
 }
 
-fn described(voter: &Voter) -> DescribeClusterBroker {
-    DescribeClusterBroker {
-        broker_id: voter.id.0,
-        host: voter.endpoint.host.clone(),
-        port: voter.endpoint.port.into(),
+fn described(voter: &VoterNode, listener: &str) -> Option<DescribeClusterBroker> {
+    let endpoint = voter.endpoint(listener)?;
+    Some(DescribeClusterBroker {
+        broker_id: voter.key.id.0,
+        host: endpoint.host.clone(),
+        port: endpoint.port.into(),
         ..Default::default()
-    }
+    })
 }
 
 fn error_response(code: ErrorCode, message: &str) -> DescribeClusterResponse {

@@ -161,6 +161,8 @@ pub struct Controller {
     /// The state that only the active controller has, such as broker sessions and uncommitted metadata. `None` while
     /// this controller is a standby.
     active: Option<Active>,
+    /// The AddRaftVoter or RemoveRaftVoter request that the quorum is working on.
+    voter_change: Option<Reply>,
     conns: Connections<()>,
     authenticator: Authenticator,
     snapshots: Snapshots,
@@ -194,6 +196,7 @@ impl Controller {
             committed: MetadataImage::default(),
             committed_epoch: 0,
             active: None,
+            voter_change: None,
             conns: Connections::default(),
             authenticator,
             snapshots: Snapshots::new(ctx.now.mono),
@@ -305,6 +308,7 @@ impl Controller {
                 self.conns.mute_busy(ctx);
             }
             self.drain_raft_events(ctx);
+            self.complete_voter_change(ctx);
             self.maybe_complete_acl_load(ctx);
             self.conns.admit(ctx);
             // A response that was just sent may have unblocked the next request on its connection.
@@ -472,7 +476,9 @@ impl Controller {
             return Some(());
         }
         self.respond_locally(ctx, to, body, |controller, request| {
-            api_versions::describe(&controller.committed, to.version, request, Listener::Controller)
+            let mut response = api_versions::describe(&controller.committed, to.version, request, Listener::Controller);
+            api_versions::set_kraft_version(&mut response, &controller.config, controller.raft.kraft_version());
+            response
         })
     }
 

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, ops::RangeInclusive};
 
 use lab_protocol::wire::{
     error::ErrorCode,
-    metadata_records::FeatureLevelRecord,
+    metadata_records::{FeatureLevelRecord, NoOpRecord},
     update_features::{UpdatableFeatureResult, UpdateFeaturesRequest, UpdateFeaturesResponse},
 };
 
@@ -18,7 +18,7 @@ use super::{
 use crate::metadata::{
     alter_configs::is_message_too_long,
     configs,
-    features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, SUPPORTED},
+    features::{KAFKA_FEATURES, METADATA_VERSION_LEVEL, supported_by},
     registration::SupportedFeature,
 };
 
@@ -58,6 +58,10 @@ impl Command for UpdateFeaturesRequest {
             // `kraft.version` is not stored in a metadata record.
             if name != configs::KRAFT_VERSION {
                 batch.push(FeatureLevelRecord { name: name.into(), feature_level: level });
+            } else if level > state.raft.kraft_version() {
+                batch.upgrades_kraft_version = true;
+                // The response waits for this record, and so for the upgrade before it.
+                batch.push(NoOpRecord {});
             }
             if name == configs::ELR_VERSION && level > 0 {
                 batch.append(features::elr_safety(state.image, state.config));
@@ -101,7 +105,8 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
     {
         return invalid(&why);
     }
-    let current = state.image.feature_level(name);
+    let is_kraft_version = name == configs::KRAFT_VERSION;
+    let current = if is_kraft_version { state.raft.kraft_version() } else { state.image.feature_level(name) };
     if level < current && upgrade_type == UPGRADE {
         return invalid(
             "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe \
@@ -119,6 +124,14 @@ fn check(name: &str, level: i16, upgrade_type: i8, state: &State<'_>) -> Result<
             _ => "Unsafe metadata downgrade is not supported in this version.",
         };
         return Err(format!("Unsupported metadata.version downgrade from {current} to {level}. {why}"));
+    }
+    if is_kraft_version && level < current {
+        return invalid("Can't downgrade the version of this feature.");
+    }
+    if is_kraft_version && level > current && state.raft.upgraded_voters().is_none() {
+        return Err(format!(
+            "Invalid upgrade of {name} to KRAFT_VERSION_{level} because not all of the voters support it"
+        ));
     }
     if !KAFKA_FEATURES.contains(&name) {
         return invalid(&format!("Feature {name} not found."));
@@ -140,7 +153,7 @@ fn not_supported(name: &str, level: i16, state: &State<'_>) -> Option<String> {
     };
     let of =
         |features: &[SupportedFeature]| features.iter().find(|f| f.name == name).map_or(DISABLED, |f| f.min..=f.max);
-    let local = SUPPORTED.iter().find(|(n, ..)| *n == name).map_or(DISABLED, |(_, min, max)| *min..=*max);
+    let local = supported_by(state.config).find(|(n, ..)| *n == name).map_or(DISABLED, |(_, min, max)| min..=max);
     refused(format!("Local controller {}", state.config.node_id), local)
         .or_else(|| state.image.brokers().find_map(|b| refused(format!("Broker {}", b.id), of(&b.features))))
         .or_else(|| {

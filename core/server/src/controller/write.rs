@@ -31,6 +31,8 @@ pub(super) struct Batch {
     /// Set only if this batch of metadata records fences a broker whose session expired. Holds how long the broker was
     /// silent, and the trace event of its last heartbeat.
     pub silence: Option<SessionExpiry>,
+    /// Whether the quorum is upgraded to `kraft.version` 1 before the records are appended.
+    pub upgrades_kraft_version: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -80,7 +82,7 @@ impl Batch {
 
     /// Splits this batch into consecutive batches of at most `max` records each.
     pub(super) fn split(self, max: usize) -> impl Iterator<Item = Self> {
-        let Self { mut records, mut why, silence } = self;
+        let Self { mut records, mut why, silence, .. } = self;
         std::iter::from_fn(move || {
             if records.is_empty() {
                 return None;
@@ -88,7 +90,7 @@ impl Batch {
             let at = max.min(records.len());
             let (rest, rest_why) = (records.split_off(at), why.split_off(at));
             let (records, why) = (std::mem::replace(&mut records, rest), std::mem::replace(&mut why, rest_why));
-            Some(Self { records, why, silence })
+            Some(Self { records, why, silence, upgrades_kraft_version: false })
         })
     }
 

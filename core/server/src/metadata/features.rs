@@ -1,5 +1,6 @@
 //! Feature levels (KIP-584) that Kafka Lab's nodes support.
 
+use lab_protocol::config::NodeConfig;
 pub use lab_protocol::features::level_name;
 
 use super::configs;
@@ -23,6 +24,13 @@ pub const SUPPORTED: &[(&str, i16, i16)] = &[
     (configs::STREAMS_VERSION, 0, 1),
     (configs::TRANSACTION_VERSION, 0, TRANSACTION_VERSION_LEVEL),
 ];
+
+/// Returns [`SUPPORTED`] as it applies to the node with this `config`.
+pub(crate) fn supported_by(config: &NodeConfig) -> impl Iterator<Item = (&'static str, i16, i16)> {
+    SUPPORTED.iter().map(|&(name, min, max)| {
+        (name, min, if name == configs::KRAFT_VERSION && config.supports_dynamic_quorum { 1 } else { max })
+    })
+}
 
 /// All feature names in Kafka 4.3. Each can be set to level 0, which disables it (`Feature.PRODUCTION_FEATURE_NAMES`).
 pub const KAFKA_FEATURES: &[&str] = &[

@@ -1,7 +1,7 @@
 //! BeginQuorumEpoch and EndQuorumEpoch, with which a leader announces its election and its resignation. Covers both
 //! sending and handling.
 
-use lab_common::id::{NodeId, Uuid};
+use lab_common::id::{Endpoint, NodeId, Uuid};
 use lab_protocol::wire::{
     begin_quorum_epoch::{self as begin, BeginQuorumEpochRequest, BeginQuorumEpochResponse},
     end_quorum_epoch::{self as end, EndQuorumEpochRequest, EndQuorumEpochResponse},
@@ -13,7 +13,7 @@ use super::{
     Raft, Role,
     quorum_state_file::ReplicaKey,
     requests::{InFlight, RequestKind},
-    respond::{LISTENER, TOPIC},
+    respond::TOPIC,
 };
 
 impl Raft {
@@ -39,7 +39,7 @@ impl Raft {
                 voter_id: voter.0,
                 topics: vec![begin::TopicData { topic_name: TOPIC.into(), partitions: vec![partition] }],
                 leader_endpoints: local
-                    .map(|(_, at)| begin::LeaderEndpoint { name: LISTENER.into(), host: at.host, port: at.port })
+                    .map(|(_, at)| begin::LeaderEndpoint { name: self.listener.clone(), host: at.host, port: at.port })
                     .collect(),
             };
             self.send_request(ctx, voter, RequestKind::BeginQuorumEpoch, &request);
@@ -93,6 +93,9 @@ impl Raft {
                 } else if !self.is_local_voter(request.voter_id, partition.voter_directory_id) {
                     ErrorCode::InvalidVoterKey
                 } else {
+                    let named = request.leader_endpoints.iter().find(|at| at.name == self.listener);
+                    let endpoint = named.map(|at| Endpoint { host: at.host.clone(), port: at.port });
+                    self.learn_leader(ctx, partition.leader_epoch, partition.leader_id, endpoint);
                     self.maybe_transition(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
                     ErrorCode::None
                 };
@@ -105,11 +108,8 @@ impl Raft {
                 response.topics =
                     vec![begin::ResponseTopicData { topic_name: TOPIC.into(), partitions: vec![partition] }];
                 let leader = self.leader().into_iter();
-                let endpoint = |(id, at): (NodeId, lab_common::id::Endpoint)| begin::NodeEndpoint {
-                    node_id: id.0,
-                    host: at.host,
-                    port: at.port,
-                };
+                let endpoint =
+                    |(id, at): (NodeId, Endpoint)| begin::NodeEndpoint { node_id: id.0, host: at.host, port: at.port };
                 response.node_endpoints = leader.map(endpoint).collect();
             }
         }
@@ -141,7 +141,7 @@ impl Raft {
                 cluster_id: Some(self.config.cluster_id.clone()),
                 topics: vec![end::TopicData { topic_name: TOPIC.into(), partitions: vec![partition] }],
                 leader_endpoints: local
-                    .map(|(_, at)| end::LeaderEndpoint { name: LISTENER.into(), host: at.host, port: at.port })
+                    .map(|(_, at)| end::LeaderEndpoint { name: self.listener.clone(), host: at.host, port: at.port })
                     .collect(),
             };
             self.send_request(ctx, voter, RequestKind::EndQuorumEpoch, &request);
@@ -198,11 +198,8 @@ impl Raft {
                 response.topics =
                     vec![end::ResponseTopicData { topic_name: TOPIC.into(), partitions: vec![partition] }];
                 let leader = self.leader().into_iter();
-                let endpoint = |(id, at): (NodeId, lab_common::id::Endpoint)| end::NodeEndpoint {
-                    node_id: id.0,
-                    host: at.host,
-                    port: at.port,
-                };
+                let endpoint =
+                    |(id, at): (NodeId, Endpoint)| end::NodeEndpoint { node_id: id.0, host: at.host, port: at.port };
                 response.node_endpoints = leader.map(endpoint).collect();
             }
         }
@@ -228,7 +225,9 @@ impl Raft {
         if request.round != self.round {
             return false;
         }
-        if error_code != ErrorCode::None.code() {
+        // The voter's disk was replaced, so an immediate retry would fail too.
+        let is_replaced = error_code == ErrorCode::InvalidVoterKey.code() && self.voters.latest().is_dynamic();
+        if error_code != ErrorCode::None.code() && !is_replaced {
             self.back_off(from);
             return false;
         }

@@ -1,6 +1,6 @@
 //! DescribeQuorum: the leader's view of every replica's progress (`LeaderState.describeQuorum`).
 
-use lab_common::id::{NodeId, Uuid};
+use lab_common::id::{Endpoint, NodeId, Uuid};
 use lab_protocol::wire::{
     describe_quorum::{
         DescribeQuorumRequest, DescribeQuorumResponse, Listener, Node, PartitionData, ReplicaState,
@@ -10,11 +10,7 @@ use lab_protocol::wire::{
 };
 use lab_runtime::{reply::Reply, seam::Ctx};
 
-use super::{
-    Raft, Role,
-    leader::Progress,
-    respond::{LISTENER, TOPIC},
-};
+use super::{Raft, Role, VoterNode, leader::Progress, respond::TOPIC};
 
 /// Builds the DescribeQuorum response entry for the requested topic `asked`, with UNKNOWN_TOPIC_OR_PARTITION for each
 /// partition. Used when the request names anything other than the metadata partition
@@ -41,15 +37,13 @@ impl Raft {
         if is_ours {
             let partition = self.describe(ctx);
             response.topics = vec![ResponseTopicData { topic_name: TOPIC.into(), partitions: vec![partition] }];
-            let node = |voter: &lab_protocol::config::Voter| Node {
-                node_id: voter.id.0,
-                listeners: vec![Listener {
-                    name: LISTENER.into(),
-                    host: voter.endpoint.host.clone(),
-                    port: voter.endpoint.port,
-                }],
+            let listener =
+                |(name, at): &(String, Endpoint)| Listener { name: name.clone(), host: at.host.clone(), port: at.port };
+            let node = |voter: &VoterNode| Node {
+                node_id: voter.key.id.0,
+                listeners: voter.listeners.iter().map(listener).collect(),
             };
-            response.nodes = self.config.voters.iter().map(node).collect();
+            response.nodes = self.voters().iter().map(node).collect();
         } else {
             response.topics = request.topics.iter().map(unknown_partition_response).collect();
         }
@@ -67,16 +61,24 @@ impl Raft {
                 ..Default::default()
             };
         };
+        let latest = self.voters.latest();
+        let directory_of = |id| latest.get(id).map_or(self.config.directory_id, |voter| voter.key.directory_id);
         let local = ReplicaState {
             replica_id: self.config.node_id.0,
-            replica_directory_id: Uuid::ZERO,
+            replica_directory_id: directory_of(self.config.node_id),
             log_end_offset: self.log.end_offset(),
             last_fetch_timestamp: ctx.now.wall_ms,
             last_caught_up_timestamp: ctx.now.wall_ms,
         };
         let mut current_voters: Vec<_> =
-            leader.voters.iter().map(|(id, progress)| state(*id, Uuid::ZERO, progress)).collect();
-        current_voters.push(local);
+            leader.voters.iter().map(|(id, progress)| state(*id, directory_of(*id), progress)).collect();
+        let mut observers: Vec<_> =
+            leader.observers.iter().map(|(key, progress)| state(key.id, key.directory_id, progress)).collect();
+        if self.counts_itself() {
+            current_voters.push(local);
+        } else {
+            observers.push(local);
+        }
         current_voters.sort_by_key(|voter| voter.replica_id);
         ResponsePartitionData {
             partition_index: 0,
@@ -86,18 +88,13 @@ impl Raft {
             leader_epoch: self.election.epoch,
             high_watermark: leader.high_watermark.unwrap_or(-1),
             current_voters,
-            observers: leader
-                .observers
-                .iter()
-                .map(|(key, progress)| state(key.id, key.directory_id, progress))
-                .collect(),
+            observers,
         }
     }
 }
 
 /// Builds one replica's entry in a DescribeQuorum response. `progress` is what the leader knows from that replica's
-/// fetches. For a voter, pass a zero `directory_id`, because that is what Kafka 4.3.1 reports for a static quorum
-/// (`kraft.version` 0).
+/// fetches. A voter of a static quorum has a zero `directory_id`, as in Kafka 4.3.1.
 fn state(id: NodeId, directory_id: Uuid, progress: &Progress) -> ReplicaState {
     ReplicaState {
         replica_id: id.0,

@@ -25,13 +25,16 @@ impl Raft {
         self.release_held(ctx);
         self.drive_snapshots(ctx);
         self.expire_requests(ctx);
-        // An observer casts no vote, so a full disk need not stop it from following.
-        if self.store.is_durable() || (!self.is_voter && self.store.is_full()) {
+        if self.config.supports_dynamic_quorum {
+            self.drive_voter_change(ctx);
+        }
+        // A broker casts no vote, so a full disk need not stop it from following.
+        if self.store.is_durable() || (!self.can_vote && self.store.is_full()) {
             self.send_requests(ctx);
         }
-        // Only a voter traces a full disk here. For an observer, the broker does so.
+        // Only a controller traces a full disk here. A broker does so itself.
         let full = self.is_disk_full();
-        if std::mem::replace(&mut self.was_full, full) != full && self.is_voter {
+        if std::mem::replace(&mut self.was_full, full) != full && self.can_vote {
             ctx.out.note(|| EventKind::OutOfSpace { full });
         }
         self.deliver(ctx);
@@ -90,7 +93,7 @@ impl Raft {
             // This node has resigned, so it leaves the next epoch for another voter to win.
             Role::Resigned { .. } => {
                 let Some(epoch) = self.next_epoch(ctx) else { return };
-                let deadline = self.election_deadline();
+                let deadline = self.unattached_deadline();
                 let election = ElectionState { epoch, leader: None, voted: None };
                 self.transition_to(ctx, election, Role::Unattached { deadline });
             }
@@ -113,7 +116,8 @@ impl Raft {
     fn finish_shutdown(&mut self) {
         if let Some(deadline) = self.shutdown {
             let another_leads = self.election.leader.is_some_and(|leader| leader != self.config.node_id);
-            self.shutdown_complete |= !self.is_voter || self.peers.is_empty() || another_leads || self.now >= deadline;
+            let is_alone = self.other_voters().next().is_none();
+            self.shutdown_complete |= !self.is_voter || is_alone || another_leads || self.now >= deadline;
         }
     }
 
@@ -134,7 +138,8 @@ impl Raft {
         let parked = self.parked.iter().map(|fetch| fetch.deadline);
         let deliver = self.has_more_to_deliver.then_some(self.now);
         let shutdown = self.shutdown.filter(|_| !self.shutdown_complete);
-        [Some(role), self.store.deadline(), self.requests_deadline(), deliver, shutdown]
+        let change = self.change.as_ref().map(|change| change.deadline);
+        [Some(role), self.store.deadline(), self.requests_deadline(), deliver, shutdown, change]
             .into_iter()
             .flatten()
             .chain(parked)

@@ -3,7 +3,10 @@
 //! `can_grant_vote` decides a vote. The response is not sent until the vote is durable: `Raft::respond` in `respond.rs`
 //! holds it. A candidate's own requests wait in the same way, in `drive.rs`.
 
-use lab_common::{bug, id::NodeId};
+use lab_common::{
+    bug,
+    id::{Endpoint, NodeId},
+};
 use lab_protocol::wire::{
     error::ErrorCode,
     vote::{
@@ -29,9 +32,11 @@ impl Raft {
             _ => return,
         };
         let has_answered = |id: &NodeId| ballots.granted.contains(id) || ballots.refused.contains(id);
-        let silent: Vec<NodeId> = self.peers.keys().filter(|id| !has_answered(id)).copied().collect();
         let local = self.local_key();
-        for voter in silent {
+        let keys = self.voters().iter().map(|voter| voter.key);
+        let mut silent: Vec<ReplicaKey> = keys.filter(|key| key.id != local.id && !has_answered(&key.id)).collect();
+        silent.sort_unstable();
+        for ReplicaKey { id: voter, directory_id: voter_directory_id } in silent {
             if !self.is_ready(ctx, voter) {
                 continue;
             }
@@ -43,7 +48,7 @@ impl Raft {
                 last_offset_epoch: self.log.last_epoch(),
                 last_offset: self.log.end_offset(),
                 pre_vote,
-                ..Default::default()
+                voter_directory_id,
             };
             let request = VoteRequest {
                 cluster_id: Some(self.config.cluster_id.clone()),
@@ -121,7 +126,7 @@ impl Raft {
             ))
         };
         match &self.role {
-            _ if !self.is_voter => Err("it is an observer".into()),
+            _ if !self.can_vote => Err("it is an observer".into()),
             Role::Leader(_) => Err("it is the leader of this epoch".into()),
             _ if bug!(PreVoteDespiteLeader) && pre_vote => up_to_date(),
             Role::Follower { has_fetched: true, .. } if pre_vote => Err("it is still fetching from the leader".into()),
@@ -148,7 +153,7 @@ impl Raft {
     /// Records this node's vote for `candidate` in the current epoch. Also restarts the election timer, so that the
     /// candidate has time to win before this node starts its own election.
     fn vote_for(&mut self, ctx: &mut Ctx<'_>, candidate: ReplicaKey) {
-        let deadline = self.election_deadline();
+        let deadline = self.unattached_deadline();
         let election = ElectionState { voted: Some(candidate), ..self.election };
         let role = match &self.role {
             Role::Prospective { ballots, .. } => Role::Prospective { ballots: ballots.clone(), deadline },
@@ -169,6 +174,9 @@ impl Raft {
         };
         let error = ErrorCode::from_code(partition.error_code);
         let is_current = request.round == self.round;
+        let leader = response.node_endpoints.iter().find(|node| node.node_id == partition.leader_id);
+        let endpoint = leader.map(|node| Endpoint { host: node.host.clone(), port: node.port });
+        self.learn_leader(ctx, partition.leader_epoch, partition.leader_id, endpoint);
         self.maybe_transition(ctx, partition.leader_epoch, Some(NodeId(partition.leader_id)));
         if !is_current || request.round != self.round {
             return;
@@ -190,10 +198,10 @@ impl Raft {
     /// attempt. Winning the real vote makes the node the leader, once its own vote is synced to disk.
     pub(super) fn count_ballots(&mut self, ctx: &mut Ctx<'_>) {
         let majority = self.majority();
-        let voters = self.config.voters.len();
+        let voters = self.voters().len();
         match &self.role {
             Role::Prospective { ballots, .. } if ballots.granted.len() >= majority => self.become_candidate(ctx),
-            Role::Prospective { ballots, .. } if voters - ballots.refused.len() < majority => {
+            Role::Prospective { ballots, .. } if voters.saturating_sub(ballots.refused.len()) < majority => {
                 let deadline = self.election_deadline();
                 self.pre_vote_lost(ctx, deadline);
             }

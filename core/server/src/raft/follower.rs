@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use lab_common::{
     bug,
-    id::{NodeId, Uuid},
+    id::{Endpoint, NodeId, Uuid},
 };
 use lab_protocol::wire::{
     batch::batches,
@@ -42,7 +42,7 @@ impl Raft {
     pub(super) fn fetch_from(&mut self, ctx: &mut Ctx<'_>, to: Option<NodeId>) {
         let is_durable = self.log.durable_end() >= self.log.end_offset();
         bug!(VoterAcksUnsynced => is_durable = true);
-        if (self.is_voter && !is_durable) || self.log.is_installing() {
+        if (self.can_vote && !is_durable) || self.log.is_installing() {
             return;
         }
         let to = loop {
@@ -57,6 +57,9 @@ impl Raft {
         };
         if self.download.is_some() {
             return self.fetch_snapshot_from(ctx, to);
+        }
+        if self.config.supports_dynamic_quorum && self.maybe_send_update(ctx, to) {
+            return;
         }
         let partition = FetchPartition {
             partition: 0,
@@ -99,6 +102,9 @@ impl Raft {
         };
         let error = ErrorCode::from_code(partition.error_code);
         let leader = partition.current_leader.leader_id;
+        let node = response.node_endpoints.into_iter().find(|node| node.node_id == leader);
+        let endpoint = node.and_then(|node| Some(Endpoint { host: node.host, port: node.port.try_into().ok()? }));
+        self.learn_leader(ctx, partition.current_leader.leader_epoch, leader, endpoint);
         self.maybe_transition(ctx, partition.current_leader.leader_epoch, Some(NodeId(leader)));
         if request.round != self.round {
             // The response revealed the leader; the next fetch is sent as a follower.
@@ -166,11 +172,14 @@ impl Raft {
                 return Err(ApplyError::Later);
             }
             let records = records.slice(..end);
-            let appended = if self.is_voter {
+            let appended = if self.can_vote {
                 self.log.append(ctx.disk, &records)
             } else {
                 self.log.append_or_defer(ctx.disk, &records)
             };
+            if self.config.supports_dynamic_quorum {
+                self.note_appended(ctx, &records);
+            }
             appended.map_err(|_| ApplyError::Later)?;
             let last_offset = self.log.end_offset() - 1;
             ctx.out.trace(|| {
@@ -206,7 +215,11 @@ impl Raft {
             // There is nothing to truncate, so back off before retrying.
             return Err(ApplyError::Later);
         }
-        self.log.truncate_to(ctx.disk, to).map_err(|_| ApplyError::Later)?;
+        let truncated = self.log.truncate_to(ctx.disk, to);
+        if self.voters.truncate_to(self.log.end_offset()) {
+            self.voters_changed(ctx);
+        }
+        truncated.map_err(|_| ApplyError::Later)?;
         ctx.out.note(|| EventKind::MetadataTruncated { to, from });
         Ok(())
     }

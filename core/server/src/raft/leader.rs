@@ -24,6 +24,7 @@ use lab_runtime::{
 use super::{
     NotLeader, Raft, Role,
     quorum_state_file::{ElectionState, ReplicaKey},
+    voters::{ControlRecord, VoterNode, dynamic_quorum_records},
 };
 
 /// The check-quorum timeout, in tenths of `controller.quorum.fetch.timeout.ms` (15 means 1.5 times). A leader resigns
@@ -48,10 +49,12 @@ pub(super) struct Leader {
     /// The replication progress of each other voter, by node id.
     pub(super) voters: BTreeMap<NodeId, Progress>,
     pub(super) observers: BTreeMap<ReplicaKey, Progress>,
-    check_quorum_deadline: Time,
+    /// What the other voters of a static quorum have reported with UpdateRaftVoter in this epoch.
+    pub(super) reported: BTreeMap<NodeId, VoterNode>,
+    pub(super) check_quorum_deadline: Time,
     /// The voters that have fetched during the current check-quorum period. Once they and the leader form a majority,
     /// the set is cleared and a new period starts.
-    fetched: BTreeSet<NodeId>,
+    pub(super) fetched: BTreeSet<NodeId>,
 }
 
 /// The leader's record of another replica's progress in fetching the metadata log.
@@ -70,13 +73,21 @@ pub(super) struct Progress {
     pub(super) begin_at: Time,
 }
 
+impl Progress {
+    /// Returns the progress of a voter that has not fetched yet.
+    pub(super) fn of(voter: ReplicaKey) -> Self {
+        Self { directory_id: voter.directory_id, ..Self::default() }
+    }
+}
+
 impl Leader {
-    fn new(config: &NodeConfig, epoch_start_offset: i64, now: Time) -> Self {
-        let others = config.voters.iter().filter(|voter| voter.id != config.node_id);
+    fn new(config: &NodeConfig, voters: &[VoterNode], epoch_start_offset: i64, now: Time) -> Self {
+        let others = voters.iter().filter(|voter| voter.key.id != config.node_id);
         Self {
             epoch_start_offset,
             high_watermark: None,
-            voters: others.map(|voter| (voter.id, Progress::default())).collect(),
+            voters: others.map(|voter| (voter.key.id, Progress::of(voter.key))).collect(),
+            reported: BTreeMap::new(),
             observers: BTreeMap::new(),
             check_quorum_deadline: check_quorum_deadline(config, now),
             fetched: Default::default(),
@@ -106,7 +117,7 @@ impl Leader {
     }
 }
 
-fn check_quorum_deadline(config: &NodeConfig, now: Time) -> Time {
+pub(super) fn check_quorum_deadline(config: &NodeConfig, now: Time) -> Time {
     if bug!(NoCheckQuorum) {
         return Time::MAX;
     }
@@ -119,31 +130,53 @@ impl Raft {
     pub(super) fn become_leader(&mut self, ctx: &mut Ctx<'_>, votes: Vec<NodeId>) {
         let epoch = self.election.epoch;
         ctx.out.note(|| EventKind::QuorumLeaderElected { epoch, votes: votes.clone() });
-        let leader = Leader::new(&self.config, self.log.end_offset(), self.now);
+        let leader = Leader::new(&self.config, self.voters(), self.log.end_offset(), self.now);
         let election = ElectionState { leader: Some(self.config.node_id), ..self.election };
         self.transition_to(ctx, election, Role::Leader(Box::new(leader)));
         let voter = |id: &NodeId| Voter { voter_id: id.0, ..Default::default() };
         let message = LeaderChangeMessage {
             version: 0,
             leader_id: self.config.node_id.0,
-            voters: self.config.voters.iter().map(|v| voter(&v.id)).collect(),
+            voters: self.voters().iter().map(|v| voter(&v.key.id)).collect(),
             granting_voters: votes.iter().map(voter).collect(),
         };
         let value = message.to_bytes(0).expect("a leader change fits its schema");
-        let mut batch = BatchBuilder::new().control().at(self.log.end_offset(), epoch);
-        batch.push(ctx.now.wall_ms, Some(&ControlType::LeaderChange.key()), Some(&value), &[]);
-        let named = || vec![format!("LeaderChange leader {}", self.config.node_id)];
-        let base_offset = self.log.end_offset();
-        match self.log.append(ctx.disk, &batch.build()) {
-            Ok(()) => {
-                ctx.out.trace(|| EventKind::MetadataAppended {
-                    base_offset,
-                    last_offset: base_offset,
-                    records: named(),
-                });
-            }
-            Err(_) => self.resign(ctx),
+        let mut records = vec![(ControlType::LeaderChange, value)];
+        let latest = self.voters.latest();
+        // The bootstrap checkpoint is not replicated, so the first leader copies its voters to the log
+        // (`LeaderState.appendStartOfEpochControlRecords`).
+        if latest.is_dynamic() && (latest.offset < 0 || self.is_listed_wrongly()) {
+            records.extend(dynamic_quorum_records(&latest.replacing(&self.local_node())));
         }
+        self.append_control(ctx, &records);
+    }
+
+    /// Appends control records as one batch. A voter set among them takes effect immediately. Resigns if the write
+    /// fails.
+    pub(super) fn append_control(&mut self, ctx: &mut Ctx<'_>, records: &[ControlRecord]) {
+        let base_offset = self.log.end_offset();
+        let mut batch = BatchBuilder::new().control().at(base_offset, self.election.epoch);
+        for (kind, value) in records {
+            batch.push(ctx.now.wall_ms, Some(&kind.key()), Some(value), &[]);
+        }
+        let batch = batch.build();
+        let result = self.log.append(ctx.disk, &batch);
+        if self.config.supports_dynamic_quorum {
+            self.note_appended(ctx, &batch);
+        }
+        if result.is_err() {
+            return self.resign(ctx);
+        }
+        let name = |(kind, _): &ControlRecord| match kind {
+            ControlType::LeaderChange => format!("LeaderChange leader {}", self.config.node_id),
+            kind => format!("{kind:?}"),
+        };
+        let last_offset = self.log.end_offset() - 1;
+        ctx.out.trace(|| EventKind::MetadataAppended {
+            base_offset,
+            last_offset,
+            records: records.iter().map(name).collect(),
+        });
     }
 
     pub(super) fn append_as_leader(
@@ -183,11 +216,15 @@ impl Raft {
     /// snapshot.
     pub(super) fn note_fetch(&mut self, ctx: &Ctx<'_>, replica: ReplicaKey, fetch_offset: Option<i64>) {
         let log_end_offset = self.log.end_offset();
-        let needed = self.config.voters.len() / 2;
+        let needed = self.majority() - usize::from(self.counts_itself());
+        let is_voter = self.voters.latest().contains(replica);
+        bug!(RemovedVoterCounts => is_voter = true);
+        // A bootstrap server may be this node itself.
+        let is_local = self.config.supports_dynamic_quorum && replica == self.local_key();
         let fetch_timeout_ms = self.config.controller_quorum_fetch_timeout_ms;
         let Role::Leader(leader) = &mut self.role else { return };
         let now = self.now;
-        let progress = if let Some(progress) = leader.voters.get_mut(&replica.id) {
+        let progress = if let Some(progress) = leader.voters.get_mut(&replica.id).filter(|_| is_voter) {
             leader.fetched.insert(replica.id);
             if leader.fetched.len() >= needed {
                 leader.fetched.clear();
@@ -199,7 +236,9 @@ impl Raft {
         } else {
             let stale = |p: &Progress| p.last_fetch.is_none_or(|at| now.ms_since(at) >= OBSERVER_SESSION_MS);
             leader.observers.retain(|_, progress| !stale(progress));
-            if replica.id.0 < 0 || (leader.observers.len() >= OBSERVERS_MAX && !leader.observers.contains_key(&replica))
+            if is_local
+                || replica.id.0 < 0
+                || (leader.observers.len() >= OBSERVERS_MAX && !leader.observers.contains_key(&replica))
             {
                 return;
             }
@@ -216,19 +255,21 @@ impl Raft {
         }
     }
 
-    /// Advances the high watermark to the highest offset that a majority of voters, counting the leader, has synced to
+    /// Advances the high watermark to the highest offset that a majority of voters, counting the leader if it is one, has synced to
     /// disk (`LeaderState.maybeUpdateHighWatermark`). Does nothing until that majority has a record of the current
     /// epoch.
     pub(super) fn advance_high_watermark(&mut self, ctx: &mut Ctx<'_>) {
         let durable = self.log.durable_end();
         bug!(LeaderCountsUnsynced => durable = self.log.end_offset());
+        let counts_itself = self.counts_itself();
+        bug!(RemovedLeaderCounts => counts_itself = true);
         let Role::Leader(leader) = &mut self.role else { return };
         // The high watermark cannot advance further, because no voter has more records than the leader.
         if leader.high_watermark == Some(self.log.end_offset()) {
             return;
         }
         let mut ends: Vec<i64> = leader.voters.values().map(|voter| voter.end_offset.unwrap_or(-1)).collect();
-        ends.push(durable);
+        ends.extend(counts_itself.then_some(durable));
         ends.sort_unstable_by(|a, b| b.cmp(a));
         let offset = ends[ends.len() / 2];
         bug!(CommitWithoutMajority => offset = ends[0]);

@@ -31,9 +31,12 @@ const BACKLOG_MAX: usize = 200_000;
 #[derive(Clone, Debug)]
 pub(super) struct AppendFailed;
 
-/// A snapshot that was written to disk, as (id, records). A snapshot downloaded from the leader has records, which
+/// A snapshot that was written to disk, as (id, contents). A snapshot downloaded from the leader has contents, which
 /// replace this replica's state. One that this replica took itself has `None`.
-type Written = (SnapshotKey, Option<Vec<Bytes>>);
+type Written = (SnapshotKey, Option<Downloaded>);
+
+/// A snapshot from the leader, as (file, decoded records).
+type Downloaded = (Bytes, Vec<Bytes>);
 
 #[derive(Clone, Debug)]
 pub(super) struct MetadataLog {
@@ -274,7 +277,7 @@ impl MetadataLog {
     /// Writes `file`, an encoded snapshot with the id `key`, to disk and starts syncing it. [`Self::take_written`]
     /// returns the snapshot once it is durable.
     ///
-    /// For a snapshot that was downloaded from the leader, `install` holds its decoded records. For a snapshot that
+    /// For a snapshot that was downloaded from the leader, `install` holds its contents. For a snapshot that
     /// this node took itself, `install` is `None`.
     pub(super) fn write_snapshot(
         &mut self,
@@ -282,7 +285,7 @@ impl MetadataLog {
         out: &mut Outbox,
         key: SnapshotKey,
         file: &Bytes,
-        install: Option<Vec<Bytes>>,
+        install: Option<Downloaded>,
     ) -> DiskResult<()> {
         let path = self.path_of(key);
         disk.replace(&path, file, true)?;

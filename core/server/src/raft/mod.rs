@@ -12,12 +12,12 @@
 //! any request that is still needed is sent again.
 //!
 //! The rule for granting a vote is in `election.rs`, the wait for its durability in `respond.rs`, and the high
-//! watermark in `leader.rs`.
+//! watermark in `leader.rs`. The voters are in `voters.rs`, and the rules for changing them in `reconfigure.rs`.
 //!
-//! Differences from Kafka: the voters are static (`controller.quorum.voters`, kraft.version 0); API versions between
-//! members are fixed instead of negotiated; an append is one batch and one write, so
-//! `controller.quorum.append.linger.ms` has no effect; and the backoff after errors grows from
-//! `controller.quorum.retry.backoff.ms` to half a second instead of being constant.
+//! Differences from Kafka: API versions between members are fixed instead of negotiated; an append is one batch and one
+//! write, so `controller.quorum.append.linger.ms` has no effect; the backoff after errors grows from
+//! `controller.quorum.retry.backoff.ms` to half a second instead of being constant; and a voter can stand for election
+//! until it knows that its removal is committed.
 
 mod announce;
 mod describe;
@@ -27,13 +27,17 @@ mod event;
 mod fetch;
 mod follower;
 mod leader;
+mod membership;
 mod metadata_log;
 mod quorum_state_file;
+mod reconfigure;
 mod requests;
 mod respond;
 pub mod snapshot;
 mod state;
+mod update_voter;
 mod view;
+mod voters;
 
 #[cfg(test)]
 mod tests;
@@ -58,11 +62,15 @@ use lab_storage::disk::Disk;
 use metadata_log::MetadataLog;
 pub use quorum_state_file::ReplicaKey;
 use quorum_state_file::{ElectionState, Store};
+use reconfigure::VoterChange;
+pub use reconfigure::VoterChangeError;
 use requests::{InFlight, Peer};
 use respond::HeldResponse;
 pub use respond::refusal;
 use state::Role;
 pub use view::RaftView;
+use voters::VoterHistory;
+pub use voters::{DYNAMIC_KRAFT_VERSION, VoterNode};
 
 use crate::node::StartError;
 
@@ -70,8 +78,14 @@ use crate::node::StartError;
 #[derive(Clone, Debug)]
 pub struct Raft {
     config: Arc<NodeConfig>,
-    /// Whether this replica is a voter. Only voters vote, campaign and lead.
+    /// Whether this is a controller's replica. It can be added as a voter before it learns so, and therefore responds to
+    /// vote requests and syncs its log before each fetch even while it is an observer.
+    can_vote: bool,
+    /// Whether this replica starts elections (see `may_campaign`).
     is_voter: bool,
+    voters: VoterHistory,
+    /// The name of the listener on which the controllers reach each other.
+    listener: String,
     rng: fastrand::Rng,
 
     /// The quorum's current epoch, that epoch's leader, and this node's vote in that epoch. The `store` field persists
@@ -87,12 +101,20 @@ pub struct Raft {
     /// The high watermark, once known. It never decreases while the process runs and, as in Kafka, is not persisted.
     high_watermark: Option<i64>,
 
-    /// The address and retry backoff of each other voter, by node id.
+    /// The address and retry backoff of each other voter and of the leader, by node id. Bootstrap servers have ids
+    /// below -1.
     peers: BTreeMap<NodeId, Peer>,
     network: NetworkClient<InFlight>,
     parked: Vec<ParkedFetch>,
     held: Vec<HeldResponse>,
     download: Option<SnapshotDownload>,
+
+    change: Option<VoterChange>,
+    change_result: Option<Result<(), VoterChangeError>>,
+    /// The earliest time for this voter's next UpdateRaftVoter request.
+    update_at: Time,
+    /// The last epoch whose leader accepted such a request.
+    reported_epoch: i32,
 
     /// The offset of the next committed record to deliver to this replica's owner, which is a controller or a broker.
     /// Records are delivered in a `RaftEvent`.
@@ -120,11 +142,12 @@ pub struct Raft {
 
 /// The methods that the controller or broker calls on its replica of the metadata log.
 impl Raft {
-    /// Starts a controller's replica, which votes and can lead. Fails if this node is not in
+    /// Starts a controller's replica, which votes and can lead. Fails if the voters are configured and this node is not in
     /// `controller.quorum.voters`. `dir` is the directory for the metadata log and the `quorum-state` file, normally
     /// `__cluster_metadata-0`.
     pub fn voter(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
-        if !config.voters.iter().any(|v| v.id == config.node_id) {
+        let is_dynamic = config.supports_dynamic_quorum && config.voters.is_empty();
+        if !is_dynamic && !config.voters.iter().any(|v| v.id == config.node_id) {
             return Err(StartError::BadConfig {
                 key: "controller.quorum.voters".into(),
                 value: config.voters.iter().map(|v| format!("{}@{}", v.id, v.endpoint)).collect::<Vec<_>>().join(","),
@@ -137,7 +160,8 @@ impl Raft {
     /// Starts an observer: a broker's replica, which fetches the log but neither votes nor leads.
     pub fn observer(config: &NodeConfig, dir: &str, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let mut config = config.clone();
-        if config.voters.iter().any(|voter| voter.id == config.node_id) {
+        let is_combined = config.properties.get("process.roles").is_some_and(|roles| roles.contains("controller"));
+        if is_combined || config.voters.iter().any(|voter| voter.id == config.node_id) {
             // A combined node has two replicas of the log. The observer's progress must not count for the voter with
             // the same id, so it fetches without a replica id.
             config.node_id = NodeId(-1);
@@ -250,6 +274,26 @@ impl Raft {
     /// Returns the id and address of the quorum's current leader, or `None` if this replica does not know the leader.
     pub fn leader(&self) -> Option<(NodeId, Endpoint)> {
         self.election.leader.and_then(|id| self.endpoint_of(id))
+    }
+
+    /// Returns the voters of the latest voter set, which may not be committed yet.
+    pub fn voters(&self) -> &[VoterNode] {
+        &self.voters.latest().voters
+    }
+
+    /// Returns the `kraft.version` level: 0 for a static quorum, and 1 for a dynamic one (KIP-853).
+    pub fn kraft_version(&self) -> i16 {
+        self.voters.latest().kraft_version
+    }
+
+    /// Returns the name of the listener on which the controllers reach each other.
+    pub fn listener(&self) -> &str {
+        &self.listener
+    }
+
+    /// Returns the addresses of the controllers to which this replica may connect.
+    pub fn peer_endpoints(&self) -> impl Iterator<Item = &Endpoint> {
+        self.peers.values().map(|peer| &peer.endpoint)
     }
 
     pub fn epoch(&self) -> i32 {

@@ -14,6 +14,8 @@ use lab_runtime::seam::{Outbox, Time};
 use lab_storage::disk::{Disk, DiskError, DiskResult, SyncTarget};
 use serde::{Deserialize, Serialize};
 
+use super::voters::VoterSet;
+
 /// A replica's identity in the quorum (KIP-853): its id and the directory its log lives in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReplicaKey {
@@ -31,8 +33,8 @@ pub(super) struct ElectionState {
     pub(super) voted: Option<ReplicaKey>,
 }
 
-/// The JSON contents of the `quorum-state` file (Kafka's `QuorumStateData`). Versions 0 and 1 can be read. Version 0 is
-/// always written, as Kafka does for static voters (`kraft.version` 0).
+/// The JSON contents of the `quorum-state` file (Kafka's `QuorumStateData`). Versions 0 and 1 can be read. This
+/// struct writes version 0, as Kafka does for static voters (`kraft.version` 0).
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct QuorumStateData {
@@ -59,6 +61,16 @@ struct CurrentVoter {
 }
 
 impl ElectionState {
+    /// Returns version 1 of the file, for a dynamic quorum. It has the directory id of the vote, and no voters.
+    fn to_dynamic_json(self) -> String {
+        let leader = self.leader.map_or(-1, |id| id.0);
+        let (voted, directory) = self.voted.map_or((-1, Uuid::ZERO), |key| (key.id.0, key.directory_id));
+        format!(
+            r#"{{"leaderId":{leader},"leaderEpoch":{},"votedId":{voted},"votedDirectoryId":"{directory}","data_version":1}}"#,
+            self.epoch
+        )
+    }
+
     fn to_json(self, voters: &[NodeId]) -> String {
         let data = QuorumStateData {
             cluster_id: String::new(),
@@ -93,7 +105,8 @@ impl ElectionState {
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     path: String,
-    voters: Vec<NodeId>,
+    /// The voters of a static quorum, or `None` for a dynamic one.
+    voters: Option<Vec<NodeId>>,
     /// Counts the writes of the `quorum-state` file, synced or not. The count also serves as the sequence number of the
     /// latest write.
     written: u64,
@@ -121,9 +134,22 @@ impl Store {
             Err(error) => return Err(format!("{path}: {error}")),
         };
         Ok((
-            Self { path, voters, written: 0, durable: 0, in_flight: BTreeMap::new(), retry_at: None, is_full: false },
+            Self {
+                path,
+                voters: Some(voters),
+                written: 0,
+                durable: 0,
+                in_flight: BTreeMap::new(),
+                retry_at: None,
+                is_full: false,
+            },
             state,
         ))
+    }
+
+    /// Selects the file's version for later writes.
+    pub(super) fn set_voters(&mut self, set: &VoterSet) {
+        self.voters = (!set.is_dynamic()).then(|| set.ids().collect());
     }
 
     /// Overwrites the `quorum-state` file with `state` and starts syncing it. If the write fails, a retry is scheduled.
@@ -140,7 +166,8 @@ impl Store {
     }
 
     fn attempt(&mut self, disk: &mut dyn Disk, out: &mut Outbox, state: ElectionState, now: Time) {
-        let result: DiskResult<()> = disk.replace(&self.path, state.to_json(&self.voters).as_bytes(), true);
+        let json = self.voters.as_ref().map_or_else(|| state.to_dynamic_json(), |voters| state.to_json(voters));
+        let result: DiskResult<()> = disk.replace(&self.path, json.as_bytes(), true);
         self.is_full = result == Err(DiskError::Full);
         match result {
             Ok(()) => {
@@ -200,6 +227,7 @@ mod tests {
         let new = br#"{"leaderId":-1,"leaderEpoch":5,"votedId":102,"votedDirectoryId":"BwcHBwcHBwcHBwcHBwcHBw","data_version":1}"#;
         let voted = Some(ReplicaKey { id: NodeId(102), directory_id: Uuid([7; 16]) });
         assert_eq!(ElectionState::from_json(new), Ok(ElectionState { epoch: 5, leader: None, voted }));
+        assert_eq!(ElectionState { epoch: 5, leader: None, voted }.to_dynamic_json().as_bytes(), new);
         assert!(ElectionState::from_json(b"{}").is_err());
     }
 }

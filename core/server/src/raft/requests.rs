@@ -10,8 +10,9 @@ use lab_common::id::{Endpoint, NodeId};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
-        api::Request, begin_quorum_epoch::BeginQuorumEpochRequest, end_quorum_epoch::EndQuorumEpochRequest,
-        fetch::FetchRequest, fetch_snapshot::FetchSnapshotRequest, frame, vote::VoteRequest,
+        api::Request, api_versions::ApiVersionsRequest, begin_quorum_epoch::BeginQuorumEpochRequest,
+        end_quorum_epoch::EndQuorumEpochRequest, fetch::FetchRequest, fetch_snapshot::FetchSnapshotRequest, frame,
+        update_raft_voter::UpdateRaftVoterRequest, vote::VoteRequest,
     },
 };
 use lab_runtime::{
@@ -19,7 +20,7 @@ use lab_runtime::{
     seam::{Ctx, Input, Time},
 };
 
-use super::Raft;
+use super::{Raft, reconfigure::NEW_VOTER};
 
 /// The maximum delay before reconnecting to an unreachable voter. The backoff grows exponentially up to this value.
 const BACKOFF_MAX_MS: u64 = 500;
@@ -36,6 +37,8 @@ pub(super) enum RequestKind {
     EndQuorumEpoch,
     Fetch,
     FetchSnapshot,
+    UpdateVoter,
+    ApiVersions,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -49,7 +52,7 @@ pub(super) struct InFlight {
 /// The address and backoff state of another voter.
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
-    endpoint: Endpoint,
+    pub(super) endpoint: Endpoint,
     /// The number of consecutive failed requests or connection attempts to this voter, which determines the backoff.
     failures: u32,
     /// The earliest time at which the next request may be sent to this voter.
@@ -57,6 +60,10 @@ pub(super) struct Peer {
 }
 
 impl Peer {
+    pub(super) fn new(endpoint: Endpoint) -> Self {
+        Self { endpoint, failures: 0, retry_at: Time::ZERO }
+    }
+
     fn back_off(&mut self, now: Time, base_ms: u64, max_ms: u64) {
         let backoff_ms = base_ms.saturating_mul(1 << self.failures.min(10)).min(max_ms.max(base_ms));
         self.failures += 1;
@@ -64,10 +71,12 @@ impl Peer {
     }
 }
 
+/// Returns the configured voters and bootstrap servers. As in Kafka, the latter get the ids -2, -3 and so on.
 pub(super) fn peers(config: &NodeConfig) -> BTreeMap<NodeId, Peer> {
     let others = config.voters.iter().filter(|voter| voter.id != config.node_id);
-    let peer = |endpoint: &Endpoint| Peer { endpoint: endpoint.clone(), failures: 0, retry_at: Time::ZERO };
-    others.map(|voter| (voter.id, peer(&voter.endpoint))).collect()
+    let servers = (2..).zip(&config.quorum_bootstrap_servers).map(|(n, endpoint)| (NodeId(-n), endpoint));
+    let all = others.map(|voter| (voter.id, &voter.endpoint)).chain(servers);
+    all.map(|(id, endpoint)| (id, Peer::new(endpoint.clone()))).collect()
 }
 
 /// Creates the network client for requests to the other voters. Its reconnect backoff is zero, because [`Peer`] handles
@@ -196,6 +205,7 @@ impl Raft {
                         self.network.disconnect(ctx, node);
                     }
                 }
+                NetworkEvent::Disconnected { node: NEW_VOTER, .. } => self.handle_new_voter_response(ctx, None),
                 NetworkEvent::Disconnected { node, .. } => {
                     if let Some(peer) = self.peers.get_mut(&node) {
                         peer.back_off(self.now, self.config.controller_quorum_retry_backoff_ms, BACKOFF_MAX_MS);
@@ -235,6 +245,14 @@ impl Raft {
             RequestKind::FetchSnapshot => {
                 let (_, response) = frame::parse_response::<FetchSnapshotRequest>(version, bytes).ok()?;
                 self.handle_fetch_snapshot_response(ctx, from, request, response);
+            }
+            RequestKind::UpdateVoter => {
+                let (_, response) = frame::parse_response::<UpdateRaftVoterRequest>(version, bytes).ok()?;
+                self.handle_update_response(request, &response);
+            }
+            RequestKind::ApiVersions => {
+                let (_, response) = frame::parse_response::<ApiVersionsRequest>(version, bytes).ok()?;
+                self.handle_new_voter_response(ctx, Some(&response));
             }
         }
         Some(())

@@ -14,6 +14,7 @@ use lab_protocol::wire::{
     fetch_snapshot::{FetchSnapshotRequest, FetchSnapshotResponse},
     vote::{VoteRequest, VoteResponse},
 };
+use lab_protocol::{config::NodeConfig, security::listener::controller_listener};
 use lab_runtime::{
     reply::Reply,
     seam::{Ctx, Output, Part},
@@ -24,8 +25,10 @@ use super::Raft;
 /// The name of the metadata topic, whose only partition the quorum replicates (`Topic.CLUSTER_METADATA_TOPIC_NAME`).
 pub(super) const TOPIC: &str = "__cluster_metadata";
 
-/// The listener name under which a voter's address is given in quorum requests and responses, such as BeginQuorumEpoch.
-pub(super) const LISTENER: &str = "CONTROLLER";
+/// Returns the listener name under which a voter's address is given in quorum requests, responses and voter sets.
+pub(super) fn listener(config: &NodeConfig) -> String {
+    if config.supports_dynamic_quorum { controller_listener(&config.properties) } else { "CONTROLLER".into() }
+}
 
 /// An encoded response that is held back until the latest write of the `quorum-state` file is synced to disk. Otherwise
 /// a crash could make this node lose a vote or epoch that it has already reported.

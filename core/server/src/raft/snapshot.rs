@@ -22,7 +22,11 @@ use lab_runtime::{
 };
 use lab_storage::disk::{Disk, DiskResult};
 
-use super::{Raft, RaftEvent, respond::TOPIC};
+use super::{
+    Raft, RaftEvent, VoterNode,
+    respond::TOPIC,
+    voters::{ControlRecord, dynamic_quorum_records},
+};
 
 /// The size at which a record batch in a metadata snapshot (`.checkpoint`) file is closed and the next batch is
 /// started.
@@ -63,17 +67,28 @@ pub struct Snapshot {
 /// Encodes `records` as the contents of a metadata snapshot (`.checkpoint`) file. `epoch` and `timestamp` are the
 /// leader epoch and the append time, in Unix milliseconds, of the last log record that the snapshot covers.
 pub fn encode(epoch: i32, timestamp: i64, records: &[Bytes]) -> Bytes {
+    encode_with_voters(epoch, timestamp, &[], records)
+}
+
+/// Like [`encode`]. Unless `voters` is empty, the header is followed by `kraft.version` 1 and that voter set (KIP-853).
+pub(crate) fn encode_with_voters(epoch: i32, timestamp: i64, voters: &[VoterNode], records: &[Bytes]) -> Bytes {
     let mut file = BytesMut::new();
     let mut offset = 0;
-    let control = |file: &mut BytesMut, offset: &mut i64, kind: ControlType, value: Bytes| {
+    let control = |file: &mut BytesMut, offset: &mut i64, records: &[ControlRecord]| {
         let mut batch = BatchBuilder::new().control().at(*offset, epoch);
-        batch.push(timestamp, Some(&kind.key()), Some(&value), &[]);
-        *offset += 1;
+        for (kind, value) in records {
+            batch.push(timestamp, Some(&kind.key()), Some(value), &[]);
+            *offset += 1;
+        }
         file.extend_from_slice(&batch.build());
     };
     let header = SnapshotHeaderRecord { version: 0, last_contained_log_timestamp: timestamp };
     let header = header.to_bytes(0).expect("a snapshot header fits its schema");
-    control(&mut file, &mut offset, ControlType::SnapshotHeader, header);
+    let mut first = vec![(ControlType::SnapshotHeader, header)];
+    if !voters.is_empty() {
+        first.extend(dynamic_quorum_records(voters));
+    }
+    control(&mut file, &mut offset, &first);
     let mut batch = BatchBuilder::new().at(offset, epoch);
     for record in records {
         batch.push(timestamp, None, Some(record), &[]);
@@ -87,7 +102,7 @@ pub fn encode(epoch: i32, timestamp: i64, records: &[Bytes]) -> Bytes {
         file.extend_from_slice(&batch.build());
     }
     let footer = SnapshotFooterRecord { version: 0 }.to_bytes(0).expect("a snapshot footer fits its schema");
-    control(&mut file, &mut offset, ControlType::SnapshotFooter, footer);
+    control(&mut file, &mut offset, &[(ControlType::SnapshotFooter, footer)]);
     file.freeze()
 }
 
@@ -140,7 +155,9 @@ impl Raft {
         if self.log.has_backlog() {
             return;
         }
-        let file = encode(epoch, self.delivered_timestamp, records);
+        let set = self.voters.before(end_offset);
+        let voters = if set.is_dynamic() { &set.voters[..] } else { &[] };
+        let file = encode_with_voters(epoch, self.delivered_timestamp, voters, records);
         // A failed write only delays freeing space: the log is intact, and the next snapshot retries.
         let _ = self.log.write_snapshot(ctx.disk, ctx.out, key, &file, None);
     }
@@ -150,8 +167,9 @@ impl Raft {
     /// delayed.
     pub(super) fn install_snapshot(&mut self, ctx: &mut Ctx<'_>, from: NodeId, key: SnapshotKey, file: &[u8]) {
         let file = Bytes::copy_from_slice(file);
-        let taken = decode(&file)
-            .is_ok_and(|records| self.log.write_snapshot(ctx.disk, ctx.out, key, &file, Some(records)).is_ok());
+        let taken = decode(&file).is_ok_and(|records| {
+            self.log.write_snapshot(ctx.disk, ctx.out, key, &file, Some((file.clone(), records))).is_ok()
+        });
         if !taken {
             self.back_off(from);
         }
@@ -163,16 +181,26 @@ impl Raft {
         for (key, install) in self.log.take_written() {
             let SnapshotKey { end_offset, epoch } = key;
             match install {
-                Some(records) if self.high_watermark.is_none_or(|known| end_offset >= known) => {
+                Some((file, records)) if self.high_watermark.is_none_or(|known| end_offset >= known) => {
                     if self.log.restart_at(ctx.disk, key).is_err() {
                         continue;
                     }
                     self.delivered = end_offset;
                     self.events.push(RaftEvent::Snapshot { end_offset, epoch, records });
                     self.raise_high_watermark(ctx, end_offset);
+                    if self.config.supports_dynamic_quorum {
+                        let before = self.voters.latest().clone();
+                        self.voters.restart_at(end_offset, batches(&file).map_while(Result::ok));
+                        if *self.voters.latest() != before {
+                            self.voters_changed(ctx);
+                        }
+                    }
                 }
                 Some(_) => {}
-                None => self.log.delete_before_snapshot(ctx.disk, key, ctx.now.wall_ms),
+                None => {
+                    self.log.delete_before_snapshot(ctx.disk, key, ctx.now.wall_ms);
+                    self.voters.trim_before(end_offset);
+                }
             }
         }
     }

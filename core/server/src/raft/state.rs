@@ -18,7 +18,7 @@ use lab_runtime::{
     trace::{EventKind, QuorumRole},
 };
 
-use super::{ElectionState, Raft, RaftEvent, leader::Leader, quorum_state_file::ReplicaKey};
+use super::{ElectionState, Raft, RaftEvent, VoterHistory, leader::Leader, quorum_state_file::ReplicaKey};
 use crate::node::StartError;
 
 /// A replica's role in the current epoch, with its volatile state. The durable epoch, leader and vote are in
@@ -93,14 +93,19 @@ impl Role {
 
 impl Raft {
     /// Starts this node's Raft replica from the metadata log and `quorum-state` file in `dir`
-    /// (`QuorumState.initialize`). The replica is an observer unless `is_voter` is set.
-    pub(super) fn start(config: &NodeConfig, dir: &str, is_voter: bool, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
+    /// (`QuorumState.initialize`). The replica is an observer unless `can_vote` is set and it is in the voter set.
+    pub(super) fn start(config: &NodeConfig, dir: &str, can_vote: bool, ctx: &mut Ctx<'_>) -> Result<Self, StartError> {
         let damaged = |what: String| StartError::Damaged { file: format!("{dir}/quorum-state"), what };
         let voters = config.voters.iter().map(|voter| voter.id).collect();
         let (store, mut election) = super::Store::open(ctx.disk, dir, voters).map_err(damaged)?;
         let (log, snapshot) = super::MetadataLog::open(ctx.disk, dir, config)?;
         if log.last_epoch() > election.epoch {
             election = ElectionState { epoch: log.last_epoch(), leader: None, voted: None };
+        }
+        let listener = super::respond::listener(config);
+        let mut voters = VoterHistory::of_static(&config.voters, &listener);
+        if config.supports_dynamic_quorum {
+            super::membership::load(&mut voters, ctx.disk, dir, &log)?;
         }
         // Enforce a minimum timeout. Kafka also accepts 0, and then fetches and starts elections as fast as it can, but
         // even that takes some time.
@@ -112,7 +117,10 @@ impl Raft {
         };
         let mut raft = Self {
             config: config.clone().into(),
-            is_voter,
+            can_vote,
+            is_voter: false,
+            voters,
+            listener,
             // Each start uses different random timeouts; otherwise two nodes that tied once would tie after every
             // restart.
             rng: fastrand::Rng::with_seed(config.seed ^ seed_of(config)),
@@ -127,6 +135,10 @@ impl Raft {
             parked: Vec::new(),
             held: Vec::new(),
             download: None,
+            change: None,
+            change_result: None,
+            update_at: Time::ZERO,
+            reported_epoch: -1,
             delivered: 0,
             delivered_timestamp: 0,
             has_more_to_deliver: false,
@@ -138,24 +150,35 @@ impl Raft {
             was_full: false,
             now: ctx.now.mono,
         };
+        raft.join(ctx, snapshot);
+        Ok(raft)
+    }
+
+    /// Loads `snapshot`, and enters the first role.
+    fn join(&mut self, ctx: &mut Ctx<'_>, snapshot: Option<super::snapshot::Snapshot>) {
         if let Some(snapshot) = snapshot {
-            raft.delivered = snapshot.end_offset;
-            raft.high_watermark = Some(snapshot.end_offset);
-            raft.events.push(RaftEvent::Snapshot {
+            self.delivered = snapshot.end_offset;
+            self.high_watermark = Some(snapshot.end_offset);
+            self.events.push(RaftEvent::Snapshot {
                 end_offset: snapshot.end_offset,
                 epoch: snapshot.epoch,
                 records: snapshot.records,
             });
         }
-        let role = raft.first_role();
-        // Write even if unchanged, since the state that was read may not be durable.
-        raft.store.write(ctx.disk, ctx.out, election, ctx.now.mono);
-        raft.transition_to(ctx, election, role);
-        if let Some(leader) = raft.leader().filter(|(id, _)| *id != config.node_id) {
-            raft.events.push(RaftEvent::LeaderChanged { leader: Some(leader), epoch: election.epoch });
+        self.is_voter = self.may_campaign();
+        if self.voters.latest().is_dynamic() {
+            // The configured voters no longer apply.
+            self.peers.retain(|id, _| id.0 < 0);
+            self.voters_changed(ctx);
         }
-        raft.drive(ctx);
-        Ok(raft)
+        let (election, role) = (self.election, self.first_role());
+        // Write even if unchanged, since the state that was read may not be durable.
+        self.store.write(ctx.disk, ctx.out, election, ctx.now.mono);
+        self.transition_to(ctx, election, role);
+        if let Some(leader) = self.leader().filter(|(id, _)| *id != self.config.node_id) {
+            self.events.push(RaftEvent::LeaderChanged { leader: Some(leader), epoch: election.epoch });
+        }
+        self.drive(ctx);
     }
 
     /// Returns the role in which this replica starts, based on the epoch, leader and vote that it read from the
@@ -167,10 +190,10 @@ impl Raft {
             _ if !self.is_voter && election.leader.is_some_and(is_peer) => self.follower(),
             _ if !self.is_voter => Role::Unattached { deadline: Time::MAX },
             // A sole voter can start an election immediately.
-            _ if self.peers.is_empty() => Role::Unattached { deadline: self.now },
+            _ if self.other_voters().next().is_none() => Role::Unattached { deadline: self.now },
             ElectionState { leader: Some(leader), .. } if leader == local => {
                 let deadline = self.election_deadline();
-                Role::Resigned { deadline, successors: Vec::new(), unacked: self.peers.keys().copied().collect() }
+                Role::Resigned { deadline, successors: Vec::new(), unacked: self.other_voters().collect() }
             }
             ElectionState { leader: Some(leader), .. } if is_peer(leader) => self.follower(),
             ElectionState { voted: Some(vote), .. } if vote.id == local => self.candidate(),
@@ -183,12 +206,31 @@ impl Raft {
     }
 
     pub(super) fn endpoint_of(&self, id: NodeId) -> Option<(NodeId, Endpoint)> {
-        self.config.voters.iter().find(|v| v.id == id).map(|v| (v.id, v.endpoint.clone()))
+        if id == self.config.node_id {
+            return self.can_vote.then(|| (id, self.local_endpoint()));
+        }
+        self.peers.get(&id).map(|peer| (id, peer.endpoint.clone()))
+    }
+
+    /// Returns the address at which the other nodes reach this controller.
+    pub(super) fn local_endpoint(&self) -> Endpoint {
+        let configured = self.config.voters.iter().find(|voter| voter.id == self.config.node_id);
+        let configured = configured.filter(|_| !self.voters.latest().is_dynamic());
+        configured.map_or(&self.config.advertised, |voter| &voter.endpoint).clone()
+    }
+
+    pub(super) fn other_voters(&self) -> impl Iterator<Item = NodeId> {
+        self.voters.latest().ids().filter(|id| *id != self.config.node_id)
+    }
+
+    /// Whether this replica's own vote and log count toward a majority.
+    pub(super) fn counts_itself(&self) -> bool {
+        self.voters.latest().contains(self.local_key())
     }
 
     /// The number of votes that form a majority.
     pub(super) fn majority(&self) -> usize {
-        self.config.voters.len() / 2 + 1
+        self.voters().len() / 2 + 1
     }
 
     /// Returns a random deadline in [election timeout, 2 x election timeout), so that voters rarely start elections
@@ -207,7 +249,10 @@ impl Raft {
     }
 
     fn own_ballot(&self) -> Ballots {
-        Ballots { granted: BTreeSet::from([self.config.node_id]), refused: BTreeSet::new() }
+        Ballots {
+            granted: self.counts_itself().then_some(self.config.node_id).into_iter().collect(),
+            refused: BTreeSet::new(),
+        }
     }
 
     fn candidate(&mut self) -> Role {
@@ -312,7 +357,7 @@ impl Raft {
     pub(super) fn resign(&mut self, ctx: &mut Ctx<'_>) {
         let Role::Leader(leader) = &self.role else { return };
         let successors = leader.successors();
-        let unacked = self.peers.keys().copied().collect();
+        let unacked = self.other_voters().collect();
         let deadline = self.election_deadline();
         self.transition_to(ctx, self.election, Role::Resigned { deadline, successors, unacked });
     }
@@ -321,11 +366,18 @@ impl Raft {
     /// `maybeTransition`). A newer epoch is always adopted, with its leader if one is given. In the current epoch, the
     /// leader is adopted only if none was known.
     pub(super) fn maybe_transition(&mut self, ctx: &mut Ctx<'_>, epoch: i32, leader: Option<NodeId>) {
-        // Ignore a leader that is not a peer: a non-voter is unreachable, and this node already knows whether it leads.
-        let leader = leader.filter(|id| self.peers.contains_key(id));
+        // Ignore a leader that is not a peer: its address is unknown, and this node already knows whether it leads.
+        let leader = leader.filter(|id| id.0 >= 0 && self.peers.contains_key(id));
         match leader {
             Some(leader) if epoch > self.election.epoch => self.become_follower(ctx, epoch, leader),
             Some(leader) if epoch == self.election.epoch && self.election.leader.is_none() => {
+                self.become_follower(ctx, epoch, leader);
+            }
+            // After a restart, the leader was known but its address was not.
+            Some(leader)
+                if (epoch, Some(leader)) == (self.election.epoch, self.election.leader)
+                    && matches!(self.role, Role::Unattached { .. }) =>
+            {
                 self.become_follower(ctx, epoch, leader);
             }
             None if epoch > self.election.epoch => self.become_unattached(ctx, epoch),

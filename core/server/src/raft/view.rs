@@ -54,7 +54,7 @@ impl Raft {
             leader: self.election.leader,
             voted_for: self.election.voted.map(|vote| vote.id),
             votes,
-            voters: self.config.voters.iter().map(|voter| voter.id).collect(),
+            voters: self.voters.latest().ids().collect(),
             election_at: Some(self.role.deadline(self.now)).filter(|at| *at < Time::MAX && !self.is_leader()),
             log_start_offset: self.log.start_offset(),
             log_end_offset: self.log.end_offset(),

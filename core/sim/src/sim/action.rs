@@ -25,6 +25,10 @@ pub fn print_action(action: &Action) -> String {
         Action::LoseRack { rack } => format!("lose-rack:{}", escape(rack)),
         Action::AddBroker { rack: None } => "add-broker".into(),
         Action::AddBroker { rack: Some(rack) } => format!("add-broker:{}", escape(rack)),
+        Action::NewController => "new-controller".into(),
+        Action::AddController { node } => format!("add-controller:{node}"),
+        Action::RemoveController { node } => format!("remove-controller:{node}"),
+        Action::FormatController { node } => format!("format-controller:{node}"),
         Action::Cut { a, b, one_way: false } => format!("cut:{a}:{b}"),
         Action::Cut { a, b, one_way: true } => format!("cut:{a}:{b}:one-way"),
         Action::Slow { a, b, ms } => format!("slow:{a}:{b}:{ms}"),
@@ -85,6 +89,10 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "lose-rack" => (Action::LoseRack { rack: words.text(0, "rack")? }, 1),
         "add-broker" if words.0.is_empty() => (Action::AddBroker { rack: None }, 0),
         "add-broker" => (Action::AddBroker { rack: Some(words.text(0, "rack")?) }, 1),
+        "new-controller" => (Action::NewController, 0),
+        "add-controller" => (Action::AddController { node: words.node(0)? }, 1),
+        "remove-controller" => (Action::RemoveController { node: words.node(0)? }, 1),
+        "format-controller" => (Action::FormatController { node: words.node(0)? }, 1),
         "cut" => {
             let one_way = match words.0.get(2) {
                 None => false,

@@ -11,6 +11,7 @@ mod exemptions;
 mod faults;
 mod groups;
 mod operations;
+mod quorum;
 mod shrink;
 
 use lab_common::id::NodeId;
@@ -89,6 +90,9 @@ pub const ANY_SHARE_GROUPS: &str = "any-share-groups";
 /// Like [`ANY`], with racks, follower fetching, throttled reassignments and cordoned brokers.
 pub const ANY_OPERATIONS: &str = "any-operations";
 
+/// The scenario name that makes the fuzzer change the voters of a dynamic quorum (KIP-853) under controller faults.
+pub const ANY_QUORUM: &str = "any-quorum";
+
 /// The name of the fuzz scenario that fills in the web page's cluster builder form at random. If the builder rejects
 /// the form, nothing is simulated, and the run is recorded as having one fault.
 pub const BUILT: &str = "built";
@@ -130,6 +134,7 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         return Ok(Scenario::cluster(name, 3, 3));
     }
     let drawn = match name {
+        ANY_QUORUM => Some(quorum::scenario(seed)),
         ANY => Some(any::generate(seed, |_| {})),
         ANY_CONSUMER_GROUPS => Some(any::generate(seed, any::Generator::consumer_groups)),
         ANY_SHARE_GROUPS => Some(any::generate(seed, any::Generator::share_groups)),

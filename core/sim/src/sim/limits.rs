@@ -49,3 +49,6 @@ pub(super) fn check_duration(name: &str, ms: u64) -> Result<(), String> {
 pub(super) fn excerpt(text: &str, chars: usize) -> String {
     text.char_indices().nth(chars).map_or_else(|| text.into(), |(end, _)| format!("{}...", &text[..end]))
 }
+
+/// The maximum number of controllers in a simulated cluster.
+pub(crate) const MAX_CONTROLLERS: usize = 9;

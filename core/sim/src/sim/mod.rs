@@ -20,6 +20,7 @@ mod node;
 mod outcome;
 mod perform;
 mod process;
+mod quorum;
 pub mod reach;
 mod scenario;
 pub mod script;

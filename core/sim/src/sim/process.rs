@@ -86,6 +86,14 @@ pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Ro
     for (_, key, value) in scenario.of_one_broker.iter().filter(|(broker, ..)| *broker == id) {
         field(key).expect("the key was validated when the scenario was parsed").set(&mut config, value);
     }
+    if let Some(level) = scenario.kraft_version {
+        config.supports_dynamic_quorum = true;
+        let others = scenario.controllers.iter().filter(|other| **other != id);
+        config.quorum_bootstrap_servers = others.map(|other| scenario::controller_endpoint(*other)).collect();
+        if level > 0 || scenario.joined_controllers.contains(&id) {
+            config.voters.clear();
+        }
+    }
     scenario::widen_group_bounds(&mut config);
     scenario.security.configure(&mut config, role == Role::Broker);
     config

@@ -133,6 +133,11 @@ pub struct Scenario {
     /// The scenario as one line of text that [`Scenario::parse`] accepts.
     pub name: String,
     pub controllers: Vec<NodeId>,
+    /// The `kraft.version` with which the cluster starts: 1 for a dynamic quorum (KIP-853), or 0 for a static one that
+    /// can be upgraded. With `None`, the nodes support only a static quorum.
+    pub kraft_version: Option<i16>,
+    /// The controllers that were started or formatted by an action, and so know no initial voters.
+    pub joined_controllers: Vec<NodeId>,
     pub brokers: Vec<NodeId>,
     /// The base configuration of every broker and controller. Each node's ids, address and random seed are filled in
     /// when it starts.
@@ -248,6 +253,8 @@ impl Scenario {
         let mut scenario = Self {
             name: name.into(),
             controllers: Vec::new(),
+            kraft_version: None,
+            joined_controllers: Vec::new(),
             brokers,
             node_config,
             of_one_broker: Vec::new(),

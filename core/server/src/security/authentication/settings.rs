@@ -89,7 +89,8 @@ pub(super) fn read(config: &NodeConfig, role: Listener) -> Result<BTreeMap<Strin
     }
     let to_controllers = listener::controller_security(config)?.login.map(|login| login.mechanism);
     // A controller knows no credentials until a quorum has committed them, and no quorum forms without them.
-    if config.voters.len() > 1 && to_controllers.is_some_and(|mechanism| mechanism.scram_code().is_some()) {
+    let controllers = config.voters.len().max(config.quorum_bootstrap_servers.len());
+    if controllers > 1 && to_controllers.is_some_and(|mechanism| mechanism.scram_code().is_some()) {
         return Err(
             "sasl.mechanism.controller.protocol cannot be SCRAM with several voters, because the credentials are \
                     in the metadata log that they replicate. Use PLAIN or mutual TLS"

@@ -13,14 +13,14 @@ const DIR: &str = "__cluster_metadata-0";
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Durability {
-    committed: i64,
-    voters: BTreeMap<NodeId, Synced>,
+    pub(super) committed: i64,
+    pub(super) voters: BTreeMap<NodeId, Synced>,
 }
 
 /// How far the durability checker has read the fsynced part of one voter's metadata log. The next check reads only the
 /// bytes after this position.
 #[derive(Clone, Debug, Default)]
-struct Synced {
+pub(super) struct Synced {
     segment: String,
     generation: u32,
     position: usize,
@@ -32,6 +32,11 @@ impl Durability {
         offset > self.committed
     }
 
+    /// Returns the end offset of the durable part of the metadata log on the `disk` of controller `id`.
+    pub(super) fn synced_end(&mut self, id: NodeId, disk: &MemDisk) -> i64 {
+        self.voters.entry(id).or_default().read(disk)
+    }
+
     pub(super) fn check<'a>(
         &mut self,
         offset: i64,
@@ -39,8 +44,7 @@ impl Durability {
         found: &mut Findings,
     ) {
         self.committed = offset;
-        let ends: BTreeMap<NodeId, i64> =
-            voters.map(|(id, disk)| (id, self.voters.entry(id).or_default().read(disk))).collect();
+        let ends: BTreeMap<NodeId, i64> = voters.map(|(id, disk)| (id, self.synced_end(id, disk))).collect();
         if ends.values().filter(|&&end| end >= offset).count() <= ends.len() / 2 {
             let detail = format!("{offset} was committed, the disks hold {ends:?}");
             found.add("the quorum commits what a majority has on disk", detail);

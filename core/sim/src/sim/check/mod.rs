@@ -9,6 +9,7 @@ mod leadership;
 mod ledger;
 mod metadata;
 mod quorum;
+mod voter_sets;
 
 // Partitions.
 mod acked;
@@ -80,6 +81,7 @@ use crate::program::Process;
 pub struct Checks {
     quorum: quorum::Quorum,
     durability: durability::Durability,
+    voter_sets: voter_sets::VoterSets,
     metadata: metadata::MetadataCheck,
     ledger: ledger::Ledger,
     leadership: leadership::LeadershipCheck,

@@ -46,6 +46,12 @@ impl Quorum {
         }
     }
 
+    /// Drops the epoch and the votes of `voter`, whose disk was replaced.
+    pub(super) fn formatted(&mut self, voter: NodeId) {
+        self.held.remove(&voter);
+        self.votes.retain(|(id, _), _| *id != voter);
+    }
+
     pub(super) fn vote_once(&mut self, voter: NodeId, epoch: i32, candidate: i32, found: &mut Findings) {
         let first = *self.votes.entry((voter, epoch)).or_insert(candidate);
         if first != candidate {

@@ -51,6 +51,9 @@ impl Fuzz {
     /// Runs the fuzzer's fault injection phase: puts all producers under load, and injects at least three faults from a
     /// random subset of fault kinds. Returns `None` if the run's time limit was reached.
     pub(super) fn inject_faults(&mut self) -> Option<()> {
+        if self.world.scenario().kraft_version.is_some() {
+            return self.inject_quorum_faults();
+        }
         self.advance_to(FAULTS_FROM)?;
         // Records dominate the cost of a run, and faults affect only those in flight, so most generated worlds are busy
         // only around faults.

@@ -185,6 +185,7 @@ impl Scenario {
             table::key(Scope::Topic, choice.key).is_none() && !client_settings().any(|known| known == choice.key)
         };
         choices.extend(of_node(&self.node_config, &otherwise.node_config).filter(of_nodes));
+        choices.extend(self.kraft_version.map(|level| Choice::always("kraft.version", level)));
         choices.extend(self.security.choices());
         choices
     }

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     goal::closest,
-    sim::limits::{MAX_BROKERS, MAX_TOPIC_PARTITIONS},
+    sim::limits::{MAX_BROKERS, MAX_CONTROLLERS, MAX_TOPIC_PARTITIONS},
 };
 
 const KNOWN: [&str; 17] = [
@@ -104,7 +104,8 @@ impl Scenario {
             ("topics", "off") => self.topics.clear(),
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
             ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),
-            ("controllers", _) => self.set_controllers(at_most("controllers", 9)?.max(1) as i32),
+            ("controllers", _) => self.set_controllers(at_most("controllers", MAX_CONTROLLERS as u64)?.max(1) as i32),
+            ("kraft.version", _) => self.kraft_version = Some(at_most("a feature level", 1)? as i16),
             ("compatibility", _) => self.compatibility = lab_client::external::Compatibility::parse(value)?,
             ("without", _) => return self.remove_client(value),
             ("latency", _) => self.latency_us = us()?,

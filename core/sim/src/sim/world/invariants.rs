@@ -57,7 +57,13 @@ impl World {
             #[cfg(test)]
             Process::Toy(_) => {}
         }
-        if let Some(offset) = committed {
+        if self.scenario.kraft_version.is_some() {
+            let node = &self.nodes[ix];
+            if let Some(Process::Controller(controller)) = &node.process {
+                let all = self.nodes.iter().filter(|node| node.role == Role::Controller);
+                checks.voter_sets((node.id, controller, &node.disk), all.map(|node| (node.id, &node.disk)), &mut found);
+            }
+        } else if let Some(offset) = committed {
             let voters = self.nodes.iter().filter(|node| node.role == Role::Controller);
             checks.quorum_disks(offset, voters.map(|node| (node.id, &node.disk)), &mut found);
         }

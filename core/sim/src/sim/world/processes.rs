@@ -6,10 +6,11 @@ use lab_runtime::{
     trace::EventKind,
     view::ProcessState,
 };
-use lab_server::node::format_with_records;
+use lab_server::node::format_with_voters;
 use lab_storage::disk::SyncTarget;
 
 use super::{World, queue::ScheduledTask};
+use crate::sim::quorum::initial_voters;
 use crate::{
     program::Program,
     recording::{Header, Recorder},
@@ -48,7 +49,8 @@ impl World {
         {
             let is_controller = node.role == Role::Controller;
             let records = if is_controller { self.scenario.security.bootstrap_records(self.seed) } else { Vec::new() };
-            format_with_records(&mut node.disk, config, &Default::default(), records)
+            let voters = if is_controller { initial_voters(&self.scenario, self.seed, node.id) } else { Vec::new() };
+            format_with_voters(&mut node.disk, config, &Default::default(), records, &voters)
                 .map_err(|error| error.to_string())?;
         }
         node.recorder = self.recording.then(|| {
