@@ -338,7 +338,7 @@ fn storage_is_formatted_once_and_inspected() {
     };
     let [id, other] = [(); 2].map(|()| storage("random-uuid", 0).trim().to_owned());
     let format = |id: &str, more: &str, status| storage(&format!("format -c server.properties -t {id}{more}"), status);
-    assert!(format(&id, " -N", 1).contains("only Apache Kafka's kafka-storage has -N"));
+    assert!(format(&id, " -r 4.3", 1).contains("only Apache Kafka's kafka-storage has -r"));
     assert!(format(&id, " --feature group.version=2", 1).contains("the lab has levels 0 to 1 of group.version"));
     assert!(format(&id, " -f share.version=0 -f share.version=1", 1).contains("more than once"));
     assert!(format("short", "", 1).contains("22 characters"));

@@ -17,6 +17,7 @@ kill ID · stop ID · start ID · pause ID · resume ID · power-loss ID · lose
 disk-fail ID: the broker halts · disk-replace ID: it gets an empty disk, which its next start refills
 cut A B [--one-way] · slow A B MS · reset A B · heal
 add-broker [RACK] · add-consumer [ID] · another-consumer LIKE_ID · remove-consumer ID
+new-controller · add-controller ID · remove-controller ID · format-controller ID: in a scenario with kraft.version=1
 consumer ID seek TOPIC-N OFFSET · consumer ID pause TOPIC-N · consumer ID resume TOPIC-N · consumer ID processing MS
 produce TOPIC [KEY] VALUE · load TOPIC RECORDS_PER_SECOND · topics create NAME [PARTITIONS] [REPLICATION_FACTOR]
 admin grow TOPIC PARTITIONS · admin config TOPIC KEY VALUE · admin delete-topic TOPIC · admin delete-records TOPIC-N OFFSET
@@ -27,6 +28,7 @@ wait 5s · until CONDITION: run until the condition holds, as in: until len(t(\"
 
 /// The names of the web console's commands, separated by whitespace. They are used for tab completion.
 pub const VERBS: &str = "kill stop start pause resume power-loss lose-rack slow-disk disk-full disk-free disk-fail disk-replace cut slow reset heal add-broker add-consumer another-consumer remove-consumer consumer \
+                         new-controller add-controller remove-controller format-controller \
                          produce configure load topics admin play wait until help";
 
 pub fn help(view: &ClusterView) -> String {

@@ -60,7 +60,7 @@ const fn of(area: Area, text: &'static str) -> Simplification {
 pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(
         Area::Quorum,
-        "Voters are static, with kraft.version 0: either controller.quorum.voters, or a standalone controller. Kafka can also upgrade kraft.version, and then add and remove voters at run time (KIP-853).",
+        "A node supports kraft.version 1 (KIP-853) only if it has controller.quorum.bootstrap.servers, so set that on every node before upgrading a static quorum. controller.quorum.auto.join.enable has no effect. A removed voter can stand for election until it knows that its removal is committed; in Kafka it cannot.",
     ),
     of(
         Area::Quorum,

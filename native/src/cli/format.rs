@@ -9,11 +9,15 @@ use std::{
 
 use clap::Args;
 use lab_core::{
-    metadata::features::{KAFKA_FEATURES, SUPPORTED},
+    metadata::{
+        configs::KRAFT_VERSION,
+        features::{KAFKA_FEATURES, SUPPORTED},
+    },
     node::{META_PROPERTIES, MetaProperties},
+    raft::DYNAMIC_KRAFT_VERSION,
 };
 
-use super::scram;
+use super::{initial_voters::QuorumArgs, scram};
 use crate::{
     failure::{Failure, Outcome, While},
     node,
@@ -31,9 +35,8 @@ pub(super) struct FormatArgs {
     /// Succeed if the directory is already formatted for this cluster and node
     #[arg(short = 'g', long)]
     ignore_formatted: bool,
-    /// Require this node to be the only controller
-    #[arg(short, long)]
-    standalone: bool,
+    #[command(flatten)]
+    quorum: QuorumArgs,
     /// Start a feature at this level instead of its default. May be repeated
     #[arg(short, long, value_name = "NAME=LEVEL")]
     feature: Vec<String>,
@@ -48,9 +51,7 @@ pub(super) fn run(args: &FormatArgs) -> Outcome {
     let credentials = scram::credentials(&args.add_scram)?;
     let variables = environment::settings(std::env::vars_os())?;
     let config = with_warnings(node::config::read_with_variables(Some(&args.config), &variables)?);
-    if args.standalone {
-        check_standalone(&config)?;
-    }
+    let voters = args.quorum.voters(&config, &features)?;
     let dir = config.data_dir.display();
     if let Some(stored) = stored_identity(&config.data_dir)?.filter(|_| args.ignore_formatted) {
         check_identity(&config, args.cluster_id.as_deref(), &stored)?;
@@ -59,9 +60,9 @@ pub(super) fn run(args: &FormatArgs) -> Outcome {
         return Ok(());
     }
     let id = args.cluster_id.clone().unwrap_or_else(|| node::random_uuid().to_string());
-    let meta = node::format_with(&config, &id, &features, &credentials)?;
+    let meta = node::format_with_voters(&config, &id, &features, &credentials, &voters)?;
     println!("formatted {dir} for node {} of cluster {id}, directory id {}", meta.node_id, meta.directory_id);
-    if args.cluster_id.is_none() && !is_only_voter(&config) {
+    if args.cluster_id.is_none() && !is_only_voter(&config) && voters.len() != 1 {
         tracing::warn!("all nodes of a cluster need the same cluster id: format the others with --cluster-id {id}");
     }
     Ok(())
@@ -87,6 +88,7 @@ pub(super) fn feature_levels(arguments: &[String]) -> Outcome<BTreeMap<String, i
             return Err(Failure::usage(format!("Unsupported feature: {name}"))
                 .next(format!("The features are {}.", KAFKA_FEATURES.join(", "))));
         };
+        let max = if name == KRAFT_VERSION { DYNAMIC_KRAFT_VERSION } else { max };
         if !(min..=max).contains(&level) {
             let range = if min == max { format!("only level {min}") } else { format!("levels {min} to {max}") };
             return Err(Failure::usage(format!("--feature {text} is not supported: the lab has {range} of {name}")));

@@ -11,6 +11,7 @@ mod format;
 mod fuzz;
 mod groups;
 mod json_log;
+mod initial_voters;
 mod lesson;
 mod lines;
 mod log_dump;

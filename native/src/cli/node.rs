@@ -74,6 +74,9 @@ fn format_empty_directory(config: &ServerConfig, options: &node::Options) -> Out
             .escaped()
             .next("Restore its meta.properties, or choose an empty directory (log.dirs)."));
     }
+    // Only the operator knows whether a controller of a dynamic quorum starts a cluster or joins one.
+    let voters = super::initial_voters::QuorumArgs::default().voters(config, &Default::default());
+    voters.map_err(|failure| failure.next("Run kafka-lab format with that option first."))?;
     node::check_ports(config)?;
     if let Some(port) = options.metrics_port {
         http::bind_metrics_on(options.metrics_host.as_deref(), port)?;

@@ -74,7 +74,7 @@ fn parse_with(
         let is_variable = variables.iter().any(|(key, _)| *key == error.key);
         let source = if is_variable { "a KAFKA_* variable".to_owned() } else { path.display().to_string() };
         let failure = Failure::new(format!("{source}: {error}"));
-        // Adding static voters does not make the directory of a dynamic quorum usable.
+        // A file with this key is likely to be Kafka's, and so is its directory.
         let data_dir = properties::data_dir(&pairs).ok().filter(|_| error.key == "controller.quorum.bootstrap.servers");
         match data_dir.and_then(|dir| preflight::check_without_config(&dir, path).err()) {
             Some(also) => failure.next(format!("Correct the file first. In addition, {also}")),

@@ -108,6 +108,17 @@ pub(crate) fn format_with(
     features: &BTreeMap<String, i16>,
     credentials: &[UserScramCredentialRecord],
 ) -> Outcome<node::MetaProperties> {
+    format_with_voters(config, cluster_id, features, credentials, &[])
+}
+
+/// Like [`format_with`]. Unless `voters` is empty, they are the initial voters of a dynamic quorum (KIP-853).
+pub(crate) fn format_with_voters(
+    config: &ServerConfig,
+    cluster_id: &str,
+    features: &BTreeMap<String, i16>,
+    credentials: &[UserScramCredentialRecord],
+    voters: &[lab_core::raft::VoterNode],
+) -> Outcome<node::MetaProperties> {
     let mut disk = open_disk(&config.data_dir)?;
     // A formatted directory is rejected below, and must stay unchanged.
     if !credentials.is_empty() && !config.data_dir.join(node::META_PROPERTIES).exists() {
@@ -116,11 +127,15 @@ pub(crate) fn format_with(
     let mut node = config.node.clone();
     node.cluster_id = cluster_id.to_owned();
     node.seed = random_u64();
-    let meta = node::format_with_credentials(&mut disk, &node, features, credentials);
+    let records = credentials.iter().cloned().map(Into::into).collect();
+    let meta = node::format_with_voters(&mut disk, &node, features, records, voters);
     let meta = meta.doing(|| config.data_dir.display().to_string())?;
     // Sync the directory so that the renames survive a power loss. Sync its ancestors too, because the directory itself
     // may be new.
     let syncing = || format!("cannot sync {}", config.data_dir.display());
+    if !voters.is_empty() {
+        disk.sync_handle(&SyncTarget::Path(node::initial_voters_path())).run().doing(syncing)?;
+    }
     disk.sync_handle(&SyncTarget::Path(node::META_PROPERTIES.into())).run().doing(syncing)?;
     for parent in config.data_dir.canonicalize().doing(syncing)?.ancestors().skip(1) {
         // An ancestor that cannot be opened or synced was not created by this process.

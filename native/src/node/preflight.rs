@@ -24,6 +24,7 @@ struct Target<'a> {
     config_file: &'a Path,
     /// The command-line option that points Kafka's tools at this node, such as `--bootstrap-server HOST:PORT`.
     bootstrap: String,
+    supports_dynamic_quorum: bool,
 }
 
 /// Checks, without writing anything, that the node can start on its data directory. Fails if the directory belongs to
@@ -34,7 +35,8 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
         Some(endpoint) if !config.broker => format!("--bootstrap-controller {endpoint}"),
         _ => format!("--bootstrap-server {}", config.node.advertised),
     };
-    let target = Target { data_dir, config_file, bootstrap };
+    let target =
+        Target { data_dir, config_file, bootstrap, supports_dynamic_quorum: config.node.supports_dynamic_quorum };
     // A broker that has run under the lab no longer updates Kafka's replica of the metadata log.
     let is_stale = !config.controller && data_dir.join(broker::METADATA_DIR).exists();
     let stored = if is_stale { StoredMetadata::default() } else { StoredMetadata::read(data_dir, config.controller) };
@@ -52,7 +54,12 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
 /// Checks only that Kafka Lab supports the feature levels stored in `data_dir`. Used when `config_file` is invalid, so
 /// that both problems can be reported together.
 pub(super) fn check_without_config(data_dir: &Path, config_file: &Path) -> Outcome {
-    let target = Target { data_dir, config_file, bootstrap: "--bootstrap-server HOST:PORT".into() };
+    let target = Target {
+        data_dir,
+        config_file,
+        bootstrap: "--bootstrap-server HOST:PORT".into(),
+        supports_dynamic_quorum: true,
+    };
     target.check_features(&StoredMetadata::read(data_dir, true))
 }
 
@@ -80,12 +87,18 @@ impl Target<'_> {
 
     /// Checks that Kafka Lab supports every finalized feature level (Kafka: `ClusterControlManager.registerBroker`).
     fn check_features(&self, stored: &StoredMetadata) -> Outcome {
+        if stored.features.get(configs::KRAFT_VERSION) == Some(&1) && !self.supports_dynamic_quorum {
+            return Err(self
+                .failure("belongs to a dynamic quorum (kraft.version=1)")
+                .next("Set controller.quorum.bootstrap.servers in place of controller.quorum.voters."));
+        }
         let mut unsupported = Vec::new();
         let [mut disable, mut downgrade, mut upgrade] = [const { String::new() }; 3];
         for (name, &level) in stored.features.iter().filter(|(_, level)| **level != 0) {
             let supported = features::SUPPORTED.iter().find(|(known, ..)| known == name);
             match supported.map_or((0, 0), |&(_, min, max)| (min, max)) {
                 (min, max) if (min..=max).contains(&level) => continue,
+                _ if name == configs::KRAFT_VERSION && level == 1 => continue,
                 (_, 0) => disable += &format!(" --feature {}", quoted(name)),
                 (min, _) if level < min => upgrade += &format!(" --feature {name}={min}"),
                 (_, max) => downgrade += &format!(" --feature {name}={max}"),
@@ -95,18 +108,11 @@ impl Target<'_> {
         if unsupported.is_empty() {
             return Ok(());
         }
-        let mut steps = Vec::new();
-        if stored.features.get(configs::KRAFT_VERSION).is_some_and(|level| *level > 0) {
-            steps.push("Kafka cannot disable kraft.version, which a dynamic quorum (--standalone) enables.".to_owned());
-            if stored.has_log {
-                steps.push("Format a new directory with static voters, and copy the topics with MirrorMaker 2.".into());
-            }
-        } else {
-            steps.push("Start Apache Kafka 4.3 on this directory, run the following, and stop Kafka again:".into());
-            let changes = [("disable", disable), ("downgrade", downgrade), ("upgrade", upgrade)];
-            for (verb, flags) in changes.iter().filter(|(_, flags)| !flags.is_empty()) {
-                steps.push(format!("  kafka-features.sh {} {verb}{flags}", self.bootstrap));
-            }
+        let mut steps =
+            vec!["Start Apache Kafka 4.3 on this directory, run the following, and stop Kafka again:".into()];
+        let changes = [("disable", disable), ("downgrade", downgrade), ("upgrade", upgrade)];
+        for (verb, flags) in changes.iter().filter(|(_, flags)| !flags.is_empty()) {
+            steps.push(format!("  kafka-features.sh {} {verb}{flags}", self.bootstrap));
         }
         if !stored.has_log {
             steps.push("The directory has no metadata log yet, so it can be formatted again instead:".into());

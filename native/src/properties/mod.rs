@@ -42,8 +42,8 @@ pub struct ServerConfig {
     pub controller_listeners: Vec<Endpoint>,
     /// The names of the listeners in `controller_listeners`, in the same order.
     pub controller_listener_names: Vec<String>,
-    /// The address at which other nodes reach this node's controller: its entry in the list of quorum voters. `None` on
-    /// a node without the controller role.
+    /// The address at which other nodes reach this node's controller: its entry in the static voters, or else its
+    /// advertised listener. `None` on a node without the controller role.
     pub controller_endpoint: Option<Endpoint>,
     pub data_dir: PathBuf,
     /// Warnings about settings that are unknown or have no effect.
@@ -231,8 +231,11 @@ impl Reader<'_> {
         self.check_together()?;
         self.node.voters = self.voters()?;
         let listeners = self.listeners(broker, controller)?;
-        if self.node.voters.is_empty() {
-            self.node.voters = vec![self.standalone_voter(&listeners)?];
+        self.node.quorum_bootstrap_servers = self.bootstrap_servers()?;
+        self.node.supports_dynamic_quorum = !self.node.quorum_bootstrap_servers.is_empty();
+        let is_dynamic = self.node.voters.is_empty();
+        if is_dynamic {
+            self.node.voters.extend(self.standalone_voter(&listeners));
         }
         for listeners::Listener { name, endpoint } in &listeners.advertised {
             let endpoint = reachable(endpoint);
@@ -244,7 +247,7 @@ impl Reader<'_> {
         self.node.inter_broker_listener_name = listeners.inter_broker_name;
         let id = self.node.node_id;
         let voter = self.node.voters.iter().find(|voter| voter.id == id);
-        if controller != voter.is_some() {
+        if !is_dynamic && controller != voter.is_some() {
             let allowed = if controller {
                 format!("a controller must be one of the voters, and node.id={id} is not")
             } else {
@@ -253,7 +256,10 @@ impl Reader<'_> {
             return Err(self.bad("controller.quorum.voters", allowed));
         }
         let bound = listeners.controller.first().map(|listener| &listener.endpoint);
-        let controller_endpoint = bound.map(|bound| voter.map_or_else(|| reachable(bound), |v| v.endpoint.clone()));
+        let is_first = |one: &&listeners::Listener| listeners.controller.first().is_some_and(|it| it.name == one.name);
+        let advertised = listeners.advertised_controller.iter().find(is_first).filter(|_| is_dynamic);
+        let known = advertised.map(|one| reachable(&one.endpoint)).or(voter.map(|voter| voter.endpoint.clone()));
+        let controller_endpoint = bound.map(|bound| known.unwrap_or_else(|| reachable(bound)));
         let data_dir = self.data_dir()?;
         let Self { mut node, warnings, .. } = self;
         node.log_dir = std::path::absolute(&data_dir).unwrap_or_else(|_| data_dir.clone()).display().to_string();
@@ -331,11 +337,16 @@ impl Reader<'_> {
         Ok(voters)
     }
 
-    /// Returns this node as the only quorum voter, for a configuration without `controller.quorum.voters`.
-    ///
-    /// Fails unless `controller.quorum.bootstrap.servers` lists only this node's own controller listener. Any other
-    /// value would require a dynamic quorum (KIP-853), which is not supported.
-    fn standalone_voter(&self, listeners: &listeners::Listeners) -> Result<Voter, BadValue> {
+    fn bootstrap_servers(&self) -> Result<Vec<Endpoint>, BadValue> {
+        let parse = |server: &str| listeners::endpoint(server).ok().filter(|endpoint| !endpoint.host.is_empty());
+        let servers: Option<Vec<_>> = self.list(BOOTSTRAP_SERVERS).into_iter().map(parse).collect();
+        let servers = servers.filter(|servers| !servers.is_empty() || !self.node.voters.is_empty());
+        servers.ok_or_else(|| self.bad(BOOTSTRAP_SERVERS, "a list of HOST:PORT"))
+    }
+
+    /// Returns this node as the only static voter, if `controller.quorum.bootstrap.servers` lists only its own controller
+    /// listener. That serves a directory that was formatted without initial voters; a voter set on disk overrides it.
+    fn standalone_voter(&self, listeners: &listeners::Listeners) -> Option<Voter> {
         let own = || listeners.controller.iter().chain(&listeners.advertised_controller).map(|one| &one.endpoint);
         let is_own = |server: &Endpoint| {
             let is_loopback = ["localhost", "127.0.0.1", "::1"].contains(&server.host.as_str());
@@ -345,15 +356,13 @@ impl Reader<'_> {
             [only] if !listeners.controller.is_empty() => listeners::endpoint(only).ok().filter(is_own),
             _ => None,
         };
-        only.map(|endpoint| Voter { id: self.node.node_id, endpoint }).ok_or_else(|| {
-            let supported = "only the node's own controller listener, because dynamic quorums are not built yet";
-            self.bad(BOOTSTRAP_SERVERS, format!("{supported}. Leave this key in place, and {LIST_THE_VOTERS}"))
-        })
+        only.map(|endpoint| Voter { id: self.node.node_id, endpoint })
     }
 }
 
 const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
-const LIST_THE_VOTERS: &str = "list the voters in controller.quorum.voters=ID@HOST:PORT,...";
+const LIST_THE_VOTERS: &str =
+    "list the voters in controller.quorum.voters=ID@HOST:PORT,..., or set controller.quorum.bootstrap.servers";
 
 /// Parses `HOST:PORT`, `[IPV6]:PORT` or `:PORT`.
 pub fn address_of(text: &str) -> Option<Endpoint> {
@@ -527,7 +536,11 @@ mod tests {
             let voters = with(servers).unwrap().node.voters;
             assert_eq!((voters.len(), voters[0].id.0, voters[0].endpoint.to_string().as_str()), (1, 101, servers));
         }
-        for servers in ["other:2", "h:3", "h:2,other:2", "", "h"] {
+        for servers in ["other:2", "h:3", "h:2,other:2"] {
+            let node = with(servers).unwrap().node;
+            assert!(node.voters.is_empty() && node.supports_dynamic_quorum, "{servers}");
+        }
+        for servers in ["", "h"] {
             assert_eq!(with(servers).unwrap_err().key, BOOTSTRAP_SERVERS, "{servers}");
         }
     }

@@ -58,7 +58,8 @@ impl NodeTls {
             let loaded = ListenerTls::load(name, role, &node.properties);
             listeners.push(Arc::new(loaded.map_err(|why| format!("listener {name}: {why}"))?));
         }
-        let voters = node.voters.iter().map(|voter| voter.endpoint.clone()).collect();
+        let voters =
+            node.voters.iter().map(|voter| &voter.endpoint).chain(&node.quorum_bootstrap_servers).cloned().collect();
         Ok(Self { listeners, controller_name, inter_broker_name, voters })
     }
 

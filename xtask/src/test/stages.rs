@@ -38,7 +38,7 @@ pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
     let binary = Build::Checked.binary();
     let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
-    let groups = [("any-consumer-groups", 100), ("any-share-groups", 100), ("any-operations", 100)];
+    let groups = [("any-consumer-groups", 100), ("any-share-groups", 100), ("any-operations", 100), ("any-quorum", 50)];
     for (scenario, seeds) in
         [("all", 100_u32), ("any", 400), ("built", 1000), ("pipelines,T3.aborts=25", 40)].into_iter().chain(groups)
     {

@@ -124,6 +124,15 @@ impl Flags {
         Ok(())
     }
 
+    /// Files the loaded properties for whose key `is_moved` holds under `source` instead of their flag.
+    pub fn move_properties(&mut self, source: &'static str, is_moved: impl Fn(&str) -> bool) {
+        self.entries.iter_mut().filter(|(_, key, _)| is_moved(key)).for_each(|entry| entry.0 = source);
+    }
+
+    pub fn add_property(&mut self, source: &'static str, key: String, value: String) {
+        self.entries.push((source, key, value));
+    }
+
     /// Returns the given flags that are among `names`, with their values, in the order of the command line.
     pub fn in_order(&self, names: &[&str]) -> impl Iterator<Item = (&'static str, &str)> {
         self.given.iter().filter(move |(flag, _)| names.contains(flag)).map(|(flag, value)| (*flag, value.as_str()))

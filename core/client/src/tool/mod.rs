@@ -35,6 +35,7 @@ mod group_list;
 mod groups;
 mod offsets;
 mod quorum;
+mod quorum_voters;
 mod share_groups;
 
 mod acls;
@@ -99,7 +100,7 @@ const TOOLS: [&Spec; 20] = [
 
 /// The command-line tools that take a subcommand, as (tool name, the tool's subcommands separated by spaces).
 const SUBCOMMANDS: [(&str, &str); 4] = [
-    (quorum::METADATA_QUORUM.name, "describe"),
+    (quorum::METADATA_QUORUM.name, "describe add-controller remove-controller"),
     (transactions::TRANSACTIONS.name, "list describe describe-producers abort find-hanging forceTerminateTransaction"),
     (features::FEATURES.name, "describe upgrade downgrade disable"),
     (registrations::CLUSTER.name, "cluster-id list-endpoints unregister"),
@@ -201,7 +202,16 @@ pub fn is_read_only(line: &str) -> bool {
     const WORK: [&str; 4] =
         ["kafka-console-producer", "kafka-console-share-consumer", "kafka-leader-election", "kafka-delete-records"];
     const FLAGS: [&str; 8] = ["add", "remove", "alter", "create", "delete", "delete-offsets", "execute", "cancel"];
-    const WORDS: [&str; 6] = ["abort", "forceTerminateTransaction", "upgrade", "downgrade", "disable", "unregister"];
+    const WORDS: [&str; 8] = [
+        "add-controller",
+        "remove-controller",
+        "abort",
+        "forceTerminateTransaction",
+        "upgrade",
+        "downgrade",
+        "disable",
+        "unregister",
+    ];
     let words = input::split(input::parts(line).0);
     let Some(spec) = words.first().and_then(|word| find(word)) else { return true };
     let flags = Flags::read(spec.flags, &words[1..]).unwrap_or_default();
@@ -403,6 +413,9 @@ impl Tool {
             return misused(format!("Unexpected argument '{}'", security::redacted(word)));
         }
         self.flags.load_files(host).or_else(failed)?;
+        if self.spec.name == quorum::METADATA_QUORUM.name {
+            quorum_voters::load_controller(&mut self.flags, host)?;
+        }
         client.security = security::read(&self.flags, host, client.security).or_else(failed)?;
         self.protocol = client.security.protocol;
         client.bootstrap = host.bootstrap(&addresses(&self.flags, self.protocol)?).or_else(failed)?;

@@ -154,6 +154,11 @@ fn assignors(key: &str, value: &str) -> Result<Vec<Assignor>, Stop> {
     value.split(',').map(assignor).collect::<Option<_>>().map_or_else(|| invalid(key, value, expected), Ok)
 }
 
+/// Whether `key` is a setting of the admin client.
+pub(super) fn is_admin_key(key: &str) -> bool {
+    super::security::is_key(key) || [COMMON, ADMIN].iter().flat_map(|keys| keys.split(' ')).any(|known| known == key)
+}
+
 impl Configurable for AdminSettings {
     const NAME: &'static str = "this tool's admin client";
     const KEYS: &'static str = ADMIN;

@@ -20,9 +20,11 @@ use super::{
 
 pub(super) const METADATA_QUORUM: Spec = Spec {
     name: "kafka-metadata-quorum",
-    about: "Describe the metadata quorum",
-    usage: "describe (--status | --replication [--human-readable])",
-    flags: "status replication human-readable bootstrap-controller!",
+    about: "Describe the metadata quorum, and add or remove controllers",
+    usage: "(describe (--status | --replication [--human-readable]) | --command-config FILE add-controller | \
+            remove-controller --controller-id ID --controller-directory-id ID)",
+    flags: "status replication human-readable dry-run controller-id= controller-directory-id= \
+            bootstrap-controller! i:controller-id d:controller-directory-id",
     run: Run::Asks(run),
     refused: |refusal, _| match refusal.code {
         ErrorCode::None => refusal.text.clone(),
@@ -32,11 +34,10 @@ pub(super) const METADATA_QUORUM: Spec = Spec {
 
 fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     match flags.words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        ["describe"] => {}
-        ["add-controller" | "remove-controller"] => {
-            return failed("add-controller and remove-controller are not supported: the lab's tool has only describe");
-        }
-        _ => return misused("usage: kafka-metadata-quorum describe (--status | --replication [--human-readable])"),
+        ["describe"] => flags.only("describe", "status replication human-readable")?,
+        ["add-controller"] => return super::quorum_voters::add(flags, cluster, out),
+        ["remove-controller"] => return super::quorum_voters::remove(flags, cluster, out),
+        _ => return misused(format!("usage: kafka-metadata-quorum {}", METADATA_QUORUM.usage)),
     }
     if flags.has("status") && flags.has("replication") {
         return failed("Only one of --status or --replication should be specified with describe sub-command");

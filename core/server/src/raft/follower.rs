@@ -177,9 +177,7 @@ impl Raft {
             } else {
                 self.log.append_or_defer(ctx.disk, &records)
             };
-            if self.config.supports_dynamic_quorum {
-                self.note_appended(ctx, &records);
-            }
+            self.note_appended(ctx, &records);
             appended.map_err(|_| ApplyError::Later)?;
             let last_offset = self.log.end_offset() - 1;
             ctx.out.trace(|| {

@@ -161,9 +161,7 @@ impl Raft {
         }
         let batch = batch.build();
         let result = self.log.append(ctx.disk, &batch);
-        if self.config.supports_dynamic_quorum {
-            self.note_appended(ctx, &batch);
-        }
+        self.note_appended(ctx, &batch);
         if result.is_err() {
             return self.resign(ctx);
         }

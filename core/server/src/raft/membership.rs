@@ -70,6 +70,9 @@ impl Raft {
 
     /// Adapts this replica to the latest voter set.
     pub(super) fn voters_changed(&mut self, ctx: &mut Ctx<'_>) {
+        if self.can_vote && !self.config.supports_dynamic_quorum {
+            self.fail(ctx, "the quorum is dynamic: set controller.quorum.bootstrap.servers on this controller".into());
+        }
         self.store.set_voters(self.voters.latest());
         self.update_peers(ctx);
         self.update_progress();

@@ -291,11 +291,6 @@ impl Raft {
         &self.listener
     }
 
-    /// Returns the addresses of the controllers to which this replica may connect.
-    pub fn peer_endpoints(&self) -> impl Iterator<Item = &Endpoint> {
-        self.peers.values().map(|peer| &peer.endpoint)
-    }
-
     pub fn epoch(&self) -> i32 {
         self.election.epoch
     }

@@ -188,12 +188,10 @@ impl Raft {
                     self.delivered = end_offset;
                     self.events.push(RaftEvent::Snapshot { end_offset, epoch, records });
                     self.raise_high_watermark(ctx, end_offset);
-                    if self.config.supports_dynamic_quorum {
-                        let before = self.voters.latest().clone();
-                        self.voters.restart_at(end_offset, batches(&file).map_while(Result::ok));
-                        if *self.voters.latest() != before {
-                            self.voters_changed(ctx);
-                        }
+                    let before = self.voters.latest().clone();
+                    self.voters.restart_at(end_offset, batches(&file).map_while(Result::ok));
+                    if *self.voters.latest() != before {
+                        self.voters_changed(ctx);
                     }
                 }
                 Some(_) => {}

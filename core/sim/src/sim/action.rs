@@ -93,14 +93,7 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
         "add-controller" => (Action::AddController { node: words.node(0)? }, 1),
         "remove-controller" => (Action::RemoveController { node: words.node(0)? }, 1),
         "format-controller" => (Action::FormatController { node: words.node(0)? }, 1),
-        "cut" => {
-            let one_way = match words.0.get(2) {
-                None => false,
-                Some(&"one-way") => true,
-                Some(other) => return Err(format!("has {other:?} where only one-way is allowed")),
-            };
-            (Action::Cut { a: words.node(0)?, b: words.node(1)?, one_way }, 3)
-        }
+        "cut" => (words.cut()?, 3),
         "slow" => (Action::Slow { a: words.node(0)?, b: words.node(1)?, ms: words.parse(2, "delay in ms")? }, 3),
         "heal" => (Action::Heal, 0),
         "reset" => (Action::Reset { a: words.node(0)?, b: words.node(1)? }, 2),
@@ -201,6 +194,15 @@ impl<'a> Arguments<'a> {
             key,
             value: self.text(4, "value")?,
         })
+    }
+
+    fn cut(&self) -> Result<Action, String> {
+        let one_way = match self.0.get(2) {
+            None => false,
+            Some(&"one-way") => true,
+            Some(other) => return Err(format!("has {other:?} where only one-way is allowed")),
+        };
+        Ok(Action::Cut { a: self.node(0)?, b: self.node(1)?, one_way })
     }
 
     fn load(&self) -> Result<Action, String> {

@@ -12,14 +12,13 @@ use lab_core::{
 };
 
 use crate::{
-    cli::{self, format::stored_identity, print},
+    cli::{self, format::stored_identity, initial_voters::QuorumArgs, print},
     failure::{Failure, Outcome},
     node,
 };
 
 /// The space-separated subcommands and options of Apache Kafka's `kafka-storage` that this implementation rejects.
-const UNSUPPORTED: &str = "version-mapping feature-dependencies --release-version -r \
-                           --no-initial-controllers -N --initial-controllers -I";
+const UNSUPPORTED: &str = "version-mapping feature-dependencies --release-version -r";
 
 /// Format and inspect a data directory, and generate cluster IDs
 #[derive(Debug, Parser)]
@@ -44,9 +43,8 @@ enum Storage {
         /// Succeed if the directory is already formatted for this cluster and node
         #[arg(short = 'g', long)]
         ignore_formatted: bool,
-        /// Require this node to be the only controller
-        #[arg(short, long)]
-        standalone: bool,
+        #[command(flatten)]
+        quorum: QuorumArgs,
         /// Start a feature at this level instead of its default. May be repeated
         #[arg(short, long, value_name = "NAME=LEVEL")]
         feature: Vec<String>,
@@ -62,7 +60,7 @@ pub(super) fn run(words: &[String]) -> Outcome {
     let is_given = |name: &&str| words.iter().any(|word| word.split('=').next() == Some(*name));
     if let Some(name) = UNSUPPORTED.split(' ').find(is_given) {
         return Err(Failure::new(format!("only Apache Kafka's kafka-storage has {name}"))
-            .next("The lab formats for static voters (controller.quorum.voters), at metadata.version 4.3-IV0."));
+            .next("The lab formats only at metadata.version 4.3-IV0."));
     }
     let result = match Storage::try_parse_from(words) {
         Ok(Storage::RandomUuid) => {
@@ -70,8 +68,8 @@ pub(super) fn run(words: &[String]) -> Outcome {
             Ok(())
         }
         Ok(Storage::Info { config }) => info(&config),
-        Ok(Storage::Format { config, cluster_id, ignore_formatted, standalone, feature, add_scram }) => {
-            format(&config, &cluster_id, ignore_formatted, standalone, &feature, &add_scram)
+        Ok(Storage::Format { config, cluster_id, ignore_formatted, quorum, feature, add_scram }) => {
+            format(&config, &cluster_id, ignore_formatted, &quorum, &feature, &add_scram)
         }
         Err(error) => {
             let _ = error.print();
@@ -110,7 +108,7 @@ fn format(
     config: &Path,
     cluster_id: &str,
     ignore_formatted: bool,
-    standalone: bool,
+    quorum: &QuorumArgs,
     features: &[String],
     scram: &[String],
 ) -> Outcome {
@@ -118,14 +116,17 @@ fn format(
     let features = cli::format::feature_levels(features)?;
     let credentials = cli::scram::credentials(scram)?;
     let config = cli::format::read_config(config)?;
-    if standalone {
-        cli::format::check_standalone(&config)?;
-    }
+    let voters = quorum.voters(&config, &features)?;
     let dir = config.data_dir.display();
     let Some(stored) = stored_identity(&config.data_dir)? else {
-        node::format_with(&config, cluster_id, &features, &credentials)?;
+        node::format_with_voters(&config, cluster_id, &features, &credentials, &voters)?;
         let version = level_name(METADATA_VERSION, METADATA_VERSION_LEVEL);
-        print::line(&format!("Formatting metadata directory {dir} with metadata.version {version}."));
+        let kind = match voters.iter().find(|voter| voter.key.id == config.node.node_id) {
+            Some(_) => "dynamic metadata voter",
+            None if voters.is_empty() => "metadata",
+            None => "dynamic metadata",
+        };
+        print::line(&format!("Formatting {kind} directory {dir} with metadata.version {version}."));
         return Ok(());
     };
     cli::format::check_identity(&config, Some(cluster_id), &stored)?;
