@@ -38,6 +38,8 @@ const ERRORS: &[(ErrorCode, &str, &str)] = &[
     (UnknownMemberId, "UnknownMemberId", "The coordinator is not aware of this member."),
     (InvalidRecord, "InvalidRecord", "This record has failed the validation on broker and hence will be rejected."),
     (NonEmptyGroup, "GroupNotEmpty", "The group is not empty."),
+    (DuplicateVoter, "DuplicateVoter", "The voter is already part of the set of voters."),
+    (VoterNotFound, "VoterNotFound", "The voter is not part of the set of voters."),
     (GroupIdNotFound, "GroupIdNotFound", "The group id does not exist."),
     (
         GroupSubscribedToTopic,
