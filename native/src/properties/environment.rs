@@ -64,7 +64,11 @@ pub(crate) fn merge(file: Option<Pairs>, variables: &[(String, String)]) -> Pair
     let mut pairs = match file {
         Some(pairs) => pairs,
         None if variable("process.roles").is_none() => {
-            single_node(variable(super::LISTENERS).is_some(), variable(ADVERTISED))
+            let mut defaults = single_node(variable(super::LISTENERS).is_some(), variable(ADVERTISED));
+            // The default address may belong to another cluster than the given voters.
+            let has_voters = variable("controller.quorum.voters").is_some_and(|voters| !voters.is_empty());
+            defaults.retain(|(key, _)| !has_voters || key != super::BOOTSTRAP_SERVERS);
+            defaults
         }
         None => Vec::new(),
     };

@@ -163,3 +163,15 @@ impl World {
 }
 
 const NO_LEADER: &str = "the quorum has no running leader, so its voters cannot change";
+
+#[cfg(test)]
+mod tests {
+    use crate::sim::{parse_action, print_action};
+
+    #[test]
+    fn the_actions_are_printed_as_they_are_parsed() {
+        for text in ["new-controller", "add-controller:104", "remove-controller:101", "format-controller:102"] {
+            assert_eq!(print_action(&parse_action(text).unwrap()), text);
+        }
+    }
+}
