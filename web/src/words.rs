@@ -75,16 +75,20 @@ pub fn as_tool(line: &str) -> Option<String> {
     })
 }
 
+fn missing_node_error(verb: &str) -> String {
+    match verb {
+        "cut" | "reset" => format!("{verb} needs the ids of two nodes, as in: {verb} 1 2"),
+        _ => format!("{verb} needs the id of a node, as in: {verb} 1"),
+    }
+}
+
 /// Parses a console command such as `kill 1` into an `Action`. `view` is used to resolve client names and list broker
 /// ids. The error is a message for the user that names the problem and the expected input.
 pub fn parse(line: &str, view: &ClusterView) -> Result<Action, String> {
     let words = split(line);
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let Some((verb, rest)) = words.split_first() else { return Err("type a command, or help".into()) };
-    let needs = match *verb {
-        "cut" | "reset" => format!("{verb} needs the ids of two nodes, as in: {verb} 1 2"),
-        _ => format!("{verb} needs the id of a node, as in: {verb} 1"),
-    };
+    let needs = missing_node_error(verb);
     let node = |i: usize| node_named(rest.get(i).ok_or(&*needs)?, view);
     let take = |n: usize, action: Action| match rest.get(n) {
         Some(extra) => Err(format!("{verb} does not take {extra:?}")),
