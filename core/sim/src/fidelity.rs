@@ -95,6 +95,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         "A broker whose registration is rejected because its previous incarnation still has a session retries within a second; Kafka backs off to half the session timeout.",
     ),
     of(
+        Area::Controller,
+        "A broker that cannot register, for example because of a wrong cluster ID, keeps retrying. Kafka stops it after initial.broker.registration.timeout.ms.",
+    ),
+    of(
         Area::Broker,
         "Between nodes every request has one fixed version. Kafka negotiates versions with ApiVersions, both within the quorum and from brokers to the controller.",
     ),

@@ -28,6 +28,7 @@ use super::{
     network::NodeIndex,
     node::Node,
     process::{ADMIN, Role},
+    scenario::IDENTITY_KEYS,
 };
 use crate::{goal::closest, program::Process};
 
@@ -133,20 +134,23 @@ impl World {
         })
     }
 
-    /// Sets `key` to `value` on `node`, which must be a client or the schema registry. A client's setting takes effect
-    /// when the client next starts. The registry accepts only the key `compatibility`, which takes effect immediately.
+    /// Sets `key` to `value` on `node`, which must be a client, a broker or the schema registry. A client's or broker's
+    /// setting takes effect when it next starts.
+    /// The registry accepts only the key `compatibility`, which takes effect immediately.
     /// Fails for any other node, or for an invalid setting.
     fn configure(&mut self, node: NodeId, key: &str, value: &str) -> Result<(), String> {
         let ix = self.require_node(node)?;
         let mut scenario = Scenario::clone(&self.scenario);
         match self.nodes[ix].role {
             Role::Client(_, client) => scenario.set_of_client(client, key, value)?,
+            Role::Broker if IDENTITY_KEYS.contains(&key) => self.configure_identity(&mut scenario, ix, key, value)?,
             Role::External(ExternalKind::SchemaRegistry) if key == "compatibility" => {
                 scenario.compatibility = Compatibility::parse(value)?;
             }
             _ => {
                 return Err(format!(
-                    "{key} of node {node} cannot be changed; configure a client, or the registry's compatibility"
+                    "{key} of node {node} cannot be changed; configure a client, the registry's compatibility, \
+                     or a broker's advertised.listeners or cluster.id"
                 ));
             }
         }

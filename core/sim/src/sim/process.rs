@@ -5,7 +5,7 @@ use lab_common::{
     hash::child_seed,
     id::{Endpoint, Listener, NodeId, NodeKind, Uuid},
 };
-use lab_protocol::config::{NodeConfig, fields::field};
+use lab_protocol::config::NodeConfig;
 use lab_runtime::view::ExternalKind;
 
 use super::{Scenario, scenario};
@@ -83,9 +83,7 @@ pub(super) fn server_config(scenario: &Scenario, seed: u64, id: NodeId, role: Ro
         advertised: endpoint(id, role),
         ..scenario.node_config.clone()
     };
-    for (_, key, value) in scenario.of_one_broker.iter().filter(|(broker, ..)| *broker == id) {
-        field(key).expect("the key was validated when the scenario was parsed").set(&mut config, value);
-    }
+    scenario.apply_own_settings(id, &mut config);
     if let Some(level) = scenario.kraft_version {
         config.supports_dynamic_quorum = true;
         let others = scenario.controllers.iter().filter(|other| **other != id);

@@ -24,6 +24,7 @@ mod diff;
 mod draft;
 mod externals;
 mod groups;
+mod identity;
 mod library;
 mod lines;
 mod options;
@@ -62,6 +63,7 @@ pub use self::{
 };
 pub(super) use self::{
     groups::widen_group_bounds,
+    identity::{CLUSTER_ID, IDENTITY_KEYS},
     security::{INTERNAL_LISTENER, NODE_PRINCIPAL, entity_path},
     text::normalize,
 };

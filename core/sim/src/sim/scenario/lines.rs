@@ -192,10 +192,8 @@ impl Scenario {
 
     fn of_broker(&self, id: NodeId) -> Vec<Choice> {
         let mut config = self.node_config.clone();
-        for (_, key, value) in self.of_one_broker.iter().filter(|(broker, ..)| *broker == id) {
-            field(key).expect("the key was validated when the scenario was parsed").set(&mut config, value);
-        }
-        of_node(&config, &self.node_config).collect()
+        self.apply_own_settings(id, &mut config);
+        of_node(&config, &self.node_config).chain(self.identity_choices(id)).collect()
     }
 
     fn of_topic(&self, topic: &TopicSpec) -> Vec<Choice> {

@@ -133,6 +133,7 @@ impl Scenario {
             Part::Client(i) => self.set_of_client(i, key, value),
             Part::Table(i) => self.set_of_table(i, key, value),
             Part::Queue => Err(format!("a queue has no setting {key}; prefetch belongs to the application")),
+            Part::Broker(id) if super::IDENTITY_KEYS.contains(&key) => self.set_identity(id, key, value),
             Part::Broker(id) => {
                 let (value, field) = node_setting(key, value)?;
                 self.of_one_broker.push((id, field.name.into(), value));

@@ -7,6 +7,7 @@
 
 mod queue;
 
+mod identity;
 mod processes;
 
 mod connections;
