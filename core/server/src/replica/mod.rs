@@ -33,8 +33,8 @@ mod durability;
 pub mod fetch;
 mod fetcher;
 pub mod produce;
-mod stats;
 pub mod selector;
+mod stats;
 mod throttle;
 mod walk;
 
