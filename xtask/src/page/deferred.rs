@@ -28,8 +28,9 @@ const DEFERRED: &[Paths] = &[
     ("lab_protocol::wire", "offset_commit offset_delete offset_fetch sync_group txn_offset_commit write_txn_markers"),
     ("lab_protocol::wire", "delete_records describe_quorum incremental_alter_configs list_partition_reassignments"),
     ("lab_protocol::wire", "describe_configs end_quorum_epoch end_txn fetch_snapshot update_raft_voter"),
+    ("lab_protocol::wire", "add_raft_voter remove_raft_voter"),
     ("lab_storage", "log::cleaner"),
-    ("lab_runtime", "net::login trace::group trace::security view::groups view::security"),
+    ("lab_runtime", "metrics net::login trace::group trace::security view::groups view::security"),
     (
         "lab_runtime",
         "command::admin command::consumer live seam::_ trace::_ trace::pipeline view::_ view::pipeline::_ view::action::_ view::clients::_",
@@ -37,6 +38,7 @@ const DEFERRED: &[Paths] = &[
     ("lab_server", "authorizer::describe authorizer::rules replica::delete_records share transaction"),
     ("lab_server::security", "acls delegation_tokens respond sasl"),
     ("lab_server::security::authentication", "Authenticator::continue_login jwt login mechanisms settings::read_"),
+    ("lab_server", "raft::reconfigure raft::update_voter replica::selector"),
     ("lab_server::coordinator", "context env shard"),
     ("lab_server::group", "classic effect modern multi_group offsets shard"),
     (
@@ -53,7 +55,8 @@ const DEFERRED: &[Paths] = &[
     ("lab_sim", "fidelity goal program::_ recording"),
     ("lab_sim::sim", "action check::pipelines compare facts::groups outcome scenario::draft trial what_if"),
     ("lab_sim::sim", "facts::security scenario::security::lines scenario::security::statements"),
-    ("lab_sim::sim::check", "compaction::History::compare"),
+    ("lab_sim::sim", "disks quorum"),
+    ("lab_sim::sim::check", "compaction::History::compare voter_sets"),
     ("lab_lessons", "answers cause design exercise fill handbook interview line model output quiz raw"),
     ("lab_web", "app::Desk build charts console frame inspector lesson phone quiz stage timeline words"),
     ("lab_web", "backend::bench backend::live memory::file memory::recall model::lifecycle model::strip"),
