@@ -4,6 +4,7 @@
 
 mod deferred;
 mod first_load;
+mod reach;
 mod split;
 
 use std::{

@@ -11,11 +11,10 @@ use std::collections::BTreeSet;
 use anyhow::{Context, Result, ensure};
 use walrus::{
     ConstExpr, ElementItems, ElementKind, ExportItem, FunctionBuilder, FunctionId, FunctionKind, GlobalKind,
-    InstrSeqBuilder, Module, ModuleConfig, ValType,
-    ir::{Call, Value, Visitor, dfs_in_order},
+    InstrSeqBuilder, Module, ModuleConfig, ValType, ir::Value,
 };
 
-use super::deferred;
+use super::{deferred, reach};
 
 /// The module name under which the page's later WASM files import functions, tables, memory and globals from the
 /// first.
@@ -45,7 +44,7 @@ fn split_in_pieces(program: &[u8], piece_bytes: usize) -> Result<Parts> {
     let mut config = ModuleConfig::new();
     config.generate_name_section(false).generate_producers_section(false);
     let mut first = config.parse(program)?;
-    let moved = moved(&first)?;
+    let moved = moved(&first);
     let slots = first.tables.get(functions(&first)?).initial;
     let names = first.funcs.iter().enumerate().filter(|(place, _)| moved.contains(place));
     let names = names.map(|(_, function)| function.name.clone().unwrap_or_default()).collect();
@@ -116,45 +115,16 @@ fn functions(module: &Module) -> Result<walrus::TableId> {
 }
 
 /// Returns the indexes of the functions in `module` to move to the later-loaded WASM file. These are the functions that
-/// `deferred::selector` matches, and any function that is called only by moved functions.
-fn moved(module: &Module) -> Result<BTreeSet<usize>> {
+/// `deferred::selector` matches, and any function that only moved functions can reach.
+fn moved(module: &Module) -> BTreeSet<usize> {
     let is_deferred = deferred::selector();
     let is_later = |id: FunctionId| is_deferred(module.funcs.get(id).name.as_deref().unwrap_or_default());
-    let mut open: Vec<FunctionId> = module.start.into_iter().collect();
-    open.extend(module.exports.iter().filter_map(|export| match export.item {
-        ExportItem::Function(function) => Some(function),
-        _ => None,
-    }));
-    let exported: BTreeSet<FunctionId> = open.iter().copied().collect();
-    for element in module.elements.iter() {
-        if let ElementItems::Functions(functions) = &element.items {
-            open.extend(functions);
-        }
-    }
-    let mut needed = BTreeSet::new();
-    while let Some(id) = open.pop() {
-        if (is_later(id) && !exported.contains(&id)) || !needed.insert(id) {
-            continue;
-        }
-        if let FunctionKind::Local(function) = &module.funcs.get(id).kind {
-            let mut calls = Calls(Vec::new());
-            dfs_in_order(&mut calls, function, function.entry_block());
-            open.extend(calls.0);
-        }
-    }
+    let needed = reach::needed(module, is_later);
     let is_moved = |function: &walrus::Function| {
         matches!(function.kind, FunctionKind::Local(_)) && !needed.contains(&function.id())
     };
     let functions = module.funcs.iter().enumerate();
-    Ok(functions.filter(|(_, function)| is_moved(function)).map(|(place, _)| place).collect())
-}
-
-struct Calls(Vec<FunctionId>);
-
-impl<'a> Visitor<'a> for Calls {
-    fn visit_call(&mut self, call: &Call) {
-        self.0.push(call.func);
-    }
+    functions.filter(|(_, function)| is_moved(function)).map(|(place, _)| place).collect()
 }
 
 /// A function, table, memory or global that the later-loaded WASM file imports from the first WASM file. The field
