@@ -15,7 +15,7 @@ use anyhow::{Result, ensure};
 type Paths = (&'static str, &'static str);
 
 /// The code that the home page does not need. It goes into a second WASM file, which loads after the first screen is
-/// shown. So does any function that only this code calls.
+/// shown. So does any function that only this code can reach.
 const DEFERRED: &[Paths] = &[
     ("lab_common", "pattern"),
     ("lab_protocol", "acl::binding acl::filter assign security::exchange security::jaas security::scram"),
@@ -84,6 +84,8 @@ const EXCEPTIONS: &[Paths] = &[
     ("lab_client::client", "share::config"),
     ("lab_server::controller::reassignment::Reassignment", "complete of"),
     ("lab_server::transaction::service::TransactionCoordinator", "deadline new tick"),
+    ("lab_server", "controller::raft_voters::complete_voter_change raft::reconfigure::take_voter_change_result"),
+    ("lab_sim::sim", "quorum::initial_voters"),
     ("lab_sim::sim::action", "escape unescape"),
     ("lab_lessons", "interview::modules"),
     ("lab_web", "site::search::field"),
@@ -112,11 +114,12 @@ const DEFERRED_INTERNALS: [&str; 3] =
 /// A function whose name contains one of these fragments is not moved to the page's second WASM file because of its
 /// name. The compiler merges identical generic and derived functions under one arbitrary name, so the home page may
 /// need such a function whatever it is called.
-const MERGED: [&str; 9] = [
+const MERGED: [&str; 10] = [
     "core::ptr::drop_in_place",
     "Clone>::clone",
     "Default>::default",
     "Message>::format",
+    "Message>::versions",
     "min_size",
     "PartialEq",
     "PropsBuilder",
