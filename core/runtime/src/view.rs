@@ -100,6 +100,10 @@ pub struct NodeView {
     pub address: String,
     pub pid: Option<u32>,
     pub rack: Option<String>,
+    /// The address that a simulated broker advertises, if it is not the one on which it listens. Neither clients
+    /// nor followers can then reach it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wrong_address: Option<String>,
     pub controller: Option<ControllerView>,
     pub broker: Option<BrokerView>,
 }
@@ -114,6 +118,10 @@ pub struct ControllerView {
     /// For a candidate, the voters that have granted their vote so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
+    /// Whether this controller is not a voter of a dynamic quorum. After a disk replacement, that can be so although
+    /// `voters` has its node ID, because a voter also has a directory ID (KIP-853).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_observer: bool,
     /// The time at which this voter will start an election, unless it hears from a quorum leader first. `None` on the
     /// quorum leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]

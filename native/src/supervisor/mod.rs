@@ -436,6 +436,7 @@ impl Supervisor {
             address: node.entry.address.clone(),
             pid: node.pid,
             rack: None,
+            wrong_address: None,
             controller: node.report.as_ref().and_then(|report| report.controller.clone()),
             broker: node.report.as_ref().and_then(|report| report.broker.clone()),
         });

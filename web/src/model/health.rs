@@ -47,6 +47,7 @@ impl Health {
         let checks = [
             Cluster::lost_majority,
             Cluster::unavailable,
+            Cluster::wrong_address,
             Cluster::full_disk,
             Cluster::under_min_isr,
             Cluster::waiting_for_follower,
@@ -57,6 +58,7 @@ impl Health {
             Cluster::under_replicated,
             Cluster::reassignment,
             Cluster::node_down,
+            Cluster::unknown_broker,
             Cluster::application_problem,
         ];
         // An outage of the partition on screen comes before a worse one elsewhere.
@@ -96,6 +98,19 @@ pub(crate) fn is_unregistered(view: &ClusterView, broker: NodeId) -> bool {
     let mut registrations = active.into_iter().flat_map(|active| &active.brokers);
     process.is_some_and(|it| it.broker_epoch < 0)
         && registrations.any(|it| it.id == broker && it.broker_epoch >= 0 && !it.fenced)
+}
+
+/// Whether `node` is a running broker of which the active controller has no registration at all.
+pub(crate) fn is_unknown(view: &ClusterView, node: &NodeView) -> bool {
+    let active = view.active_controller().and_then(|node| node.controller.as_ref()?.active.as_ref());
+    runs(node) && node.broker.is_some() && active.is_some_and(|it| it.brokers.iter().all(|it| it.id != node.id))
+}
+
+/// Returns the voters according to the newest metadata log, because a controller that is down or behind may know an
+/// earlier voter set (KIP-853).
+pub(crate) fn voters(view: &ClusterView) -> &[NodeId] {
+    let known = controllers(view).filter_map(|node| node.controller.as_ref()).filter(|it| !it.voters.is_empty());
+    known.max_by_key(|it| (it.high_watermark, it.log_end_offset)).map_or(&[], |it| &it.voters)
 }
 
 /// Whether the link between two nodes is cut in either direction.
@@ -144,9 +159,9 @@ impl Cluster<'_> {
     }
 
     fn lost_majority(&self) -> Option<Health> {
-        let voters = controllers(self.view).filter_map(|node| node.controller.as_ref()).map(|it| &it.voters);
-        let voters = voters.max_by_key(|voters| voters.len()).filter(|voters| !voters.is_empty())?;
-        let running = || voters.iter().filter(|id| self.runs(**id));
+        let voters = Some(voters(self.view)).filter(|voters| !voters.is_empty())?;
+        let observes = |id| self.view.node(id).and_then(|it| it.controller.as_ref()).is_some_and(|it| it.is_observer);
+        let running = || voters.iter().filter(|id| self.runs(**id) && !observes(**id));
         let reached = |from: &NodeId| running().filter(|to| !is_cut(self.view, *from, **to)).count();
         let connected = running().map(reached).max().unwrap_or_default();
         if connected > voters.len() / 2 {
@@ -178,6 +193,13 @@ impl Cluster<'_> {
         let next = if first.isr.iter().any(|id| self.runs(*id)) { "Election" } else { "Fencing" };
         let countdown = fenced_in_ms(self.view, leader).map(|ms| (next, ms));
         Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
+    }
+
+    fn wrong_address(&self) -> Option<Health> {
+        let address = |p: &PartitionView| self.view.node(NodeId(p.leader))?.wrong_address.as_ref();
+        let (first, others) = self.affected(|partition| address(partition).is_some())?;
+        let cause = format!("broker {} advertises {}", first.leader, address(first)?);
+        Some(Health::new(Level::Outage, format!("Clients cannot reach {}", names(first, others)), cause).about(first))
     }
 
     fn full_disk(&self) -> Option<Health> {
@@ -327,9 +349,16 @@ impl Cluster<'_> {
     }
 
     fn node_down(&self) -> Option<Health> {
-        let node = brokers(self.view).map(|(node, _)| node).chain(controllers(self.view)).find(|node| !runs(node))?;
+        let voters = voters(self.view);
+        let controllers = controllers(self.view).filter(|node| voters.is_empty() || voters.contains(&node.id));
+        let node = brokers(self.view).map(|(node, _)| node).chain(controllers).find(|node| !runs(node))?;
         let cause = format!("{} is {}", self.view.name(node.id), self.state(node.id));
         Some(Health::new(Level::Degraded, "Serving with less redundancy", cause))
+    }
+
+    fn unknown_broker(&self) -> Option<Health> {
+        let node = self.view.nodes.iter().find(|node| is_unknown(self.view, node))?;
+        Some(Health::new(Level::Degraded, format!("Broker {} is not serving", node.id), "it has not registered"))
     }
 }
 
@@ -372,6 +401,7 @@ mod tests {
             ("sandbox", &["kill 101", "kill 102"], 5000, Level::Degraded, "no controller majority (1 of 3)"),
             ("sandbox", &["cut 1 2"], 0, Level::Outage, "is unreachable but still in the ISR"),
             ("groups", &["kill A"], 0, Level::Outage, "consumer A is down"),
+            ("brokers=3, broker 3 cluster.id=other", &[], 5000, Level::Degraded, "Broker 3 is not serving"),
         ] {
             let health = after(scenario, lines, wait_ms);
             let line = format!("{}: {}", health.symptom, health.cause);

@@ -71,6 +71,7 @@ impl Subject {
     fn hops(&self) -> &'static [&'static [Hop]] {
         match self.scene {
             Scene::Replication if self.is_overview => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Consume]],
+            Scene::Replication if self.shows_reads => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack, Hop::Consume]],
             Scene::Replication => &[&[Hop::Produce], &[Hop::Replicate], &[Hop::Ack]],
             Scene::Flow => &[&[Hop::Produce], &[Hop::Ack, Hop::Consume]],
             Scene::Group => &[&[Hop::Consume, Hop::Membership, Hop::Acknowledge]],

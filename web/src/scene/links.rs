@@ -1,6 +1,10 @@
-//! The labels of cut and slow network links.
+//! The labels of cut and slow network links, and of a broker's other faults.
 
-use lab_core::{id::NodeId, trace::Names, view::LinkView};
+use lab_core::{
+    id::NodeId,
+    trace::Names,
+    view::{LinkView, NodeView},
+};
 use yew::prelude::*;
 
 use super::{canvas::Canvas, context::Cx, geometry::Rect};
@@ -9,6 +13,31 @@ use crate::{icon::Glyph, model};
 /// Draws a label at `place` that lists the cut or slow network links of `node`. Only links to peers for which
 /// `is_shown` returns `true` are listed.
 pub(super) fn label(cx: &Cx<'_>, canvas: &mut Canvas, node: NodeId, place: Rect, is_shown: impl Fn(NodeId) -> bool) {
+    label_with(cx, canvas, node, place, is_shown, Vec::new());
+}
+
+/// Draws a [`label`] that also reports the broker's storage error and wrong advertised address.
+pub(super) fn broker_label(
+    cx: &Cx<'_>,
+    canvas: &mut Canvas,
+    node: &NodeView,
+    place: Rect,
+    is_shown: impl Fn(NodeId) -> bool,
+) {
+    let storage =
+        node.broker.as_ref().and_then(|it| it.storage_error.as_ref()).map(|it| format!("Storage error: {it}"));
+    let address = node.wrong_address.as_ref().map(|address| format!("Advertises {address}"));
+    label_with(cx, canvas, node.id, place, is_shown, storage.into_iter().chain(address).collect());
+}
+
+fn label_with(
+    cx: &Cx<'_>,
+    canvas: &mut Canvas,
+    node: NodeId,
+    place: Rect,
+    is_shown: impl Fn(NodeId) -> bool,
+    mut texts: Vec<String>,
+) {
     let mut faults: Vec<(String, Vec<NodeId>)> = Vec::new();
     for link in cx.view.links.iter().filter(|link| (link.cut || link.extra_ms > 0) && [link.a, link.b].contains(&node))
     {
@@ -19,8 +48,8 @@ pub(super) fn label(cx: &Cx<'_>, canvas: &mut Canvas, node: NodeId, place: Rect,
             None => faults.push((fault, vec![peer])),
         }
     }
-    if !faults.is_empty() {
-        let texts: Vec<String> = faults.iter().map(|(fault, peers)| format!("{fault} {}", names(cx, peers))).collect();
+    texts.extend(faults.iter().map(|(fault, peers)| format!("{fault} {}", names(cx, peers))));
+    if !texts.is_empty() {
         let content = html! { <span><Glyph name="alert" />{ texts.join(". ") }</span> };
         canvas.mark(cx, &format!("link:{node} {}", place.y as i32), place, "sc-link", content);
     }

@@ -62,11 +62,13 @@ pub(crate) struct Subject {
     pub is_overview: bool,
     /// Whether this is the flow scene of a cluster with security settings, whose messages do not slow the playback.
     pub is_secured: bool,
+    /// Whether this is a replication scene that also shows which replica a consumer fetches from.
+    pub shows_reads: bool,
 }
 
 impl Subject {
     pub(crate) fn new(scene: Scene, partition: TopicPartition) -> Self {
-        Self { scene, partition, is_overview: false, is_secured: false }
+        Self { scene, partition, is_overview: false, is_secured: false, shows_reads: false }
     }
 }
 
@@ -102,7 +104,10 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
     let (lab, marked, area) = (use_lab(), use_marked(), use_node_ref());
     let (SceneViewProps { snapshot, subject, .. }, size) = (props, use_size(&area));
     let is_secured = subject.scene == Scene::Flow && snapshot.view.security.is_some();
-    let subject = &Subject { is_secured, ..subject.clone() };
+    let shows_reads = subject.scene == Scene::Replication
+        && props.highlights.iter().any(|part| part.kind == "consumer")
+        && snapshot.view.nodes.iter().any(|node| node.rack.is_some());
+    let subject = &Subject { is_secured, shows_reads, ..subject.clone() };
     use_effect_with((lab.clone(), subject.clone()), |(lab, subject)| {
         lab.pace_for(Some(subject.clone()));
         let lab = lab.clone();

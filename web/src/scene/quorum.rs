@@ -32,16 +32,16 @@ const FULL_TIMER_MS: u64 = 2000;
 type Records<'a> = BTreeMap<i64, (&'a str, &'a str)>;
 
 pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
-    let voters: Vec<(&NodeView, &ControllerView)> =
+    let mut voters: Vec<(&NodeView, &ControllerView)> =
         cx.view.nodes.iter().filter_map(|node| Some((node, node.controller.as_ref()?))).collect();
+    // Observers are drawn to the right of the quorum's box.
+    voters.sort_by_key(|(node, voter)| is_observer(cx, node, voter));
+    let inside = voters.iter().filter(|(node, voter)| !is_observer(cx, node, voter)).count();
     let brokers: Vec<(&NodeView, &BrokerView)> = model::brokers(cx.view).take((cx.width / 110.0) as usize).collect();
     let height = cx.height.max(cx.pick(500.0, 400.0));
     let (broker_height, link, inset, arcs) =
         cx.pick((132.0, (height * 0.11).round(), 16.0, 96.0), (78.0, 40.0, 5.0, 62.0));
     let quorum = rect(0.0, 0.0, cx.width, height - broker_height - link);
-    let majority = format!("Majority: {} of {}", voters.len() / 2 + 1, voters.len());
-    let heading = html! { <div class="sc-heading"><Glyph name="hex" /><b>{ "Controller quorum" }</b><small>{ majority }</small></div> };
-    canvas.card(cx, Card::new("quorum", quorum, "sc-set"), heading);
     let (voter_row, broker_row) = (
         rect(inset, arcs, cx.width - 2.0 * inset, quorum.h - arcs - inset),
         rect(inset, height - broker_height, cx.width - 2.0 * inset, broker_height),
@@ -51,6 +51,8 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         .enumerate()
         .map(|(i, (node, _))| (node.id, voter_row.column(i, voters.len(), cx.pick(28.0, 5.0))))
         .collect();
+    let right = voter_cards.get(inside).map_or(cx.width, |(_, observer)| observer.x - cx.pick(12.0, 2.0));
+    draw_box(cx, canvas, Rect { w: right.max(0.0), ..quorum }, inside);
     let broker_cards: Vec<(NodeId, Rect)> = brokers
         .iter()
         .enumerate()
@@ -84,6 +86,22 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     }
     cx.flights.iter().filter(|flight| flight.progress >= 0.0).for_each(|flight| fly(cx, canvas, &cards, flight));
     height
+}
+
+/// Whether a controller is outside the voter set. One that is down does not know that it has been removed.
+fn is_observer(cx: &Cx<'_>, node: &NodeView, controller: &ControllerView) -> bool {
+    let voters = model::health::voters(cx.view);
+    !voters.is_empty() && (controller.is_observer || !voters.contains(&node.id))
+}
+
+/// Draws the box around the voters' cards, of which there are `drawn`.
+fn draw_box(cx: &Cx<'_>, canvas: &mut Canvas, area: Rect, drawn: usize) {
+    let size = model::health::voters(cx.view).len().max(drawn);
+    let name = if area.w < 290.0 { "Quorum" } else { "Controller quorum" };
+    let majority = format!("Majority: {} of {size}", size / 2 + 1);
+    let heading =
+        html! { <div class="sc-heading"><Glyph name="hex" /><b>{ name }</b><small>{ majority }</small></div> };
+    canvas.card(cx, Card::new("quorum", area, "sc-set"), heading);
 }
 
 /// Reconstructs the metadata log from the `MetadataAppended` events, because the cluster view lists only a controller's
@@ -131,6 +149,7 @@ fn role(cx: &Cx<'_>, node: &NodeView, voter: &ControllerView) -> &'static str {
         _ if node.process == ProcessState::Paused => "Paused",
         _ if !runs(node) => "Down",
         QuorumRole::Leader => cx.pick("Active controller", "Active"),
+        _ if is_observer(cx, node, voter) => "Observer",
         QuorumRole::Follower => "Follower",
         QuorumRole::Prospective => "Prospective",
         QuorumRole::Candidate => "Candidate",
@@ -149,6 +168,7 @@ fn draw_voter(
     let is_leader = voter.role == QuorumRole::Leader && runs(node);
     let role = role(cx, node, voter);
     let vote = match (voter.role, voter.voted_for) {
+        _ if is_observer(cx, node, voter) => "Not a voter".to_owned(),
         (QuorumRole::Prospective, _) => format!("Pre-votes: {}", voter.votes.len()),
         (QuorumRole::Candidate, _) => format!("Votes: {} of {}", voter.votes.len(), voter.voters.len()),
         (_, Some(candidate)) => format!("Voted for {candidate}"),
@@ -156,8 +176,9 @@ fn draw_voter(
     };
     let leader_is_gone =
         voter.role != QuorumRole::Follower || !voter.leader.and_then(|id| cx.view.node(id)).is_some_and(runs);
-    let left_ms = voter.election_at.filter(|_| runs(node)).map(|at| at.ms_since(cx.view.at));
-    let fitting = ((card.h - cx.pick(132.0, 94.0)) / cx.pick(34.0, 27.0)).max(1.0) as usize;
+    let left_ms = voter.election_at.filter(|_| runs(node) && !voter.is_observer).map(|at| at.ms_since(cx.view.at));
+    let above = cx.pick(132.0, if node.rack.is_some() { 112.0 } else { 94.0 });
+    let fitting = ((card.h - above) / cx.pick(34.0, 27.0)).max(1.0) as usize;
     let entries = log
         .iter()
         .skip(log.len().saturating_sub(fitting))
@@ -166,7 +187,8 @@ fn draw_voter(
     let content = html! {
         <>
             { widgets::title(if is_leader { "crown" } else { "hex" }, if card.w < 230.0 { node.id.to_string() } else { name.clone() }, Html::default()) }
-            <b class="sc-role">{ role }</b>
+            <b class="sc-role">{ role }if !cx.is_narrow() { { widgets::rack(node) } }</b>
+            if cx.is_narrow() { { widgets::rack(node) } }
             <div class="sc-ballot">
                 <small class={classes!(cx.lit("epoch"))} data-part="epoch">{ format!("Epoch {}", voter.epoch) }</small>
                 <small class={classes!(cx.lit("votes"))} data-part="votes">{ &vote }</small>
@@ -206,7 +228,9 @@ fn draw_broker(
     let applied = log.range(..=broker.metadata_offset).next_back();
     let leads =
         broker.replicas.iter().filter(|replica| replica.is_leader && !replica.name.topic.starts_with("__")).count();
+    let is_unknown = model::health::is_unknown(cx.view, node);
     let state = match (runs(node), model::fenced(cx.view, node.id)) {
+        _ if is_unknown => "Not registered".to_owned(),
         (true, false) if cx.is_narrow() => format!("Leads {leads}"),
         (true, false) => format!("Leads {}", model::health::count(leads, "partition")),
         (true, true) => "Fenced".to_owned(),
@@ -214,7 +238,7 @@ fn draw_broker(
     };
     let content = html! {
         <>
-            { widgets::title("broker", format!("Broker {}", node.id), Html::default()) }
+            { widgets::title("broker", format!("Broker {}", node.id), html! { if card.w > 200.0 { { widgets::rack(node) } } }) }
             <small class="sc-role">{ state }</small>
             <div class="sc-metadata">
                 if !cx.is_narrow() { <small>{ "Latest change applied" }</small> }
@@ -229,7 +253,7 @@ fn draw_broker(
     let card = Card::new(
         format!("broker:{}", node.id),
         card,
-        classes!("sc-card", "sc-observer", widgets::process_class(node.process)),
+        classes!("sc-card", "sc-observer", widgets::process_class(node.process), is_unknown.then_some("is-paused")),
     );
     canvas.card(cx, card.named(name, description).of_node(node.id), content);
 }

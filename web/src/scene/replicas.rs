@@ -2,6 +2,7 @@
 
 use lab_core::{
     id::NodeId,
+    trace::{Event, EventKind},
     view::{NodeView, PartitionView, ProcessState, ReplicaView},
 };
 use yew::prelude::*;
@@ -84,7 +85,7 @@ impl<'a> Replicas<'a> {
             );
             // A link between the leader and a follower is labelled once, at the follower.
             let is_leader = node.id.0 == self.partition.leader;
-            links::label(cx, canvas, node.id, place, |peer| !is_leader || self.row(peer).is_none());
+            links::broker_label(cx, canvas, node, place, |peer| !is_leader || self.row(peer).is_none());
         }
         if let Some((node, card)) = self.leader() {
             let place = cx.pick(
@@ -127,17 +128,14 @@ impl<'a> Replicas<'a> {
                     .hollow(record.offset >= self.high_watermark || has_diverged)
             })
         });
-        let behind = log.map(|log| self.end - log.log_end_offset).filter(|_| {
-            log.is_some_and(|log| log.log_end_offset <= self.axis.first && log.log_end_offset < self.end - 1)
-        });
         let content = html! {
             <>
                 <div class="sc-replica-name">
                     <Glyph name="broker" class={classes!(is_leader.then_some("is-covered"))} />
-                    <div><b>{ format!("Broker {}", node.id) }</b><small>{ self.role(cx, node, log) }</small>{ self.detail(cx, node) }</div>
+                    <div><b>{ format!("Broker {}", node.id) }</b>{ widgets::rack(node) }<small>{ self.role(cx, node, log) }</small>{ self.detail(cx, node) }</div>
                 </div>
                 { records }
-                if let Some(behind) = behind { <small class="sc-placed sc-behind" style={Rect { w: 180.0, ..self.axis.origin }.style()}>{ format!("{} behind", count(behind as usize, "record")) }</small> }
+                { self.missing(cx, node, log) }
                 { controls::process(cx, node.id, &format!("broker {}", node.id), node.process) }
             </>
         };
@@ -145,6 +143,7 @@ impl<'a> Replicas<'a> {
             "sc-card",
             "sc-replica",
             widgets::process_class(node.process),
+            (runs(node) && !self.partition.replicas.contains(&node.id)).then_some("is-absent"),
             if is_unregistered(cx.view, node.id) {
                 Some("is-paused")
             } else {
@@ -159,8 +158,30 @@ impl<'a> Replicas<'a> {
         );
     }
 
-    /// Renders the status label of the replica on `node`, if it needs one. An eligible leader replica (KIP-966) is
-    /// marked as such. An in-sync follower shows its lag once that reaches `NOTABLE_LAG_MS`.
+    /// Renders the reason why the row of `node` shows no records, or nothing if it shows some.
+    fn missing(&self, cx: &Cx<'_>, node: &NodeView, log: Option<&ReplicaView>) -> Html {
+        let area = |w| Rect { w, ..self.axis.origin }.style();
+        let is_replaced = |event: &Event| event.node == node.id && event.kind == EventKind::DiskReplaced;
+        let text = match log {
+            _ if !self.partition.replicas.contains(&node.id) => return Html::default(),
+            None if !runs(node) && cx.events.iter().any(is_replaced) => "New, empty disk".to_owned(),
+            Some(log) if log.log_end_offset <= self.axis.first && log.log_end_offset < self.end - 1 => {
+                if self.partition.adding.contains(&node.id) {
+                    let width = self.axis.slot(i64::MAX / 2).right() - self.axis.origin.x;
+                    let style = format!("{};--copied:{}%", area(width), 100 * log.log_end_offset / self.end.max(1));
+                    let text = format!("Fetched up to offset {} of {}", log.log_end_offset, self.end);
+                    return html! { <small class="sc-placed sc-copying" {style}>{ text }</small> };
+                }
+                format!("{} behind", count((self.end - log.log_end_offset) as usize, "record"))
+            }
+            _ => return Html::default(),
+        };
+        html! { <small class="sc-placed sc-behind" style={area(180.0)}>{ text }</small> }
+    }
+
+    /// Renders the status label of the replica on `node`, if it needs one. An eligible leader replica (KIP-966), and one
+    /// that a reassignment removes, are marked as such.
+    /// An in-sync follower shows its lag once that reaches `NOTABLE_LAG_MS`.
     fn detail(&self, cx: &Cx<'_>, node: &NodeView) -> Html {
         let leader = self.leader().filter(|(leader, _)| runs(leader)).and(cx.log(&self.partition.name));
         let behind_ms = leader.and_then(|log| {
@@ -169,6 +190,9 @@ impl<'a> Replicas<'a> {
             (is_behind && follower.lag_ms >= NOTABLE_LAG_MS && !cx.subject.is_overview).then_some(follower.lag_ms)
         });
         let (part, class, text) = match behind_ms {
+            _ if self.partition.removing.contains(&node.id) => {
+                ("removing", "sc-active", cx.pick("To be removed", "Removing").to_owned())
+            }
             _ if self.partition.elr.contains(&node.id) => {
                 ("elr", "sc-good", cx.pick("Eligible (ELR)", "ELR").to_owned())
             }
@@ -185,10 +209,12 @@ impl<'a> Replicas<'a> {
         let is_leader = self.partition.leader == node.id.0;
         let role = match log {
             _ if is_unregistered(cx.view, node.id) => return "Not registered".to_owned(),
+            _ if !self.partition.replicas.contains(&node.id) => "No replica",
             _ if is_leader => "Leader",
             Some(log) if log.is_leader && runs(node) => "Stale leader",
             _ if model::fenced(cx.view, node.id) => "Fenced",
             _ if self.partition.isr.contains(&node.id) => "Follower",
+            _ if self.partition.adding.contains(&node.id) => "New replica",
             _ => "Out of sync",
         };
         match node.process {

@@ -4,6 +4,7 @@ use lab_core::{
     id::NodeId,
     view::{ConsumerView, NodeView, PartitionView, ProcessState, ProducerView},
 };
+use lab_lessons::Part;
 use yew::prelude::*;
 
 use super::{
@@ -31,20 +32,21 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     let (top, link, header, axis) =
         cx.pick(if is_tall { (150.0, 54.0, 44.0, 96.0) } else { (116.0, 40.0, 36.0, 62.0) }, (86.0, 30.0, 28.0, 52.0));
     let (inset, gap) = cx.pick((16.0, 10.0), (6.0, 5.0));
-    let mut nodes: Vec<&NodeView> = partition.replicas.iter().filter_map(|id| cx.view.node(*id)).collect();
-    nodes.sort_by_key(|node| (node.id.0 != partition.leader, !partition.isr.contains(&node.id)));
+    let nodes = brokers(cx, partition);
+    // The line to the consumer runs to the right of the rows.
+    let row_width = cx.width - 2.0 * inset - if cx.subject.shows_reads { cx.pick(44.0, 20.0) } else { 0.0 };
     let (first_y, number) = (top + link + header, nodes.len() as f64);
     let row_height =
         ((cx.height - first_y - axis - 2.0 * inset) / number - gap).clamp(cx.pick(56.0, 62.0), cx.pick(104.0, 84.0));
     let in_sync = nodes.iter().filter(|node| partition.isr.contains(&node.id)).count();
     let row = |(index, node)| {
         let y = first_y + index as f64 * (row_height + gap) + if index >= in_sync { inset + 4.0 } else { 0.0 };
-        (node, rect(inset, y, cx.width - 2.0 * inset, row_height))
+        (node, rect(inset, y, row_width, row_height))
     };
     let slot_height = cx.pick((row_height - 16.0).min(66.0), (row_height - 34.0).min(50.0));
     let slots = cx.pick(
-        rect(212.0, (row_height - slot_height) / 2.0, cx.width - 2.0 * inset - 224.0, slot_height),
-        rect(8.0, 28.0, cx.width - 2.0 * inset - 16.0, slot_height),
+        rect(212.0, (row_height - slot_height) / 2.0, row_width - 224.0, slot_height),
+        rect(8.0, 28.0, row_width - 16.0, slot_height),
     );
     let replicas =
         Replicas::new(cx, partition, nodes.into_iter().enumerate().map(row).collect(), slots, cx.pick(82.0, 38.0));
@@ -58,14 +60,28 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         rect(0.0, top + link, cx.width, header + in_sync as f64 * (row_height + gap) - gap + inset),
     );
     producer(cx, canvas, &replicas, producer_card, top + link);
-    match highlighted_consumer(cx).filter(|_| silent_broker(cx, &replicas).is_none()) {
-        Some(view) => consumer(cx, canvas, view, controller_card, top + link),
+    match highlighted_consumer(cx).filter(|_| cx.subject.shows_reads || silent_broker(cx, &replicas).is_none()) {
+        Some(view) => consumer(cx, canvas, &replicas, view, controller_card, top + link),
         None => controller(cx, canvas, &replicas, controller_card, top + link),
     }
     replicas.draw(cx, canvas);
     let bottom = first_y + number * (row_height + gap) - gap + inset + 6.0;
     offsets(cx, canvas, &replicas, rect(inset, bottom, cx.width - 2.0 * inset, axis), first_y);
     bottom + axis
+}
+
+/// Returns the brokers that get a row, from top to bottom: the leader, the rest of the ISR, the other replicas, and any
+/// highlighted broker without a replica.
+fn brokers<'a>(cx: &Cx<'a>, partition: &PartitionView) -> Vec<&'a NodeView> {
+    let mut nodes: Vec<&NodeView> = partition.replicas.iter().filter_map(|id| cx.view.node(*id)).collect();
+    nodes.sort_by_key(|node| (node.id.0 != partition.leader, !partition.isr.contains(&node.id)));
+    let is_highlighted = |node: &NodeView| {
+        let row = Part::parse(&format!("broker:{}", node.id));
+        cx.highlights.iter().any(|part| part.matches(&row))
+    };
+    let all = model::brokers(cx.view).map(|(node, _)| node);
+    nodes.extend(all.filter(|node| !partition.replicas.contains(&node.id) && is_highlighted(node)));
+    nodes
 }
 
 fn isr(cx: &Cx<'_>, canvas: &mut Canvas, partition: &PartitionView, area: Rect) {
@@ -114,19 +130,10 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
         Wire::through(&[(x, card.bottom()), (x, above), (slot.center().0, above), (slot.center().0, slot.y - 2.0)])
     };
     let stub = Wire::through(&[(x, card.bottom()), (x, isr_top)]);
-    match replicas.leader().map(|(node, _)| node) {
-        None => canvas.broken(cx, "producer", &stub, "x", cx.pick("No leader", "")),
-        Some(node) if node.process == ProcessState::Down || is_unregistered(cx.view, node.id) => {
-            canvas.broken(cx, "producer", &stub, "x", cx.pick("Connection refused", ""))
-        }
-        Some(node)
-            if !runs(node)
-                || !producers.is_empty() && producers.iter().all(|producer| is_cut(cx.view, producer.id, node.id)) =>
-        {
-            canvas.broken(cx, "producer", &stub, "x", cx.pick("No response", ""));
-        }
-        Some(_) if cx.flying(Hop::Produce).next().is_none() => canvas.wire(&stub, Line::Idle),
-        Some(_) => {}
+    match obstacle(cx, replicas, &producers) {
+        Some(why) => canvas.broken(cx, "producer", &stub, "x", cx.pick(why, "")),
+        None if cx.flying(Hop::Produce).next().is_none() => canvas.wire(&stub, Line::Idle),
+        None => {}
     }
     for flight in cx.flying(Hop::Produce) {
         let Some(slot) = replicas.slot(flight.frame.to, cx.destination(flight)) else { continue };
@@ -142,6 +149,19 @@ fn producer(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, card: Rec
     }
 }
 
+/// Returns the reason why the `producers` cannot write to the leader, if there is one.
+fn obstacle(cx: &Cx<'_>, replicas: &Replicas<'_>, producers: &[&ProducerView]) -> Option<&'static str> {
+    let Some((leader, _)) = replicas.leader() else { return Some("No leader") };
+    let is_isolated = !producers.is_empty() && producers.iter().all(|it| is_cut(cx.view, it.id, leader.id));
+    if leader.process == ProcessState::Down || is_unregistered(cx.view, leader.id) {
+        Some("Connection refused")
+    } else if leader.wrong_address.is_some() {
+        Some("Cannot connect")
+    } else {
+        (!runs(leader) || is_isolated).then_some("No response")
+    }
+}
+
 /// Returns the consumer that the current lesson step highlights, if any. The replication diagram draws it in place of
 /// the controller.
 fn highlighted_consumer<'a>(cx: &Cx<'a>) -> Option<&'a ConsumerView> {
@@ -151,13 +171,25 @@ fn highlighted_consumer<'a>(cx: &Cx<'a>) -> Option<&'a ConsumerView> {
         .find(|it| name.is_none_or(|name| *name == it.name))
 }
 
-fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: Rect, isr_top: f64) {
+fn consumer<'a>(
+    cx: &Cx<'a>,
+    canvas: &mut Canvas,
+    replicas: &Replicas<'_>,
+    view: &'a ConsumerView,
+    card: Rect,
+    isr_top: f64,
+) {
     let (shape, width) = if card.h >= 140.0 { (Shape::Tile, 88.0) } else { (Shape::Letter, 34.0) };
     let records = cx.received(view, |name| *name == cx.subject.partition, ((card.w - 30.0) / width) as usize);
     let state =
         widgets::consumer_state(view).unwrap_or(if records.is_empty() { "Nothing read" } else { "Latest read" });
     let name = format!("Consumer {}", view.name);
-    let title = widgets::title("consumer", name.clone(), html! { if !cx.is_narrow() { <small>{ state }</small> } });
+    let aside = match &view.rack {
+        _ if cx.is_narrow() => Html::default(),
+        Some(rack) => html! { <code>{ format!("client.rack={rack}") }</code> },
+        None => html! { <small>{ state }</small> },
+    };
+    let title = widgets::title("consumer", name.clone(), aside);
     let content = html! { <>{ title }{ widgets::received(cx, &records, shape, false) }</> };
     let class = classes!("sc-card", "sc-tray", widgets::consumer_class(view));
     canvas.card(
@@ -165,8 +197,36 @@ fn consumer<'a>(cx: &Cx<'a>, canvas: &mut Canvas, view: &'a ConsumerView, card: 
         Card::new(format!("consumer:{}", view.name), card, class).named(name, state).of_node(view.id),
         content,
     );
+    if cx.subject.shows_reads {
+        return reads(cx, canvas, replicas, view, card, isr_top);
+    }
     let x = card.x + cx.pick(68.0, 24.0);
     canvas.wire(&Wire::through(&[(x, isr_top), (x, card.bottom() + 2.0)]), Line::Idle);
+}
+
+/// Draws the line from the replica that `consumer` fetches from to its `card`, and the records that travel along it.
+fn reads(cx: &Cx<'_>, canvas: &mut Canvas, replicas: &Replicas<'_>, consumer: &ConsumerView, card: Rect, isr_top: f64) {
+    let x = cx.width - cx.pick(30.0, 13.0);
+    let wire =
+        |row: Rect| Wire::through(&[(row.right(), row.center().1), (x, row.center().1), (x, card.bottom() + 2.0)]);
+    let follower = consumer.read_replicas.iter().find(|(name, _)| *name == replicas.partition.name);
+    let source = follower.map_or_else(|| replicas.leader(), |(_, id)| replicas.row(*id));
+    if let Some((node, row)) = source.filter(|_| consumer.process == ProcessState::Alive) {
+        if cx.flying(Hop::Consume).next().is_none() {
+            canvas.wire(&wire(row), if runs(node) { Line::Flowing } else { Line::Broken });
+        }
+        let role = if follower.is_some() { "follower" } else { "leader" };
+        let text = cx.pick(format!("Fetches from the {role}, broker {}", node.id), format!("From broker {}", node.id));
+        let place = rect(card.x, card.bottom(), x - card.x - 12.0, isr_top - card.bottom());
+        canvas.mark(cx, "read-replica", place, "sc-source", html! { <b>{ text }</b> });
+    }
+    for flight in cx.flying(Hop::Consume).filter(|flight| flight.frame.to == consumer.id) {
+        let Some((_, row)) = replicas.row(flight.frame.from) else { continue };
+        let slot = replicas.axis.slot(flight.payload.base_offset).within(row);
+        let records = cargo(&cx.cargo(flight), flight.payload.count, cx.pick((48.0, slot.h.min(48.0)), (24.0, 28.0)));
+        canvas.fly_via(cx, flight, &wire(row), &[slot.center()], None, records);
+        canvas.note = Some(format!("The consumer fetches from broker {}.", flight.frame.from));
+    }
 }
 
 /// Finds the first broker that has a replica of the partition and has stopped sending heartbeats. Returns its id and

@@ -3,7 +3,7 @@
 use lab_core::{
     id::{NodeId, TopicPartition},
     trace::EventKind,
-    view::{ConsumerView, PendingBatch, ProcessState, ProducerView, RecordView, ReplicaView},
+    view::{ConsumerView, NodeView, PendingBatch, ProcessState, ProducerView, RecordView, ReplicaView},
     wire::error::ErrorCode,
 };
 use yew::prelude::*;
@@ -23,6 +23,11 @@ const TRUNCATED_MS: u64 = 3000;
 
 pub(super) fn title(glyph: &'static str, text: impl Into<AttrValue>, aside: Html) -> Html {
     html! { <div class="sc-title"><Glyph name={glyph} /><b>{ text.into() }</b>{ aside }</div> }
+}
+
+/// Renders the badge that names a node's rack, or nothing if it has none.
+pub(super) fn rack(node: &NodeView) -> Html {
+    html! { if let Some(rack) = &node.rack { <span class="sc-rack">{ format!("Rack {rack}") }</span> } }
 }
 
 /// Returns the CSS class for the box of a node that is down or paused, or `None` if it is running.

@@ -220,6 +220,12 @@ pub struct ConsumerView {
     /// response.
     #[serde(default)]
     pub leaders: Vec<NodeId>,
+    /// The value of `client.rack`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rack: Option<String>,
+    /// The partitions that the consumer fetches from a follower, each with that follower's broker ID (KIP-392).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub read_replicas: Vec<(TopicPartition, NodeId)>,
     /// Whether `isolation.level` is `read_committed`.
     #[serde(default)]
     pub reads_committed: bool,

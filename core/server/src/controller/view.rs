@@ -57,6 +57,7 @@ impl Controller {
             voted_for: raft.voted_for,
             votes: raft.votes,
             voters: raft.voters,
+            is_observer: raft.is_observer,
             election_at: raft.election_at,
             log_end_offset: raft.log_end_offset,
             high_watermark: raft.high_watermark,

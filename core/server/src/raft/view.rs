@@ -27,6 +27,7 @@ pub struct RaftView {
     /// During an election, the voters that have granted their vote so far.
     pub votes: Vec<NodeId>,
     pub voters: Vec<NodeId>,
+    pub is_observer: bool,
     /// The time at which this replica's election timer expires, unless a leader contacts it first. `None` if it is the
     /// leader or has no timer running.
     pub election_at: Option<Time>,
@@ -55,6 +56,7 @@ impl Raft {
             voted_for: self.election.voted.map(|vote| vote.id),
             votes,
             voters: self.voters.latest().ids().collect(),
+            is_observer: !self.is_voter,
             election_at: Some(self.role.deadline(self.now)).filter(|at| *at < Time::MAX && !self.is_leader()),
             log_start_offset: self.log.start_offset(),
             log_end_offset: self.log.end_offset(),

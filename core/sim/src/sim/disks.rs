@@ -47,7 +47,7 @@ impl World {
         let node = &mut self.nodes[ix];
         (node.disk, node.has_failed_disk, node.sync_extra_us) = (disk, false, 0);
         if let Some(broker) = node.last_view.node.as_mut().and_then(|view| view.broker.as_mut()) {
-            broker.replicas.clear();
+            (broker.replicas, broker.storage_error) = (Vec::new(), None);
         }
         self.record_event(ix, None, || EventKind::DiskReplaced);
         Ok(())
@@ -78,5 +78,15 @@ mod tests {
             assert!(act(line).unwrap_err().contains(why), "{line}");
         }
         assert_eq!(act("disk-replace 1").and_then(|()| act("start 1")), Ok(()));
+    }
+
+    #[test]
+    fn the_view_reports_a_failed_disk_until_it_is_replaced() {
+        let mut world = World::new(Scenario::parse("sandbox").unwrap(), 1);
+        world.run_until(lab_runtime::seam::Time::from_ms(5000));
+        for (line, error) in [("disk-fail 1", Some("the disk has failed")), ("disk-replace 1", None)] {
+            world.act(&read_action(line).unwrap()).unwrap();
+            assert_eq!(world.view().nodes[0].broker.as_ref().unwrap().storage_error.as_deref(), error);
+        }
     }
 }

@@ -17,7 +17,7 @@ use lab_protocol::{
         remove_raft_voter::RemoveRaftVoterRequest,
     },
 };
-use lab_runtime::trace::EventKind;
+use lab_runtime::{trace::EventKind, view::ControllerView};
 use lab_server::{
     node::{self, MetaProperties},
     raft::{DYNAMIC_KRAFT_VERSION, Raft, ReplicaKey, VoterChangeError, VoterNode},
@@ -132,6 +132,9 @@ impl World {
             disk.sync(&SyncTarget::Path(path)).map_err(|why| why.to_string())?;
         }
         let old = std::mem::replace(&mut self.nodes[ix].disk, disk);
+        if let Some(view) = &mut self.nodes[ix].last_view.node {
+            view.controller = Some(ControllerView { is_observer: true, ..ControllerView::default() });
+        }
         if let Some(checks) = &mut self.checks {
             checks.controller_formatted(id, &old);
         }
@@ -166,7 +169,27 @@ const NO_LEADER: &str = "the quorum has no running leader, so its voters cannot 
 
 #[cfg(test)]
 mod tests {
-    use crate::sim::{parse_action, print_action};
+    use super::*;
+    use crate::sim::{parse_action, print_action, read_action};
+
+    #[test]
+    fn a_formatted_controller_is_shown_as_an_observer_until_it_is_added_again() {
+        let mut world = World::new(Scenario::parse("kraft.version=1").unwrap(), 1);
+        for (line, observers) in [
+            ("heal", &[][..]),
+            ("kill 103", &[]),
+            ("format-controller 103", &[103]),
+            ("start 103", &[103]),
+            ("remove-controller 103", &[103]),
+            ("add-controller 103", &[]),
+        ] {
+            world.act(&read_action(line).unwrap()).unwrap();
+            world.run_until(world.now().plus_ms(6000));
+            let nodes = world.view().nodes;
+            let shown = nodes.iter().filter(|node| node.controller.as_ref().is_some_and(|it| it.is_observer));
+            assert_eq!(shown.map(|node| node.id.0).collect::<Vec<_>>(), observers, "{line}");
+        }
+    }
 
     #[test]
     fn the_actions_are_printed_as_they_are_parsed() {

@@ -73,6 +73,9 @@ impl World {
             _ => self.live_node_view(ix),
         };
         view.process = node.state;
+        if let Some(broker) = view.broker.as_mut().filter(|_| node.has_failed_disk) {
+            broker.storage_error = Some("the disk has failed".into());
+        }
         view
     }
 
@@ -87,9 +90,16 @@ impl World {
             Some(Process::Broker(broker)) => (None, Some(broker.view(&node.disk, now))),
             _ => (None, None),
         };
+        let wrong_address = match &node.process {
+            Some(Process::Broker(broker)) if !self.scenario.security.has_listeners() => {
+                Some(&broker.config().advertised).filter(|address| **address != node.endpoint).map(ToString::to_string)
+            }
+            _ => None,
+        };
         NodeView {
             controller,
             broker,
+            wrong_address,
             id: node.id,
             kind: node.role.kind(),
             process: node.state,

@@ -208,6 +208,8 @@ impl Consumer {
             positions: self.positions.iter().map(position).collect(),
             leaders: self.metadata.leaders(self.positions.keys().map(|p| (p.topic.as_str(), p.partition))),
             reads_committed: self.reads_committed(),
+            rack: self.config.client_rack.clone(),
+            read_replicas: self.read_replicas(),
             group_id: self.config.group_id.clone(),
             member_id: self.membership.as_ref().map(|m| m.member_id().to_owned()),
             generation: self.membership.as_ref().map_or(-1, Membership::generation),

@@ -1,7 +1,7 @@
 //! Fetching from the closest replica (KIP-392): the leader names a follower in the consumer's rack, and the consumer
 //! fetches from it until an error, a leader change or `metadata.max.age.ms` (`AbstractFetch.selectReadReplica`).
 
-use lab_common::id::TopicPartition;
+use lab_common::id::{NodeId, TopicPartition};
 
 use super::Consumer;
 use crate::client::links::Peer;
@@ -27,6 +27,12 @@ impl ReadReplica {
 }
 
 impl Consumer {
+    /// Returns the partitions that are fetched from a follower, each with that follower.
+    pub(super) fn read_replicas(&self) -> Vec<(TopicPartition, NodeId)> {
+        let followers = self.positions.iter().filter_map(|(name, it)| Some((name, it.replica.follower()?)));
+        followers.map(|(name, id)| (name.clone(), NodeId(id))).collect()
+    }
+
     /// Makes the follower `id` the preferred read replica of `partition`. Returns whether its address is known.
     pub(super) fn prefer_replica(&mut self, partition: &TopicPartition, id: Peer, now_ms: u64) -> bool {
         let leader = self.metadata.leader(&partition.topic, partition.partition).filter(|_| self.links.knows(id));
