@@ -70,6 +70,8 @@ mod tests {
             ("sandbox, broker 3 cluster.id=a/b", "is not a cluster ID"),
             ("sandbox, broker 3 advertised.listeners=kafka:9092", "write PLAINTEXT://broker-3:9092"),
             ("sandbox, broker 3 advertised.listeners=PLAINTEXT://kafka:99999", "is not one listener"),
+            ("sandbox, cluster.id=other", "write broker ID cluster.id=other"),
+            ("sandbox, advertised.listeners=PLAINTEXT://kafka:9092", "is set on one broker"),
             ("secure, broker 1 advertised.listeners=PLAINTEXT://kafka:9092", "declares listeners"),
         ] {
             let error = Scenario::parse(text).err().unwrap_or_default();

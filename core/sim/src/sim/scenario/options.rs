@@ -9,7 +9,7 @@ use lab_protocol::config::{
 use lab_protocol::security::Mechanism;
 
 use super::{
-    Scenario,
+    IDENTITY_KEYS, Scenario,
     parts::{pair, set_of_client},
     text,
 };
@@ -105,7 +105,11 @@ impl Scenario {
             ("consumers", "off") => self.clients.retain(|client| !client.kind().reads()),
             ("brokers", _) => self.set_brokers(at_most("brokers", MAX_BROKERS as u64)?.max(1) as i32),
             ("controllers", _) => self.set_controllers(at_most("controllers", MAX_CONTROLLERS as u64)?.max(1) as i32),
-            ("kraft.version", _) => self.kraft_version = Some(at_most("a feature level", 1)? as i16),
+            ("kraft.version", level @ ("0" | "1")) => self.kraft_version = Some(i16::from(level == "1")),
+            ("kraft.version", _) => return Err(format!("{key}={value} is not a feature level; write 0 or 1")),
+            _ if IDENTITY_KEYS.contains(&key) => {
+                return Err(format!("{key} is set on one broker; write broker ID {key}={value}"));
+            }
             ("compatibility", _) => self.compatibility = lab_client::external::Compatibility::parse(value)?,
             ("without", _) => return self.remove_client(value),
             ("latency", _) => self.latency_us = us()?,
