@@ -26,6 +26,8 @@ use crate::{
 /// The time that a full countdown ring represents: the default of `controller.quorum.fetch.timeout.ms`. In the diagram,
 /// each controller has such a ring, which counts down to its next election.
 const FULL_TIMER_MS: u64 = 2000;
+/// The width, in CSS pixels, below which a controller's card has no space for its icon.
+const TINY: f64 = 95.0;
 
 /// The records of the KRaft metadata log by offset, as (record type name, text of its fields). The text is empty for
 /// older records, of which only the type is known.
@@ -171,6 +173,7 @@ fn draw_voter(
         _ if is_observer(cx, node, voter) => "Not a voter".to_owned(),
         (QuorumRole::Prospective, _) => format!("Pre-votes: {}", voter.votes.len()),
         (QuorumRole::Candidate, _) => format!("Votes: {} of {}", voter.votes.len(), voter.voters.len()),
+        (_, Some(candidate)) if card.w < TINY => format!("Vote: {candidate}"),
         (_, Some(candidate)) => format!("Voted for {candidate}"),
         (_, None) => "No vote cast".to_owned(),
     };
@@ -207,6 +210,7 @@ fn draw_voter(
         "sc-card",
         "sc-voter",
         (card.w < 230.0).then_some("is-slim"),
+        (card.w < TINY).then_some("is-tiny"),
         widgets::process_class(node.process),
         is_leader.then_some("is-leader")
     );
@@ -234,6 +238,7 @@ fn draw_broker(
         (true, false) if cx.is_narrow() => format!("Leads {leads}"),
         (true, false) => format!("Leads {}", model::health::count(leads, "partition")),
         (true, true) => "Fenced".to_owned(),
+        (false, false) if broker.broker_epoch < 0 && node.process == ProcessState::Down => "Down".to_owned(),
         (false, is_fenced) => format!("{}, {}", if is_fenced { "Fenced" } else { "Not fenced" }, node.process.name()),
     };
     let content = html! {
@@ -281,7 +286,9 @@ impl Cards {
         let (a, d) = ((start.center().0 + shift, start.y), (end.center().0 - shift, end.y - 2.0));
         // Each direction has its own height, so that messages pass each other.
         let rise = if shift == 0.0 { 68.0 } else { 24.0 } + if span > 0.0 { 36.0 } else { 0.0 };
-        let top = start.y - cx.pick(1.0, 0.6) * rise;
+        // With more than three controllers, the longest arcs would cross the heading.
+        let scale = cx.pick(1.0, 0.6) * if self.voters.len() > 3 { 0.65 } else { 1.0 };
+        let top = start.y - scale * rise;
         Some(Wire::curve([a, (a.0, top), (d.0, top), d]))
     }
 }

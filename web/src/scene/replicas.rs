@@ -163,6 +163,8 @@ impl<'a> Replicas<'a> {
         let area = |w| Rect { w, ..self.axis.origin }.style();
         let is_replaced = |event: &Event| event.node == node.id && event.kind == EventKind::DiskReplaced;
         let text = match log {
+            // The label of a storage error takes this space.
+            _ if node.broker.as_ref().is_some_and(|it| it.storage_error.is_some()) => return Html::default(),
             _ if !self.partition.replicas.contains(&node.id) => return Html::default(),
             None if !runs(node) && cx.events.iter().any(is_replaced) => "New, empty disk".to_owned(),
             Some(log) if log.log_end_offset <= self.axis.first && log.log_end_offset < self.end - 1 => {
