@@ -183,7 +183,7 @@ impl ReplicaManager {
         if let Some(mut unclaimed) = self.unclaimed.remove(&key) {
             self.unclaimed_dirs.remove(&unclaimed.dir);
             unclaimed.log.close_files(disk);
-            let _ = disk.remove(&unclaimed.dir);
+            directories::delete_unclaimed(disk, &unclaimed.dir, key.topic_id);
         }
     }
 

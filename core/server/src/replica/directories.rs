@@ -62,6 +62,14 @@ pub(super) fn delete(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid)
     let _ = disk.remove(&path);
 }
 
+/// Like [`delete`], for a directory that was found at startup.
+pub(super) fn delete_unclaimed(disk: &mut dyn Disk, dir: &str, topic_id: Uuid) {
+    match partition_of(dir) {
+        Some(name) => delete(disk, &name, topic_id),
+        None => _ = disk.remove(dir),
+    }
+}
+
 /// Makes the directory name `TOPIC-N` available for a new replica. If a non-empty directory has that name, it is
 /// renamed to `TOPIC-N.ID-stray` rather than deleted, as in Kafka.
 pub(super) fn move_aside(disk: &mut dyn Disk, name: &TopicPartition, topic_id: Uuid) -> DiskResult<()> {

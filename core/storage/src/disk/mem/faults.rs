@@ -21,6 +21,10 @@ impl MemDisk {
         self.handles.clear();
         let kept = random::index(rng, self.journal.len() + 1);
         self.sync_names(kept);
+        if let Some(begun) = self.renames.first().filter(|rename| rename.start < self.synced_changes) {
+            self.sync_names(begun.end - self.synced_changes);
+        }
+        self.renames.clear();
         self.journal.clear();
         self.cuts.clear();
         for file in self.files.values_mut() {

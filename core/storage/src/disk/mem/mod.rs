@@ -9,7 +9,7 @@ mod faults;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use bytes::Bytes;
 
@@ -27,6 +27,11 @@ pub struct MemDisk {
     synced_names: BTreeMap<String, u64>,
     /// Unsynced directory changes, in order. As on a journaling file system, a power loss keeps a prefix of them.
     journal: Vec<NameChange>,
+    /// The number of directory changes that have left `journal` by becoming durable.
+    synced_changes: usize,
+    /// The changes that make up each unsynced rename of a directory, numbered like `synced_changes`. A power loss keeps
+    /// all of one rename's changes or none.
+    renames: Vec<Range<usize>>,
     /// The file truncations that a power loss may still undo. Undoing one also undoes all later file creations, which
     /// are listed in `journal`.
     cuts: Vec<Truncation>,
@@ -207,6 +212,8 @@ impl MemDisk {
     /// for all of them. Truncations that preceded any of these changes become durable too.
     fn sync_names(&mut self, count: usize) {
         let count = count.min(self.journal.len());
+        self.synced_changes += count;
+        self.renames.retain(|rename| rename.end > self.synced_changes);
         for cut in std::mem::take(&mut self.cuts) {
             if cut.after >= count {
                 self.cuts.push(Truncation { after: cut.after - count, ..cut });
@@ -399,10 +406,14 @@ impl Disk for MemDisk {
         if moved.is_empty() {
             return Err(DiskError::NotFound(from.into()));
         }
+        let (is_directory, first) = (!self.names.contains_key(from), self.synced_changes + self.journal.len());
         for path in moved {
             // Link the new name first, so that a crash never leaves the file with neither name.
             self.link(format!("{to}{}", &path[from.len()..]), self.names[&path]);
             self.unlink(path);
+        }
+        if is_directory {
+            self.renames.push(first..self.synced_changes + self.journal.len());
         }
         Ok(())
     }

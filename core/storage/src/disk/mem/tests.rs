@@ -40,6 +40,22 @@ fn a_power_loss_keeps_what_was_synced() {
     }
 }
 
+#[test]
+fn a_power_loss_does_not_split_a_renamed_directory() {
+    // The larger directory overflows the journal.
+    for (seed, files) in (0..100).zip([5, 90].into_iter().cycle()) {
+        let mut disk = MemDisk::new();
+        for file in 0..files {
+            written(&mut disk, &format!("old/{file}"), b"x");
+        }
+        disk.sync(&SyncTarget::Path("old/0".into())).unwrap();
+        disk.rename("old", "new").unwrap();
+        disk.power_loss(&mut fastrand::Rng::with_seed(seed));
+        let found = ["old", "new"].map(|dir| disk.list(dir).unwrap().len());
+        assert!(found == [files, 0] || found == [0, files], "{found:?}");
+    }
+}
+
 /// Checks that a power loss can leave unsynced data in each possible state: lost, torn, partly zeroed or intact. It
 /// must also be able to undo an unsynced replacement or truncation. Each outcome must occur for at least one seed.
 #[test]
