@@ -6,7 +6,7 @@
 //! - The producer failed a batch without knowing whether it was stored. Later batches are renumbered, and those already
 //!   stored are stored again (`TransactionManager.canRetry`; the `KafkaProducer` documentation advises inspecting the
 //!   log). See the scripted test `sim/stored-twice.txt`.
-//! - The broker restarted or truncated, and knows only each producer's last batch
+//! - The broker restarted, truncated or copied a compacted log, and knows only each producer's last batch
 //!   (`ProducerStateManager.readSnapshot`). The retry of an earlier batch is out of order, gets a new epoch, and is
 //!   stored again.
 //! - The leader has lost the producer's state (see [`super::producer_state`]).
@@ -54,7 +54,8 @@ impl StoredOnce {
         let leader = known.ledger.leader_in(partition.key, h.partition_leader_epoch);
         let restarted = leader.and_then(|leader| known.restarts.get(&leader)).is_some_and(|&at| at > h.base_timestamp);
         let is_forgotten = memories.state_lost_between(h.producer_id, before.0, now.0);
-        let forgot = is_forgotten || restarted || (before.0 < memories.reloaded_at(leader) && before.1 != now.1);
+        let is_too_old = before.0 < memories.knows_last_batch_below(leader) && before.1 != now.1;
+        let forgot = is_forgotten || restarted || is_too_old;
         if !forgot && known.producers.covers_timestamp(h.producer_id, &partition.name, h.base_timestamp) {
             let (name, id) = (&partition.name, h.producer_id);
             let detail = format!("{name}: the same batch of producer {id} at (offset, epoch) {before:?} and {now:?}");

@@ -24,6 +24,10 @@ pub(super) struct ProducerStateHistory {
     /// Each replica's log end offset when it last reloaded its producer state. Below that offset, the replica may know
     /// only each producer's last batch, since a snapshot stores no more (`UnifiedLog.rebuildProducerState`).
     reloads: BTreeMap<NodeId, i64>,
+    /// The offset below which some replica has compacted the log.
+    cleaned_to: i64,
+    /// The offset up to which each replica may have copied a compacted log, which keeps only each producer's last batch.
+    copied_compacted: BTreeMap<NodeId, i64>,
     /// The base offset and producer ID of each batch that a leader appended after losing that producer's state. The
     /// leader could not check its sequence number, so its order is not guaranteed.
     failed_at: BTreeMap<i64, i64>,
@@ -37,6 +41,10 @@ impl ProducerStateHistory {
         if start == end && end > before {
             self.begins.insert(id, end);
         }
+        if before < end.min(self.cleaned_to) {
+            self.copied_compacted.insert(id, end.min(self.cleaned_to));
+        }
+        self.cleaned_to = self.cleaned_to.max(partition.log.cleaned_to().unwrap_or(0));
         if end < before {
             self.reloads.insert(id, end);
             self.begins.insert(id, start);
@@ -51,6 +59,12 @@ impl ProducerStateHistory {
     /// broker may know only each producer's last batch. Returns 0 if it never reloaded, or if `leader` is `None`.
     pub(super) fn reloaded_at(&self, leader: Option<NodeId>) -> i64 {
         leader.and_then(|leader| self.reloads.get(&leader)).copied().unwrap_or(0)
+    }
+
+    /// Returns the offset below which broker `leader` may know only each producer's last batch, for any reason.
+    pub(super) fn knows_last_batch_below(&self, leader: Option<NodeId>) -> i64 {
+        let copied = leader.and_then(|leader| self.copied_compacted.get(&leader));
+        self.reloaded_at(leader).max(copied.copied().unwrap_or(0))
     }
 
     /// Returns the offset at which the producer state of broker `leader` begins, or `None` if it covers the whole log

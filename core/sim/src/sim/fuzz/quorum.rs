@@ -113,13 +113,17 @@ impl Fuzz {
         let is_lost =
             |key: &&ReplicaKey| self.world.disk(key.id).is_some_and(|disk| replica_key(key.id, disk) != **key);
         let lost = voters.iter().find(is_lost).map(|key| key.id);
-        let has_newer_epoch = |view: &ClusterView| {
-            view.nodes.iter().filter_map(|node| node.controller.as_ref()).any(|it| it.epoch > raft.epoch())
+        // A new voter that still takes itself for an observer never gives up its leader, and so rejects every pre-vote
+        // (`KafkaRaftClient.pollFollowerAsObserver`).
+        let is_unsettled = |view: &ClusterView| {
+            view.nodes.iter().filter_map(|node| Some((node.id, node.controller.as_ref()?))).any(|(id, it)| {
+                it.epoch > raft.epoch() || (voters.iter().any(|key| key.id == id) && !it.voters.contains(&id))
+            })
         };
         let may_lose_disk = lost.is_none()
             && voters.len() >= 3
             && raft.check_remove_voter(voters[0]).is_ok()
-            && !has_newer_epoch(&self.world.view());
+            && !is_unsettled(&self.world.view());
         let mut observers = self.world.scenario().controllers.clone();
         let may_grow = observers.len() < CONTROLLERS_MAX;
         observers.retain(|id| voters.iter().all(|key| key.id != *id));
