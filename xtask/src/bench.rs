@@ -10,6 +10,7 @@ mod client;
 pub mod cluster;
 mod coordinator;
 mod groups;
+mod metrics;
 mod modern_groups;
 mod partitions;
 mod request;
@@ -47,6 +48,7 @@ const ALL: &[(&str, Bench)] = &[
     ("coordinator", coordinator::coordinator),
     ("security", |binary| security::security(binary, &security::FULL)),
     ("cleaner", cleaner::cleaner),
+    ("metrics", metrics::metrics),
     ("partitions", partitions::partitions),
     ("partitions-large", partitions::large),
 ];

@@ -91,7 +91,7 @@ pub struct LineWriter(OwnedWriteHalf);
 
 pub fn split(stream: UnixStream) -> (Lines, LineWriter) {
     let (read, write) = stream.into_split();
-    (Lines(BufReader::new(read).lines()), LineWriter(write))
+    (Lines(BufReader::with_capacity(64 << 10, read).lines()), LineWriter(write))
 }
 
 impl Lines {
@@ -99,6 +99,14 @@ impl Lines {
     pub async fn next<T: for<'de> Deserialize<'de>>(&mut self) -> Option<Result<T, serde_json::Error>> {
         let line = self.0.next_line().await.ok().flatten()?;
         Some(serde_json::from_str(&line))
+    }
+
+    /// Like [`Self::next`], but parses a report directly. Serde would first copy a tagged enum into a tree of values,
+    /// which is slow with thousands of partitions.
+    pub(crate) async fn next_from_node(&mut self) -> Option<Result<NodeMessage, serde_json::Error>> {
+        let line = self.0.next_line().await.ok().flatten()?;
+        let is_report = line.starts_with(r#"{"news":"report","#);
+        Some(if is_report { serde_json::from_str(&line).map(NodeMessage::Report) } else { serde_json::from_str(&line) })
     }
 }
 

@@ -13,7 +13,7 @@ use tokio::{net::UnixStream, process::Command, sync::mpsc};
 use super::{Message, layout::NodeEntry};
 use crate::{
     failure::{Outcome, While},
-    node::channel::{self, NodeMessage, Order, Report},
+    node::channel::{self, Order, Report},
 };
 
 /// The host and port on which a node serves its own metrics. A host of `None` means 127.0.0.1.
@@ -127,7 +127,7 @@ impl NodeProcess {
         let (mut lines, mut writer) = channel::split(UnixStream::from_std(ours).doing(what)?);
         let tell_news = tell.clone();
         tokio::spawn(async move {
-            while let Some(news) = lines.next::<NodeMessage>().await {
+            while let Some(news) = lines.next_from_node().await {
                 match news {
                     Ok(news) => drop(tell_news.send(Message::News(id, start, news))),
                     Err(error) => tracing::warn!("cannot parse a message from node {id}: {error}"),

@@ -76,10 +76,19 @@ impl LabCluster {
     }
 
     pub fn pids(&self) -> Result<Vec<u32>> {
-        let out = Command::new(&self.binary).args(["status", "--json", "--dir"]).arg(self.dir.path()).output()?;
-        let status: Value = serde_json::from_slice(&out.stdout)?;
+        let status = self.status()?;
         let nodes = status["nodes"].as_array().context("status lists nodes")?;
         Ok(nodes.iter().filter_map(|n| n["pid"].as_u64().map(|p| p as u32)).collect())
+    }
+
+    /// Returns the address that serves the page and `/metrics`.
+    pub fn http_address(&self) -> Result<String> {
+        Ok(self.status()?["http"].as_str().context("status has the HTTP address")?.to_owned())
+    }
+
+    fn status(&self) -> Result<Value> {
+        let out = Command::new(&self.binary).args(["status", "--json", "--dir"]).arg(self.dir.path()).output()?;
+        Ok(serde_json::from_slice(&out.stdout)?)
     }
 }
 

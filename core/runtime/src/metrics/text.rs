@@ -11,17 +11,35 @@ pub fn write_text(sources: &[Source<'_>], out: &mut String) {
     for metric in METRICS {
         let (family, kind) = metric.name.strip_suffix("_total").map_or((metric.name, "gauge"), |it| (it, "counter"));
         let _ = writeln!(out, "# HELP {family} {}.\n# TYPE {family} {kind}", metric.help);
-        let mut count = 0_usize;
+        let (mut count, mut prefix) = (0_usize, None);
         metric.for_each(sources, &mut |labels, value| {
             count += 1;
             if count <= MAX_SERIES {
-                let _ = writeln!(out, "{}{{{labels}}} {value}", metric.name);
+                write_series(out, metric.name, labels, value, &mut prefix);
             }
         });
         omitted += count.saturating_sub(MAX_SERIES);
     }
     let name = "kafka_lab_omitted_series";
     let _ = writeln!(out, "# HELP {name} Series over the limit for one metric.\n# TYPE {name} gauge\n{name} {omitted}");
+}
+
+/// Writes one line. Successive lines usually differ only in their partition and value, so `prefix` keeps the text before
+/// those, with the labels that it holds.
+fn write_series<'a>(
+    out: &mut String,
+    name: &str,
+    labels: Labels<'a>,
+    value: i64,
+    prefix: &mut Option<(Labels<'a>, String)>,
+) {
+    let shared = Labels { partition: None, ..labels };
+    prefix.take_if(|(known, _)| *known != shared);
+    out.push_str(&prefix.get_or_insert_with(|| (shared, format!("{name}{{{shared}"))).1);
+    let _ = match labels.partition {
+        Some(partition) => writeln!(out, ",partition=\"{partition}\"}} {value}"),
+        None => writeln!(out, "}} {value}"),
+    };
 }
 
 impl fmt::Display for Labels<'_> {
