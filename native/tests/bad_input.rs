@@ -404,3 +404,40 @@ fn fetch_everything(topic: &str) -> Vec<u8> {
     body.extend(i32::MAX.to_be_bytes());
     [&(body.len() as u32).to_be_bytes()[..], &body].concat()
 }
+
+#[test]
+fn json_logs_keep_a_clients_text_in_one_field() {
+    let cluster = Cluster::up(ONE_EACH);
+    let config = cluster.dir.path().join("node-1/server.properties");
+    let node = || {
+        let mut command = lab(&["node", "--config", &config.to_string_lossy()]);
+        command.env("KAFKA_LAB_LOG_FORMAT", "json");
+        command
+    };
+    let parse = |log: &str| -> Vec<serde_json::Value> {
+        assert!(!log.contains(|c: char| c.is_control() && c != '\n'), "{log:?}");
+        log.lines().map(|line| serde_json::from_str(line).expect(line)).collect()
+    };
+    let failure = parse(&stderr(&node().output().unwrap())).pop().expect("a line");
+    assert_eq!(failure["level"], "ERROR");
+    assert!(failure["message"].as_str().unwrap().contains("used by another process"), "{failure}");
+
+    cluster.control(&["stop", "1"]);
+    let path = cluster.dir.path().join("json.log");
+    let mut broker = node().stderr(fs::File::create(&path).unwrap()).spawn().unwrap();
+    // A broker rejects BeginQuorumEpoch, and logs the client ID.
+    let client_id = "a\",\"level\":\"X\n\x1b[2J\u{9b}";
+    let header = [&[0, 53, 0, 0, 0, 0, 0, 1, 0, client_id.len() as u8], client_id.as_bytes()].concat();
+    let mut stream = until("the broker", || TcpStream::connect(("127.0.0.1", cluster.port)).ok());
+    stream.write_all(&[&(header.len() as u32).to_be_bytes()[..], &header].concat()).unwrap();
+    until("the warning", || fs::read_to_string(&path).unwrap().contains("[2J").then_some(()));
+    signal(broker.id(), "TERM");
+    broker.wait().unwrap();
+    let lines = parse(&fs::read_to_string(&path).unwrap());
+    for field in ["timestamp", "level", "logger", "message"] {
+        assert!(lines.iter().all(|line| line[field].is_string()), "{field}: {lines:?}");
+    }
+    let warning = lines.iter().find(|line| line["message"].as_str().unwrap().contains("[2J")).unwrap();
+    assert_eq!(warning["level"], "WARN");
+    assert!(warning["message"].as_str().unwrap().contains("level"), "{warning}");
+}

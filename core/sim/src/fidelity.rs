@@ -150,6 +150,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Broker,
         "A broker reports cordoned.log.dirs in its heartbeats only while it has or had a cordon. A controller accepts any value sent directly to it, whereas Kafka's accepts only one that removes directories.",
     ),
+    of(
+        Area::Broker,
+        "Metrics are a subset of Kafka's, served over HTTP instead of JMX, with counters but no moving averages. Only the active controller reports offline partitions and broker counts; in Kafka, every controller does. Nodes also report consumer lag, which Kafka leaves to an exporter. A leader's MaxLag includes its followers' lag. The simulator has no request times.",
+    ),
     of(Area::Broker, "PushTelemetry is never throttled; Kafka throttles clients that push too often."),
     of(Area::Broker, "The response to a rejected batch lists at most 10,000 invalid records. Kafka lists all."),
     of(

@@ -13,6 +13,8 @@ use tracing_subscriber::{
     registry::LookupSpan,
 };
 
+use super::print;
+
 /// Whether the environment selects JSON logs. The nodes of `up` inherit it.
 pub(super) fn is_selected() -> bool {
     std::env::var("KAFKA_LAB_LOG_FORMAT").is_ok_and(|format| format.eq_ignore_ascii_case("json"))
@@ -31,6 +33,6 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>, N: for<'a> FormatFields<'a> + 'stat
         event.record(&mut |field: &Field, value: &dyn fmt::Debug| {
             line.insert(field.name().into(), format!("{value:?}").into());
         });
-        writeln!(writer, "{}", Value::Object(line))
+        writeln!(writer, "{}", print::to_json(&Value::Object(line)))
     }
 }
