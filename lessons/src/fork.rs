@@ -135,6 +135,7 @@ pub(crate) fn run(
                 evidence.mark(&name);
                 reveal.mark(&name);
             }
+            Line::Alert(_) => return Err(format!("{filled}: `alert` is allowed only in a lesson's steps and scripts")),
             Line::Answer { .. } => return Err(format!("{filled}: `answer` is allowed only in a lesson's scripts")),
         }
         observe(world, evidence);

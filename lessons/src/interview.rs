@@ -192,7 +192,8 @@ pub fn prepare(lesson: &Lesson, asked: &Item) -> Result<(Session, Progress), Str
     let mut progress = Progress::begin(lesson, &world.view());
     let at_end = lesson.quiz(&asked.quiz).is_some_and(|template| template.at_end);
     let script = lesson.scripts.iter().find(|script| at_end && script.fails.is_none());
-    for line in script.iter().flat_map(|script| &script.lines).filter(|line| !line.starts_with("answer ")) {
+    let is_reply = |line: &str| line.starts_with("answer ") || line.starts_with("alert ");
+    for line in script.iter().flat_map(|script| &script.lines).filter(|line| !is_reply(line)) {
         let variables = progress.variables(lesson);
         let line = std::slice::from_ref(line);
         let reveal = &mut fork::Reveal::default();

@@ -12,6 +12,7 @@
 //! - Validation: `check`.
 #![forbid(unsafe_code)]
 
+pub mod alert;
 pub mod answers;
 pub mod cause;
 pub mod check;

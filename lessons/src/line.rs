@@ -2,6 +2,8 @@
 
 use lab_core::{goal::Expr, id::NodeId, sim::read_action, view::Action};
 
+use crate::alert::Rule;
+
 /// One parsed command of a lesson script, such as `kill 1` or `wait 5s`. Scripts drive the simulated cluster in a
 /// lesson's steps, solutions and quiz questions. Any `{placeholders}` are filled in before parsing.
 #[derive(Clone, Debug, PartialEq)]
@@ -26,6 +28,8 @@ pub enum Line {
         quiz: String,
         right: bool,
     },
+    /// Tests an alert rule, written `CONDITION for DURATION`, in the lesson's trials. The cluster does not change.
+    Alert(String),
 }
 
 /// Parses one command of a lesson script, such as `kill 1`, `try add-consumer 1102`, `produce orders key=ana value=1`,
@@ -44,6 +48,7 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
             [quiz, "wrong"] => Ok(Line::Answer { quiz: quiz.into(), right: false }),
             _ => Err("write: answer QUIZ right, or: answer QUIZ wrong".into()),
         },
+        "alert" => Rule::parse(rest).map(|_| Line::Alert(rest.into())),
         "produce" => produce(&words).map(Line::Act),
         "try" if words.first() == Some(&"try") => Err("write try only once, as in: try add-consumer 1102".into()),
         "try" => match read(rest, variables)? {
@@ -55,9 +60,9 @@ pub fn read(text: &str, variables: &[&str]) -> Result<Line, String> {
 }
 
 /// Whether the script command `text` acts on the simulated cluster, as `kill 1` does. Returns `false` for the commands
-/// `wait`, `until`, `step`, `mark` and `answer`.
+/// `wait`, `until`, `step`, `mark`, `answer` and `alert`.
 pub(crate) fn is_action(text: &str) -> bool {
-    !["wait", "until", "step", "mark", "answer"].contains(&text.split_whitespace().next().unwrap_or_default())
+    !["wait", "until", "step", "mark", "answer", "alert"].contains(&text.split_whitespace().next().unwrap_or_default())
 }
 
 fn produce(words: &[&str]) -> Result<Action, String> {

@@ -14,7 +14,7 @@ use lab_core::{goal::Expr, seam::Time};
 pub(crate) use self::scenes::step_lines;
 use self::{former::Former, reader::Reader};
 use crate::{
-    Kind, LessonFiles, SceneStep, Words,
+    Kind, LessonFiles, SceneStep, Words, alert,
     diagnostic::{Diagnostic, Source},
     line,
     output::Command,
@@ -54,6 +54,8 @@ pub struct Lesson {
     /// The "what if" comparison in the lesson's summary, if there is one. It shows the results of two simulation runs
     /// that differ in a setting or in their actions.
     pub what_if: Option<WhatIf>,
+    /// The trials by which the learner's alert rule is judged, if the lesson asks for one.
+    pub alert: Option<alert::Task>,
     pub scripts: Vec<Script>,
     pub quizzes: Vec<Template>,
     pub words: Words,

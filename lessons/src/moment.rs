@@ -3,7 +3,7 @@
 use lab_core::sim::{Scenario, Session, World};
 
 use crate::{
-    Lesson, Progress,
+    Lesson, Progress, SceneStep,
     fork::{self, Reveal},
     model::step_lines,
 };
@@ -22,7 +22,8 @@ impl Lesson {
         world.set_checking(false);
         world.run_until(self.begins_at);
         let mut progress = Progress::begin(self, &world.view());
-        for line in self.steps[..index].iter().flat_map(step_lines) {
+        let earlier = self.steps[..index].iter().filter(|step| !step.scene.as_ref().is_some_and(SceneStep::has_alert));
+        for line in earlier.flat_map(step_lines) {
             let variables = progress.variables(self);
             fork::run(&[line], &variables, &mut world, &mut progress.evidence, &mut Reveal::default(), None)?;
         }

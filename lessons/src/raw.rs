@@ -50,8 +50,26 @@ pub(crate) struct RawLesson {
     /// is validated, but the web page does not use it.
     pub turn: Option<Text>,
     pub what_if: Option<Spanned<RawWhatIf>>,
+    pub alert: Option<RawAlert>,
     #[serde(rename = "script")]
     pub scripts: Vec<RawScript>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawAlert {
+    pub draft: Text,
+    #[serde(rename = "trial")]
+    pub trials: Vec<RawTrial>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RawTrial {
+    pub name: String,
+    pub fires: bool,
+    #[serde(rename = "do")]
+    pub lines: Vec<Text>,
 }
 
 #[derive(Deserialize)]

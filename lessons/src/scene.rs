@@ -18,10 +18,13 @@ pub enum Scene {
     Log,
     /// Shows how records flow between topics, applications and external systems.
     Pipeline,
+    /// Shows charts of the cluster's metrics over time, and nothing else about it.
+    Dashboard,
 }
 
 impl Scene {
-    pub const ALL: [Self; 6] = [Self::Flow, Self::Replication, Self::Group, Self::Quorum, Self::Log, Self::Pipeline];
+    pub const ALL: [Self; 7] =
+        [Self::Flow, Self::Replication, Self::Group, Self::Quorum, Self::Log, Self::Pipeline, Self::Dashboard];
 
     /// Returns the name by which `lesson.toml` selects this kind of diagram, such as `replication`.
     pub fn name(self) -> &'static str {
@@ -32,6 +35,7 @@ impl Scene {
             Self::Quorum => "quorum",
             Self::Log => "log",
             Self::Pipeline => "pipeline",
+            Self::Dashboard => "dashboard",
         }
     }
 
@@ -121,6 +125,7 @@ impl Scene {
                 "queue",
                 "registry",
             ],
+            Self::Dashboard => &["chart"],
         }
     }
 }
@@ -196,6 +201,11 @@ impl SceneStep {
         code: None,
         until: None,
     };
+
+    /// Whether the learner writes an alert rule in this step.
+    pub fn has_alert(&self) -> bool {
+        self.lines.iter().any(|line| line.starts_with("alert "))
+    }
 
     /// Returns the names of the commands in this lesson step that the learner can perform with a button in the diagram,
     /// such as `kill` or `start`.

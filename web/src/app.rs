@@ -162,7 +162,7 @@ fn Cluster(props: &ClusterProps) -> Html {
             } else {
                 { desk(&snapshot, &state) }
             }
-            <Announcer snapshot={snapshot.clone()} />
+            if !snapshot.shows_only_metrics() { <Announcer snapshot={snapshot.clone()} /> }
             <WordCard />
             if let Some(said) = &*said { <Message said={said.clone()} {dismiss} /> }
             <Dialogs ui={state} snapshot={snapshot} />

@@ -145,7 +145,12 @@ fn perform(
         let facts = progress.variables(lesson);
         let filled = if text.trim_start().starts_with("until ") { text.clone() } else { facts.fill(text) };
         let names: Vec<&str> = facts.0.keys().map(String::as_str).collect();
-        if let Line::Answer { quiz, right } = line::read(&filled, &names)? {
+        let line = line::read(&filled, &names)?;
+        if let Line::Alert(rule) = &line {
+            progress.test_alert(lesson, rule, seed)?;
+            continue;
+        }
+        if let Line::Answer { quiz, right } = line {
             let template = lesson.quiz(&quiz).ok_or_else(|| format!("there is no question {quiz:?}"))?;
             let question = quiz::ask(lesson, template, &facts, &progress.evidence, world, seed)
                 .map_err(|why| format!("{quiz} cannot be asked: {why}"))?;

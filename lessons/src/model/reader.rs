@@ -170,6 +170,8 @@ impl<'a> Reader<'a> {
         let mut sections = vec![if has_scenes { "takeaway" } else { "done" }];
         sections.extend(raw.turn.is_some().then_some("turn"));
         sections.extend(raw.what_if.is_some().then_some("what-if"));
+        let alert = raw.alert.as_ref().map(|alert| self.alert(alert));
+        sections.extend(alert.is_some().then_some("alert"));
         self.check_sections(&steps, &goals, &templates, &sections, raw.boss);
         self.troubles.extend(hard_coded_numbers(&self.english));
         self.check_minimum_content(&raw.sources, raw.minutes, &scripts, raw.boss || templates.len() >= 2);
@@ -199,6 +201,7 @@ impl<'a> Reader<'a> {
             goals,
             turn: raw.turn.map(Spanned::into_inner),
             what_if,
+            alert,
             scripts,
             quizzes: templates,
             words: std::mem::take(&mut self.words),

@@ -8,8 +8,10 @@ use toml::Spanned;
 
 use super::{Script, Step, StepKind, reader::Reader};
 use crate::{
-    Inline, Part, SCENE_VERBS, Scene, SceneStep, Snippet, inline, line,
-    raw::{RawFigure, RawLesson, RawRun, RawStep, RawWhatIf, Text},
+    Inline, Part, SCENE_VERBS, Scene, SceneStep, Snippet,
+    alert::{Rule, Task, Trial},
+    inline, line,
+    raw::{RawAlert, RawFigure, RawLesson, RawRun, RawStep, RawWhatIf, Text},
     what_if::{Better, Figure, Run, WhatIf},
 };
 
@@ -210,6 +212,23 @@ impl Reader<'_> {
 
     /// Validates one of the two runs that a lesson's summary compares. The returned `Run` has its own commands,
     /// followed by the `shared` ones. `names` lists the variables that the commands may use.
+    /// Reads the `[alert]` table. The section `alert` of `en.md` has a label for each trial.
+    pub(super) fn alert(&mut self, raw: &RawAlert) -> Task {
+        self.section(self.lesson, &raw.draft, "alert", &[]);
+        let names: Vec<&str> = raw.trials.iter().map(|trial| trial.name.as_str()).collect();
+        let found = self.label_mistakes("alert", &names, &names);
+        self.report_words("alert", found);
+        if let Err(why) = Rule::parse(raw.draft.get_ref()) {
+            self.report(self.lesson, &raw.draft, why, "write CONDITION for DURATION");
+        }
+        let trials = raw.trials.iter().map(|trial| {
+            trial.lines.iter().for_each(|line| self.line(self.lesson, line, &[], &BTreeSet::new()));
+            let lines = trial.lines.iter().map(|line| line.get_ref().clone()).collect();
+            Trial { name: trial.name.clone(), must_fire: trial.fires, lines }
+        });
+        Task { draft: raw.draft.get_ref().clone(), trials: trials.collect() }
+    }
+
     fn run(&mut self, run: &RawRun, shared: &[Text], scenario: &str, names: &[String]) -> Run {
         if let Some(setting) = &run.setting
             && let Err(error) = Scenario::parse(&format!("{scenario},{}", setting.get_ref()))

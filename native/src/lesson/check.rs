@@ -210,6 +210,7 @@ impl<'a> ScriptRunner<'a> {
                 }
             }
             Line::Step(count) => self.progress.evidence.learner.stepped += count,
+            Line::Alert(rule) => drop(self.progress.test_alert(self.lesson, &rule, self.lesson.seed)?),
             Line::Mark(name) => self.progress.evidence.mark(&name),
             Line::Answer { quiz, right } => self.progress.answered(&quiz, "", right),
         }

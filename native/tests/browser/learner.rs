@@ -94,6 +94,9 @@ impl<'a> Learner<'a> {
     /// all. Otherwise checks that the first action has a button, then presses "Hint" and "Do it for me".
     async fn act(&self, step: &Step) {
         let (page, lines) = (self.page, &step.scene.as_ref().expect("a scene").lines);
+        if let Some(rule) = lines.first().and_then(|line| line.strip_prefix("alert ")) {
+            return self.test_alert(rule).await;
+        }
         let button = self.button_for(step, lines).await;
         set_speed(page, 16.0).await;
         if lines.len() == 1 || step.offer.contains(&lines.join("; ")) {
@@ -102,6 +105,17 @@ impl<'a> Learner<'a> {
         page.find("button", &button).await;
         page.press_button("Hint").await;
         page.press_button("Do it for me").await;
+    }
+
+    /// Enters an alert rule, written `CONDITION for 30s`, in the step's form, and tests it.
+    pub async fn test_alert(&self, rule: &str) {
+        let (condition, duration) = rule.rsplit_once(" for ").expect("a duration");
+        let fields =
+            [("textbox", "Condition", condition), ("spinbutton", "For (seconds)", duration.trim_end_matches('s'))];
+        for (role, name, value) in fields {
+            self.page.find(role, name).await.call(&format!("function() {{ this.value = {}; }}", json!(value))).await;
+        }
+        self.page.press_button("Test the alert").await;
     }
 
     async fn button_for(&self, step: &Step, lines: &[String]) -> String {

@@ -21,6 +21,7 @@ mod home;
 mod hosting;
 mod interview;
 mod lessons;
+mod monitoring;
 mod offline;
 mod questions;
 mod records;

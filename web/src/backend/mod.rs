@@ -401,4 +401,9 @@ impl Backend {
             Self::Live(live) => Some(live.state()),
         }
     }
+
+    /// Whether the view is current. That of a disconnected cluster stays as it was, although its clock advances.
+    pub(crate) fn is_observable(&self) -> bool {
+        self.live().is_none_or(|live| live.connected)
+    }
 }

@@ -190,6 +190,15 @@ impl Sim {
         self.timeline.world().view()
     }
 
+    /// Replays a copy of the current branch, and returns its view at each of these past seconds.
+    pub(crate) fn past_views(&self, seconds: std::ops::Range<u64>) -> impl Iterator<Item = ClusterView> {
+        let mut timeline = self.timeline.clone();
+        seconds.map(move |second| {
+            timeline.seek(Time::from_ms(second * 1000));
+            timeline.world().view()
+        })
+    }
+
     pub fn now(&self) -> Time {
         self.timeline.now()
     }

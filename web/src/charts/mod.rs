@@ -1,8 +1,8 @@
 //! Charts over simulated time, computed from the events and drawn with plotters. Each has a text description.
 
 mod lag;
-mod plot;
-mod series;
+pub(crate) mod plot;
+pub(crate) mod series;
 
 use std::rc::Rc;
 
@@ -111,7 +111,7 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
             <div role="img" aria-label={chart.description()}>{ Html::from_html_unchecked(svg.clone()) }</div>
             <details><summary>{ "Data table" }</summary>
                 <p class="small">{ chart.description() }</p>
-                <table class="small"><thead><tr><th>{ "seconds" }</th>{ for chart.lines.iter().map(|line| html! { <th class="n">{ line.name }</th> }) }</tr></thead>
+                <table class="small"><thead><tr><th>{ "seconds" }</th>{ for chart.lines.iter().map(|line| html! { <th class="n">{ &line.name }</th> }) }</tr></thead>
                     <tbody>{ for chart.rows().into_iter().map(|(at, values)| html! {
                         <tr key={at.clone()}><td>{ at.clone() }</td>{ for values.into_iter().map(|v| html! { <td class="n">{ v }</td> }) }</tr>
                     }) }</tbody></table>
@@ -122,10 +122,10 @@ fn figure(chart: &Chart, svg: &AttrValue) -> Html {
 
 /// Renders a chart's legend, with each line's name, colour sample and latest value. The text lets users read the chart
 /// without relying on colour.
-fn legend(chart: &Chart) -> Html {
+pub(crate) fn legend(chart: &Chart) -> Html {
     html! {
         <p class="keys small">{ for chart.lines.iter().map(|line| html! {
-            <span key={line.name}><i class={line.ink.class()}></i>{ line.name }{ " " }<b>{ line.now() }</b>{ chart.baseline_value(line).map(|was| format!(" (was {was})")) }</span>
+            <span key={line.name.as_str()}><i class={line.ink.class()}></i>{ &line.name }{ " " }<b>{ line.now() }</b>{ chart.baseline_value(line).map(|was| format!(" (was {was})")) }</span>
         }) }</p>
     }
 }

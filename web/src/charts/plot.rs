@@ -11,11 +11,17 @@ pub struct ChartFormat {
     width: u32,
     height: u32,
     axes: bool,
+    /// Whether the axes have large labels in whole seconds, as a scene needs.
+    is_scene: bool,
 }
 
 impl ChartFormat {
-    pub const FULL: Self = Self { width: 320, height: 112, axes: true };
-    pub const SPARK: Self = Self { width: 306, height: 44, axes: false };
+    pub const FULL: Self = Self { width: 320, height: 112, axes: true, is_scene: false };
+    pub const SPARK: Self = Self { width: 306, height: 44, axes: false, is_scene: false };
+
+    pub fn in_scene(width: u32, height: u32) -> Self {
+        Self { width, height, axes: true, is_scene: true }
+    }
 }
 
 /// Returns the chart as an `<svg>` element. If drawing fails, the result is empty and only the chart's text description
@@ -32,12 +38,13 @@ fn paint(chart: &Chart, look: ChartFormat, svg: &mut String) -> Result<(), Box<d
     let (from, to) = chart.seconds;
     let area = SVGBackend::with_string(svg, (look.width, look.height)).into_drawing_area();
     let (below, beside) = if look.axes { (18, 28) } else { (0, 0) };
+    let (font, decimals, padding) = if look.is_scene { (17, 0, 6) } else { (14, 1, 0) };
     let mut plot = ChartBuilder::on(&area)
         .margin(2)
-        .margin_right(6)
-        .margin_top(4)
-        .x_label_area_size(below)
-        .y_label_area_size(beside)
+        .margin_right(6 + padding)
+        .margin_top(4 + padding / 2)
+        .x_label_area_size(below + padding / 2)
+        .y_label_area_size(beside + padding)
         .build_cartesian_2d(from..to, 0.0..chart.top())?;
     if look.axes {
         plot.configure_mesh()
@@ -45,10 +52,10 @@ fn paint(chart: &Chart, look: ChartFormat, svg: &mut String) -> Result<(), Box<d
             .bold_line_style(colour("--rule"))
             .light_line_style(TRANSPARENT)
             .axis_style(colour("--rule-2"))
-            .label_style(("sans-serif", 14).into_font().color(&colour("--ink-3")))
+            .label_style(("sans-serif", font).into_font().color(&colour("--ink-3")))
             .x_labels(5)
             .y_labels(3)
-            .x_label_formatter(&|second| format!("{second:.1}"))
+            .x_label_formatter(&|second| format!("{second:.decimals$}"))
             .y_label_formatter(&|value| format!("{value:.0}"))
             .draw()?;
     }
@@ -58,11 +65,12 @@ fn paint(chart: &Chart, look: ChartFormat, svg: &mut String) -> Result<(), Box<d
     }
     for line in &chart.lines {
         let ink = colour(line.ink.token());
-        let stairs = stairs(line, to);
-        if line.filled {
-            plot.draw_series(AreaSeries::new(stairs.iter().copied(), 0.0, ink.mix(0.18)))?;
+        for stretch in stairs(line, to).split(|(_, value)| value.is_nan()).filter(|it| !it.is_empty()) {
+            if line.filled {
+                plot.draw_series(AreaSeries::new(stretch.iter().copied(), 0.0, ink.mix(0.18)))?;
+            }
+            plot.draw_series(LineSeries::new(stretch.iter().copied(), ink.stroke_width(2)))?;
         }
-        plot.draw_series(LineSeries::new(stairs, ink.stroke_width(2)))?;
     }
     area.present()?;
     drop(plot);

@@ -45,10 +45,11 @@ impl Ink {
     }
 }
 
-/// One time series. Each point is a time in seconds and a value that holds until the next point.
+/// One time series. Each point is a time in seconds and a value that holds until the next point. The value NaN
+/// means that there is no data.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Line {
-    pub name: &'static str,
+    pub name: String,
     pub ink: Ink,
     pub points: Vec<(f64, f64)>,
     /// Whether the area under the line is filled.
@@ -82,7 +83,7 @@ pub struct ChartWindow<'a> {
 
 impl ChartWindow<'_> {
     fn line(&self, name: &'static str, ink: Ink, points: Vec<(f64, f64)>, filled: bool) -> Line {
-        Line { name, ink, points: clip(points, self.seconds()), filled }
+        Line { name: name.into(), ink, points: clip(points, self.seconds()), filled }
     }
 
     fn chart(&self, title: String, lines: Vec<Line>, least_top: f64) -> Chart {
@@ -221,6 +222,10 @@ fn clip(points: Vec<(f64, f64)>, (from, to): (f64, f64)) -> Vec<(f64, f64)> {
     kept
 }
 
+fn value_text(value: Option<f64>) -> String {
+    value.filter(|value| !value.is_nan()).map_or_else(|| "–".into(), |value| format!("{value:.0}"))
+}
+
 impl Line {
     fn at(&self, second: f64) -> Option<f64> {
         self.points.iter().rev().find(|(at, _)| *at <= second).map(|(_, value)| *value)
@@ -228,7 +233,7 @@ impl Line {
 
     /// Returns the line's latest value as text, rounded to a whole number, or a dash if the line has no points.
     pub fn now(&self) -> String {
-        self.points.last().map_or_else(|| "–".into(), |(_, value)| format!("{value:.0}"))
+        value_text(self.points.last().map(|(_, value)| *value))
     }
 }
 
@@ -251,13 +256,15 @@ impl Chart {
     /// first, latest and highest value.
     pub fn description(&self) -> String {
         let line = |line: &Line| {
-            let Some((first, last)) = line.points.first().zip(line.points.last()) else {
+            let known = || line.points.iter().filter(|(_, value)| !value.is_nan());
+            let Some((first, last)) = known().next().zip(line.points.last()) else {
                 return format!("{}: nothing yet", line.name);
             };
-            let top = line.points.iter().max_by(|a, b| a.1.total_cmp(&b.1)).unwrap_or(last);
-            let (name, highest) = (line.name, format!("highest {:.0} at {:.1} s", top.1, top.0));
+            let top = known().max_by(|a, b| a.1.total_cmp(&b.1)).unwrap_or(last);
+            let (name, highest) = (&line.name, format!("highest {:.0} at {:.1} s", top.1, top.0));
             let was = self.baseline_value(line).map(|was| format!(", {was} in the previous run")).unwrap_or_default();
-            format!("{name}: {:.0} at {:.1} s, {:.0} now{was}, {highest}", first.1, first.0, last.1)
+            let now = if last.1.is_nan() { "no data".into() } else { line.now() };
+            format!("{name}: {:.0} at {:.1} s, {now} now{was}, {highest}", first.1, first.0)
         };
         let lines: Vec<String> = self.lines.iter().map(line).collect();
         let (from, to) = self.seconds;
@@ -269,7 +276,7 @@ impl Chart {
     pub fn rows(&self) -> Vec<(String, Vec<String>)> {
         let (from, to) = self.seconds;
         let instant = |i: usize| from + (to - from) * i as f64 / (TABLE_ROWS - 1) as f64;
-        let value = |line: &Line, at| line.at(at).map_or_else(|| "–".into(), |value| format!("{value:.0}"));
+        let value = |line: &Line, at| value_text(line.at(at));
         let row = |at: f64| (format!("{at:.1}"), self.lines.iter().map(|line| value(line, at)).collect());
         (0..TABLE_ROWS).map(|i| row(instant(i))).collect()
     }

@@ -2,6 +2,7 @@
 //! open over the scene.
 
 mod action;
+mod alert;
 pub(crate) mod exercise;
 mod inspect;
 mod pane;
@@ -40,7 +41,7 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
     let (FrameProps { snapshot, ui }, lab) = (props, use_lab());
     let (pointed, group) = (use_state_eq(|| None::<Part>), use_state_eq(|| None::<String>));
     let Some(course) = &snapshot.course else { return Html::default() };
-    let step = &course.scene;
+    let (step, is_inspecting) = (&course.scene, ui.inspecting && !snapshot.shows_only_metrics());
     let onpointerover = Callback::from({
         let pointed = pointed.setter();
         move |event: PointerEvent| pointed.set(part_at(&event))
@@ -69,10 +70,10 @@ pub(crate) fn Frame(props: &FrameProps) -> Html {
             <main class="ls-stage" id="cluster" tabindex="-1" aria-label="Cluster">
                 if step.is_free { <Picker view={snapshot.view.clone()} subject={subject.clone()} group={(*group).clone()} {ongroup} /> }
                 <SceneView snapshot={snapshot.clone()} {subject} {highlights} pointed={(*pointed).clone()}
-                    verbs={step.verbs.clone()} targets={step.targets.clone()} {code} />
-                <Playback snapshot={snapshot.clone()} is_covered={ui.inspecting} />
+                    verbs={step.verbs.clone()} targets={step.targets.clone()} {code} has_status={!snapshot.shows_only_metrics()} theme={ui.settings.theme} />
+                <Playback snapshot={snapshot.clone()} is_covered={is_inspecting} />
             </main>
-            if ui.inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }
+            if is_inspecting { <Inspect snapshot={snapshot.clone()} ui={ui.clone()} /> }
         </div>
     }
 }

@@ -2,11 +2,11 @@
 
 use std::rc::Rc;
 
-use lab_lessons::{Lesson, Part, StepKind};
+use lab_lessons::{Lesson, Part, SceneStep, StepKind};
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::{action::ActionBar, prose::Prose, snippet::snippet, summary::Summary};
+use super::{action::ActionBar, alert::AlertForm, prose::Prose, snippet::snippet, summary::Summary};
 use crate::{
     context::use_lab,
     icon::Glyph,
@@ -80,6 +80,7 @@ fn step(lesson: &Lesson, course: &CourseView, pointed: Option<&Part>) -> Html {
             <h2 aria-live="polite">{ filled(&course.variables.fill(words.heading(&key))) }</h2>
             { text }
             { step.scene.as_ref().and_then(|scene| scene.code.as_ref()).map(snippet) }
+            if step.scene.as_ref().is_some_and(SceneStep::has_alert) { <AlertForm test={course.alert.clone()} /> }
             if let Some(asked) = &course.asked { <QuestionForm asked={asked.clone()} is_framed=true /> }
             else if matches!(step.kind, StepKind::Predict(_)) && is_done { <p>{ "You have answered this question." }</p> }
             if let Some((label, text)) = aside { <div class="ls-aside"><h3 class="ui-label"><Glyph name="bulb" />{ label }</h3><p>{ prose.render(text) }</p></div> }

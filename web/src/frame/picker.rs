@@ -29,7 +29,9 @@ pub(super) fn Picker(props: &PickerProps) -> Html {
     for id in view.consumers().filter_map(|consumer| consumer.group_id.as_ref()) {
         groups.extend((!groups.contains(id)).then(|| id.clone()));
     }
-    let scenes = Scene::ALL.into_iter().filter(|scene| *scene != Scene::Group || !groups.is_empty());
+    // A phone has no room for a tab for the dashboard.
+    let is_offered = |scene: &Scene| *scene != Scene::Dashboard && (*scene != Scene::Group || !groups.is_empty());
+    let scenes = Scene::ALL.into_iter().filter(is_offered);
     let partitions = model::headlines(view).into_iter().map(|headline| headline.partition);
     let mut partitions: Vec<_> = partitions.filter(|it| !model::is_internal(it)).map(|it| it.name).collect();
     let is_topic = matches!(subject.scene, Scene::Flow | Scene::Group);

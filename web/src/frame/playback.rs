@@ -60,7 +60,9 @@ pub(super) fn Playback(props: &PlaybackProps) -> Html {
                 <span class="ls-clock" title="Simulated time. It slows down while a message is on a wire.">{ pace::tenths(snapshot.now.as_ms()) }</span>
                 <select aria-label="Speed" onchange={speed}>{ for pace::SPEEDS.into_iter().map(option) }</select>
             }
-            <button class="ui-button" id="inspect" onclick={inspect}><Glyph name="inspect" />{ "Inspect" }</button>
+            if !snapshot.shows_only_metrics() {
+                <button class="ui-button" id="inspect" onclick={inspect}><Glyph name="inspect" />{ "Inspect" }</button>
+            }
         </section>
     }
 }

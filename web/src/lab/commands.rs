@@ -235,6 +235,11 @@ impl Lab {
         self.start_step(|_| false);
     }
 
+    /// Tests the learner's alert rule, written `CONDITION for DURATION`, in the lesson's trials.
+    pub(crate) fn test_alert(&self, rule: &str) {
+        self.change_course(|course| course.test_alert(rule));
+    }
+
     /// Handles a button in the lesson's diagram: performs `action` and resumes playback to show its effect.
     pub(crate) fn act_on_scene(&self, action: &Action) {
         // Resume first. On a paused cluster the action would complete its step immediately, and nothing would pause

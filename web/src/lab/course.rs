@@ -9,7 +9,7 @@ use lab_core::{
     seam::Time,
     view::ClusterView,
 };
-use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables};
+use lab_lessons::{GoalState, Lesson, Progress, StepKind, Variables, alert::Outcome};
 
 use super::{
     question::{ActiveQuestion, Offered},
@@ -49,6 +49,14 @@ pub struct Course {
     /// The learner's position in the lesson, as last saved to storage.
     left: SavedPosition,
     pub(super) stepper: Stepper,
+    alert: Option<Rc<AlertTest>>,
+}
+
+/// The alert rule that the learner tested last, with its outcome in each trial or the reason why it is invalid.
+#[derive(PartialEq)]
+pub(crate) struct AlertTest {
+    pub rule: String,
+    pub outcomes: Result<Vec<Outcome>, String>,
 }
 
 /// The state of the current lesson as the page renders it: the title, the current step, the goals and the quiz
@@ -77,6 +85,7 @@ pub struct CourseView {
     pub variables: Variables,
     pub showing: bool,
     pub scene: StepView,
+    pub alert: Option<Rc<AlertTest>>,
 }
 
 impl Course {
@@ -122,6 +131,7 @@ impl Course {
             passed_with: None,
             left: SavedPosition::default(),
             stepper: Stepper::default(),
+            alert: None,
         }
     }
 
@@ -172,6 +182,11 @@ impl Course {
         self.progress.step = step.min(self.lesson.steps.len().saturating_sub(1));
         self.stepper.open(self.progress.step, backend.now());
         self.predict(backend);
+    }
+
+    pub(super) fn test_alert(&mut self, rule: &str) {
+        let outcomes = self.progress.test_alert(&self.lesson, rule, self.lesson.seed);
+        self.alert = Some(Rc::new(AlertTest { rule: rule.into(), outcomes }));
     }
 
     /// Counts one press of the "previous event" or "next event" button. A lesson goal can require the learner to use
@@ -290,6 +305,7 @@ impl Course {
             mishaps: if lesson.boss { Rc::default() } else { evidence.processing_anomalies().into() },
             variables,
             showing: self.back_to.is_some(),
+            alert: self.alert.clone(),
         }
     }
 }

@@ -10,6 +10,7 @@ mod course;
 mod draft;
 mod interview;
 mod listeners;
+mod monitor;
 mod mystery;
 mod open;
 mod question;
@@ -31,9 +32,9 @@ use lab_core::{
     trace::Event,
     view::{Action, ClusterView, TerminalCommand},
 };
+use lab_lessons::Scene;
 use yew::Callback;
 
-pub(crate) use self::steps::StepPhase;
 use self::{
     autosave::Autosave,
     baseline::BaselineCache,
@@ -54,6 +55,7 @@ pub use self::{
     replay::replay,
     run_until::is_wait,
 };
+pub(crate) use self::{course::AlertTest, monitor::DASHBOARD_SECONDS, steps::StepPhase};
 use crate::{
     backend::{Ability, Backend, Branch, Comparison, LiveState},
     memory::Memory,
@@ -119,6 +121,13 @@ pub struct Snapshot {
     pub mystery: Option<Mystery>,
 }
 
+impl Snapshot {
+    /// Whether the learner has to diagnose the cluster from a dashboard, so that nothing else may describe it.
+    pub(crate) fn shows_only_metrics(&self) -> bool {
+        self.course.as_ref().is_some_and(|course| course.scene.scene == Scene::Dashboard && !course.passed)
+    }
+}
+
 /// The mutable state behind a `Lab`: the simulated or live cluster (`backend`), and the state of each page feature,
 /// such as playback or the lesson. Operations that involve several features are methods of this type.
 struct State {
@@ -162,6 +171,11 @@ impl State {
         let mut view = self.backend.view();
         if let Some(mystery) = &self.mystery {
             mystery.mask(&mut view);
+        }
+        // The home page has no group, and so does not load this code.
+        let has_groups = view.nodes.iter().filter_map(|node| node.broker.as_ref()).any(|it| !it.groups.is_empty());
+        if has_groups && self.backend.is_observable() {
+            self.timeline.monitor.get_mut().lag.observe(&view);
         }
         self.follow_lesson(&view);
         if let Some(autosave) = &mut self.autosave {

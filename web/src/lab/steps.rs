@@ -172,6 +172,7 @@ impl Course {
             match line {
                 Ok(Line::Act(action)) => return Some(Ok((action, false))),
                 Ok(Line::Try(action)) => return Some(Ok((action, true))),
+                Ok(Line::Alert(rule)) => self.test_alert(&rule),
                 Err(why) => return Some(Err(why)),
                 Ok(_) => {}
             }

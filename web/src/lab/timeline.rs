@@ -1,7 +1,10 @@
 //! The visible events of the run on screen, and stepping between them.
 
+use std::cell::RefCell;
+
 use lab_core::{seam::Time, trace::Event};
 
+use super::monitor::Monitor;
 use crate::{
     backend::{Backend, Step},
     model,
@@ -23,6 +26,8 @@ const MAX_EVENTS_PER_INSTANT: usize = 200;
 pub(super) struct Timeline {
     start: Time,
     history: EventHistory,
+    /// The samples of the displayed branch. The dashboard adds to them while it renders.
+    pub monitor: RefCell<Monitor>,
     /// Whether background traffic, such as heartbeats, is visible.
     background: bool,
     jumps: u64,
@@ -30,7 +35,13 @@ pub(super) struct Timeline {
 
 impl Timeline {
     pub fn new(backend: &Backend) -> Self {
-        Self { start: opening(backend), history: EventHistory::default(), background: false, jumps: 0 }
+        Self {
+            start: opening(backend),
+            history: EventHistory::default(),
+            monitor: RefCell::default(),
+            background: false,
+            jumps: 0,
+        }
     }
 
     /// Returns the simulated time at the timeline's left end. It is shortly before the cluster finished starting up, or
@@ -72,6 +83,7 @@ impl Timeline {
     /// Discards the page's copy of the cluster's events, so that the timeline reloads them on its next update.
     pub fn invalidate(&mut self) {
         self.history.clear();
+        self.monitor.take();
     }
 
     pub fn note_jump(&mut self) {

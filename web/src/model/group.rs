@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lab_core::{
     id::{NodeId, TopicPartition},
+    metrics::LagStatus,
     seam::Time,
     trace::{Event, EventKind, GroupEvent},
     view::{ClusterView, ConsumerView, GroupState, GroupType, GroupView, MemberView, ProcessState},
@@ -29,6 +30,8 @@ pub struct Group {
     /// The total lag, or `None` while the group has no committed offset (in a share group, no start offset) or no
     /// coordinator.
     pub lag: Option<i64>,
+    /// The trend of the lag, which `Lab::judge_lag` fills in once the group has been observed for long enough.
+    pub status: Option<LagStatus>,
     /// A description of the current rebalance phase and its duration, such as `waiting for A to join, 1.2 s`. Empty
     /// while the group is stable.
     pub step: String,
@@ -197,6 +200,7 @@ impl Reader<'_> {
         Group {
             step: self.rebalance_status(id, state),
             lag: lag(shares).or_else(|| self.share_partitions.iter().filter_map(|it| it.lag).reduce(|a, b| a + b)),
+            status: None,
             group_type: self.group_type,
             assignment_epoch: self.group.and_then(|group| group.assignment_epoch),
             share_partitions: self.share_partitions.clone(),

@@ -22,6 +22,7 @@ use super::{
 use crate::{
     lab::Lab,
     model::{self, RecordId, health::is_cut, key::split_window},
+    settings::Theme,
 };
 
 pub(super) struct Cx<'a> {
@@ -48,6 +49,7 @@ pub(super) struct Cx<'a> {
     pub lab: &'a Lab,
     /// The Java code sample to show in the diagram for the current lesson step, if any.
     pub code: Option<&'a Snippet>,
+    pub theme: Option<Theme>,
     pub history: &'a RefCell<History>,
     pub produced: OnceCell<BTreeMap<(&'a TopicPartition, i64), &'a RecordPreview>>,
 }

@@ -78,6 +78,7 @@ impl Subject {
             Scene::Quorum => &[&[Hop::Metadata, Hop::Election]],
             Scene::Log => &[&[Hop::Produce], &[Hop::Consume]],
             Scene::Pipeline => &[&[Hop::Produce, Hop::Commit, Hop::External], &[Hop::Consume]],
+            Scene::Dashboard => &[],
         }
     }
 
@@ -87,6 +88,7 @@ impl Subject {
             Scene::Flow | Scene::Group => partition.topic == self.partition.topic,
             Scene::Quorum => partition.topic == METADATA_TOPIC,
             Scene::Pipeline => !partition.topic.starts_with("__"),
+            Scene::Dashboard => false,
         }
     }
 

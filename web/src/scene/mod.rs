@@ -16,6 +16,7 @@ mod record;
 mod widgets;
 
 mod access;
+pub(crate) mod dashboard;
 mod flow;
 mod group;
 mod log;
@@ -38,7 +39,7 @@ use crate::{
     hooks::{use_animation_frame, use_size},
     lab::Snapshot,
     model,
-    settings::less_motion,
+    settings::{Theme, less_motion},
     shell::HealthLine,
 };
 
@@ -97,6 +98,9 @@ pub(crate) struct SceneViewProps {
     /// Whether the one-line summary of the cluster's health is shown above the diagram.
     #[prop_or(true)]
     pub has_status: bool,
+    /// The colour theme, on which the dashboard's charts depend.
+    #[prop_or_default]
+    pub theme: Option<Theme>,
 }
 
 #[component]
@@ -139,6 +143,7 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
             has_motion: !less_motion(),
             lab: &lab,
             code: props.code.as_ref(),
+            theme: props.theme,
             history: &history,
             produced: OnceCell::new(),
         };
@@ -147,7 +152,8 @@ pub(crate) fn SceneView(props: &SceneViewProps) -> Html {
         let height = draw(&cx, &mut canvas);
         (note, event) = (canvas.note.take(), canvas.event.take());
         let width = canvas.width.unwrap_or(cx.width);
-        let (mirror, style) = (mirror::mirror(&cx, &canvas.nodes), format!("width:{width}px;height:{height}px;zoom:{zoom:.3}"));
+        let mirror = (subject.scene != Scene::Dashboard).then(|| mirror::mirror(&cx, &canvas.nodes));
+        let style = format!("width:{width}px;height:{height}px;zoom:{zoom:.3}");
         html! { <>{ mirror }<div class={classes!("sc-scene", cx.is_narrow().then_some("is-narrow"))} {style} data-scene={subject.scene.name()}>{ canvas.finish(width, height) }</div></> }
     });
     // A live cluster publishes a snapshot only when something changes, which is too seldom to animate messages.
@@ -166,7 +172,7 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
     if cx.subject.scene == Scene::Pipeline && pipeline::topology::applies(cx.view) {
         return pipeline::topology::draw(cx, canvas);
     }
-    let needs_partition = cx.subject.scene != Scene::Quorum;
+    let needs_partition = !matches!(cx.subject.scene, Scene::Quorum | Scene::Dashboard);
     if cx.view.nodes.is_empty() || needs_partition && cx.partition(&cx.subject.partition).is_none() {
         return empty(cx, canvas, "This scene needs a topic, and the cluster has none yet.");
     }
@@ -179,6 +185,7 @@ fn draw(cx: &Cx<'_>, canvas: &mut Canvas) -> f64 {
         Scene::Quorum => quorum::draw(cx, canvas),
         Scene::Log => log::draw(cx, canvas),
         Scene::Pipeline => pipeline::draw(cx, canvas),
+        Scene::Dashboard => dashboard::draw(cx, canvas),
     }
 }
 

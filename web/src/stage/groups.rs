@@ -3,7 +3,10 @@
 
 use std::rc::Rc;
 
-use lab_core::view::{Action, GroupType};
+use lab_core::{
+    metrics::LagStatus,
+    view::{Action, GroupType},
+};
 use yew::prelude::*;
 
 use super::{
@@ -51,7 +54,10 @@ pub fn height(group: &Group, row: bool, width: f64) -> f64 {
 /// to the snapshot's playback position.
 #[hook]
 pub fn use_groups(snapshot: &Rc<Snapshot>) -> Vec<Group> {
-    use_lab().story(|story| groups(&snapshot.view, story.until(snapshot.now)))
+    let lab = use_lab();
+    let mut groups = lab.story(|story| groups(&snapshot.view, story.until(snapshot.now)));
+    lab.judge_lag(&mut groups, snapshot.view.at);
+    groups
 }
 
 #[derive(Properties, PartialEq)]
@@ -99,7 +105,7 @@ pub fn GroupCard(props: &GroupProps) -> Html {
                 <h2 data-word={term}>{ format!("{noun} {}", group.id) }</h2>
                 if !calm || group.coordinator.is_some() { <span class={classes!("badge", (!calm).then_some("fault"))} data-word="rebalance">{ group.state.name() }</span> }
                 <span class="micro words dim" data-word={group.coordinator.map(|_| group.epoch_name())} title={words.clone()}>{ words }</span>
-                <span class="end"><b class="micro">{ format!("lag {}", count(group.lag)) }</b><Add group={group.clone()} first={props.first} /></span>
+                <span class="end"><b class="micro">{ format!("lag {}", count(group.lag)) }</b>{ group.status.map(|it| status(it, "badge", "fault")) }<Add group={group.clone()} first={props.first} /></span>
             </header>
             if !calm { <p class="micro warn step">{ &group.step }</p> }
             if is_share { <div>{ for group.share_partitions.iter().map(share::line) }</div> } else if !props.row {
@@ -115,6 +121,18 @@ pub fn GroupCard(props: &GroupProps) -> Html {
             }
         </section>
     }
+}
+
+/// Renders a group's lag status, with the CSS class `warning` unless it is OK.
+pub fn status(status: LagStatus, class: &'static str, warning: &'static str) -> Html {
+    let title = match status {
+        LagStatus::Ok => "The lag is not growing",
+        LagStatus::Warning => "The group commits offsets, but its lag keeps growing",
+        LagStatus::Stalled => "Records are waiting, but the partition's owner commits no new offset",
+        LagStatus::Stopped => "Records are waiting, and no member owns the partition",
+    };
+    let class = classes!(class, (status != LagStatus::Ok).then_some(warning));
+    html! { <span {class} {title} data-lag-status={status.name()}>{ status.name() }</span> }
 }
 
 /// Returns a text such as `generation 7` or `group epoch 7`.
@@ -135,6 +153,7 @@ pub fn description(group: &Group) -> String {
     words.extend(group.coordinator.map(|broker| format!("coordinator broker {broker}")));
     words.extend((!group.protocol.is_empty()).then(|| format!("assignor {}", group.protocol)));
     words.push(format!("lag {}", count(group.lag)));
+    words.extend(group.status.map(|status| format!("lag status {}", status.name())));
     words.push(format!("{} {}", group.members.len(), if group.members.len() == 1 { "member" } else { "members" }));
     words.extend((!group.step.is_empty()).then(|| group.step.clone()));
     words.extend(group.unread.iter().map(|share| format!("no consumer reads {}", share.partition)));

@@ -128,7 +128,7 @@ pub fn Stage(props: &StageProps) -> Html {
             <div class="scroll" ref={scroll}>
                 { match ui.layout {
                     _ if let Some(scene) = ui.scene => html! {
-                        <SceneView snapshot={snapshot.clone()} subject={Subject::new(scene, ui.partition.clone())} verbs={SCENE_VERBS.to_vec()} has_status=false />
+                        <SceneView snapshot={snapshot.clone()} subject={Subject::new(scene, ui.partition.clone())} verbs={SCENE_VERBS.to_vec()} has_status=false theme={ui.settings.theme} />
                     },
                     Layout::Fleet => html! { <Fleet snapshot={snapshot.clone()} ui={ui.clone()} /> },
                     Layout::Brokers => html! { <BrokersLayout snapshot={snapshot.clone()} ui={ui.clone()} {room} /> },

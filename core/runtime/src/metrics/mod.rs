@@ -13,12 +13,15 @@ use lab_common::id::{NodeId, TopicPartition};
 
 pub use self::{
     catalog::METRICS,
-    lag::{LagSample, LagStatus},
+    lag::{LagHistory, LagSample, LagStatus},
     text::write_text,
 };
 use crate::{
     stats::TopicTraffic,
-    view::{ActiveView, BrokerView, ControllerView, GroupView, PartitionView, ReplicaView},
+    view::{
+        ActiveView, BrokerView, ClusterView, ControllerView, GroupView, NodeView, PartitionView, ProcessState,
+        ReplicaView,
+    },
 };
 
 /// The maximum number of series that [`write_text`] writes for one metric.
@@ -30,6 +33,15 @@ pub struct Source<'a> {
     pub node: NodeId,
     pub broker: Option<&'a BrokerView>,
     pub controller: Option<&'a ControllerView>,
+}
+
+impl<'a> Source<'a> {
+    /// Returns the nodes of `view` that would respond to a scrape.
+    pub fn running(view: &'a ClusterView) -> Vec<Self> {
+        let runs = |node: &&NodeView| matches!(node.process, ProcessState::Alive | ProcessState::Stopping);
+        let nodes = view.nodes.iter().filter(runs);
+        nodes.map(|it| Self { node: it.id, broker: it.broker.as_ref(), controller: it.controller.as_ref() }).collect()
+    }
 }
 
 /// The definition of a metric. It is a counter if its name ends in `_total`, and otherwise a gauge.
@@ -173,6 +185,9 @@ fn isr_sizes(broker: &BrokerView) -> impl Iterator<Item = (&TopicPartition, usiz
 fn lags<'a>(sources: &[Source<'a>], emit: Emit<'_, 'a>) {
     let mut groups: BTreeMap<&str, (NodeId, &GroupView)> = BTreeMap::new();
     let mut leaders: BTreeMap<&TopicPartition, &ReplicaView> = BTreeMap::new();
+    if sources.iter().filter_map(|source| source.broker).all(|broker| broker.groups.is_empty()) {
+        return;
+    }
     for (node, broker) in sources.iter().filter_map(|source| Some((source.node, source.broker?))) {
         for group in &broker.groups {
             if groups.get(group.id.as_str()).is_none_or(|(_, known)| known.generation < group.generation) {

@@ -1,14 +1,25 @@
 //! The goal function `metric`, which reads the values that `/metrics` exports.
 
-use lab_runtime::{
-    metrics::{Labels, METRICS, Metric, Source},
-    view::{NodeView, ProcessState},
-};
+use lab_runtime::metrics::{Labels, METRICS, Metric, Source};
 
-use super::{GoalError, Value, closest, functions::Call};
+use super::{Expr, GoalError, Value, closest, expr::Node, functions::Call};
 
 /// The labels by which `metric` can select series.
 pub(super) const LABELS: &[&str] = &["node", "topic", "partition", "group"];
+
+impl Expr {
+    /// Whether the expression reads at least one metric, and nothing else about the cluster, as an alert rule must.
+    pub fn reads_only_metrics(&self) -> bool {
+        let (mut has_metric, mut has_other) = (false, false);
+        self.visit(&mut |expr| match &expr.node {
+            Node::Call { on: None, name, .. } if name == "metric" => has_metric = true,
+            Node::Call { on: None, name, .. } if name == "min" || name == "max" => {}
+            Node::Call { .. } | Node::Name(_) | Node::Field(..) | Node::Event { .. } => has_other = true,
+            _ => {}
+        });
+        has_metric && !has_other
+    }
+}
 
 /// Returns the sum of the matching series of the running nodes, or `None` if there is no such series.
 pub(super) fn sum(call: &Call<'_, '_>) -> Result<Option<i64>, GoalError> {
@@ -21,11 +32,7 @@ pub(super) fn sum(call: &Call<'_, '_>) -> Result<Option<i64>, GoalError> {
         }
     }
     let metric = Metric::named(&name).ok_or_else(|| unknown(at, &name))?;
-    let runs = |node: &&NodeView| matches!(node.process, ProcessState::Alive | ProcessState::Stopping);
-    let nodes = call.scope.evidence.view.nodes.iter().filter(runs);
-    let sources: Vec<_> = nodes
-        .map(|it| Source { node: it.id, broker: it.broker.as_ref(), controller: it.controller.as_ref() })
-        .collect();
+    let sources = Source::running(&call.scope.evidence.view);
     let (mut sum, mut series) = (None, 0);
     metric.for_each(&sources, &mut |labels, value| {
         series += 1;

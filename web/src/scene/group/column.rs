@@ -51,6 +51,7 @@ pub(super) fn groups(cx: &Cx<'_>) -> Vec<Group> {
     // Sort by first consumer, so that a group keeps its place when it starts.
     groups.sort_by_key(|group| cx.view.consumers().position(|it| it.group_id.as_ref() == Some(&group.id)));
     groups.truncate(MAX_GROUPS);
+    cx.lab.judge_lag(&mut groups, cx.view.at);
     groups
 }
 

@@ -230,11 +230,12 @@ pub(super) fn draw(cx: &Cx<'_>, canvas: &mut Canvas, group: &GroupBox<'_>, has_o
         Some([(_, offset)]) => Some(format!("at {offset}")),
         _ => summary.lag.map(|lag| format!("lag {lag}")),
     };
+    let status = summary.status.map(|it| crate::stage::groups::status(it, "sc-lag-status", "sc-warning"));
     canvas.custom(html! {
         <div key={part.clone()} class={classes!("sc-placed", "sc-set", "sc-group", cx.lit(&part))} style={area.style()} data-part={part.clone()} role="group"
             aria-label={format!("Group {}", summary.id)} aria-description={crate::stage::groups::description(summary)}
             data-state={summary.state.name()} data-generation={summary.generation.to_string()} data-lag={summary.lag.map(|lag| lag.to_string())}>
-            <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />if !has_others { { if summary.group_type == GroupType::Share { "Share group " } else { "Group " } } } }<b>{ &summary.id }</b><small>{ progress }</small></div>
+            <div class="sc-heading">if !cx.is_narrow() { <Glyph name="group" />if !has_others { { if summary.group_type == GroupType::Share { "Share group " } else { "Group " } } } }<b>{ &summary.id }</b><small>{ progress }{ status }</small></div>
             <ul>{ for members.iter().map(|member| member.draw(cx, group, area)) }</ul>
             { controls::add_consumer(cx, add.clone(), label) }
         </div>
