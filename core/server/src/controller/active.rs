@@ -204,6 +204,7 @@ impl Controller {
             next_offset: self.raft.log_end_offset(),
             cause: ctx.out.cause(),
             asker: asker.map(|to| self.authorizer.access(&self.committed, to)),
+            is_forwarded: asker.is_some_and(|to| to.envelope.is_some()),
             loggers: &mut self.loggers,
             mutations: &mut self.mutations,
         }))

@@ -38,6 +38,8 @@ pub(super) struct State<'a> {
     pub cause: Option<EventId>,
     /// The permissions of the request's sender. `None` for an internal operation, which is always authorized.
     pub asker: Option<Access<'a>>,
+    /// Whether a broker forwarded the request in an envelope, and so has validated it.
+    pub is_forwarded: bool,
     pub loggers: &'a mut Loggers,
     pub mutations: &'a mut MutationQuota,
 }

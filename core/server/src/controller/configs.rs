@@ -213,6 +213,9 @@ fn list(kind: ResourceType, key: &str) -> Option<&'static ConfigKey> {
 fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Result<(), ApiError> {
     for (key, value) in changes {
         check_min_insync_replicas(resource, key, value.as_deref(), state)?;
+        if key == "cordoned.log.dirs" && resource.kind == ResourceType::Broker && !state.is_forwarded {
+            check_only_uncordons(value.as_deref(), state.image.all_configs(resource).get(key))?;
+        }
         if value.as_ref().is_some_and(|value| value.encode_utf16().count() > MAX_VALUE_SIZE) {
             let message =
                 "The configuration value cannot be added because it exceeds the maximum value size of 32767 bytes.";
@@ -249,6 +252,18 @@ fn check(resource: &ConfigResource, changes: &Changes, state: &State<'_>) -> Res
         }
         ResourceType::Group => check_group_values(&all, state),
     }
+}
+
+/// Rejects a value of `cordoned.log.dirs` that adds a directory, because only the broker knows its paths (KIP-1066;
+/// `ConfigurationControlManager.isCordonedLogDirsInvalid`).
+fn check_only_uncordons(new: Option<&str>, current: Option<&String>) -> Result<(), ApiError> {
+    let is_cordoned = |dir: &str| current.is_some_and(|dirs| dirs.split(',').any(|known| known.trim() == dir.trim()));
+    if new.is_none_or(|dirs| dirs.trim().is_empty() || dirs.split(',').all(is_cordoned)) {
+        return Ok(());
+    }
+    let message = "When updating cordoned.log.dirs via controllers,  the new value must be a subset of the current \
+                   configuration value.";
+    error(ErrorCode::InvalidConfig, message)
 }
 
 /// Rejects setting `min.insync.replicas` per broker, or removing its cluster-wide value, while ELR is enabled
