@@ -58,7 +58,7 @@ pub(crate) struct Running<M: Machine + 'static>(Driver<M, NoFiles>);
 impl<M: Machine + 'static> Running<M> {
     /// Encrypts all of the client's connections with `tls`, if it is set.
     pub(crate) fn with_tls(self, tls: Option<Connector>) -> Self {
-        self.0.set_tls(move |_| tls.clone());
+        self.0.set_tls(move |_, _| tls.clone());
         self
     }
 }

@@ -27,7 +27,7 @@ use std::{
 use bytes::Bytes;
 use lab_core::{
     disk::{DiskError, DiskResult},
-    id::{ConnId, Endpoint, EventId, NodeId, Token},
+    id::{ConnId, EventId, NodeId, Token},
     job::{Job, JobResult},
     seam::{Ctx, Input, Listener, Machine, Now, Numbering, Outbox, Output, Part, Time},
     trace::{Event, EventKind},
@@ -147,7 +147,7 @@ pub type Tap = Box<dyn FnMut(TappedFrame<'_>)>;
 pub type RunJob = fn(Job) -> JobResult;
 
 /// Selects the TLS configuration for an outbound connection, or `None` for plaintext.
-type ChooseTls = Box<dyn Fn(&Endpoint) -> Option<Connector>>;
+type ChooseTls<M> = Box<dyn Fn(&M, ConnId) -> Option<Connector>>;
 
 struct State<M, D> {
     machine: M,
@@ -161,7 +161,7 @@ struct State<M, D> {
     /// listening when the state machine emits [`Output::Listen`].
     ports: Vec<(TcpSocket, Acceptor)>,
     listening: bool,
-    choose_tls: ChooseTls,
+    choose_tls: ChooseTls<M>,
     /// Why TLS failed on an outbound connection, if retrying cannot help.
     tls_failure: Option<String>,
     /// The connections that have new output queued while the current input is being handled. They are flushed to their
@@ -228,7 +228,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
                 accepted: 0,
                 ports: Vec::new(),
                 listening: false,
-                choose_tls: Box::new(|_| None),
+                choose_tls: Box::new(|_, _| None),
                 tls_failure: None,
                 dirty: Vec::new(),
                 traced: Vec::new(),
@@ -273,7 +273,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
 
     /// Sets how outbound connections are encrypted. Call it before the first await after `start`, when no connection
     /// has been opened yet.
-    pub(crate) fn set_tls(&self, choose: impl Fn(&Endpoint) -> Option<Connector> + 'static) {
+    pub(crate) fn set_tls(&self, choose: impl Fn(&M, ConnId) -> Option<Connector> + 'static) {
         self.0.state.borrow_mut().choose_tls = Box::new(choose);
     }
 

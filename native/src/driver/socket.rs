@@ -140,7 +140,10 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
         };
         set_nodelay(&stream, &conn.remote);
         let mut buffer = FrameBuffer::new(self.0.limits.frame_max);
-        let connector = (self.0.state.borrow().choose_tls)(&to);
+        let connector = {
+            let state = self.0.state.borrow();
+            (state.choose_tls)(&state.machine, conn.id)
+        };
         let session = match connector {
             None => None,
             Some(connector) => select! {

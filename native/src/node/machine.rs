@@ -7,7 +7,7 @@ use lab_core::{
     broker::Broker,
     controller::Controller,
     disk::Disk,
-    id::{EventId, NodeId, NodeKind},
+    id::{ConnId, EventId, NodeId, NodeKind},
     job::{Job, JobResult},
     metadata::image::MetadataImage,
     node::StartError,
@@ -72,6 +72,11 @@ pub(super) trait Viewed: Machine + 'static {
 
     fn metadata(&self) -> &MetadataImage;
 
+    /// Whether the outbound connection `conn` leads to a controller. A controller connects to nothing else.
+    fn is_to_controller(&self, _conn: ConnId) -> bool {
+        true
+    }
+
     /// Returns a map from topic ID to topic name, used to describe requests and responses that carry only IDs.
     fn topic_names(&self) -> TopicNames {
         TopicNames::new()
@@ -92,6 +97,10 @@ impl Viewed for Broker {
             Detail::Brief => self.brief_view(now),
             Detail::Full => self.view(disk, now),
         });
+    }
+
+    fn is_to_controller(&self, conn: ConnId) -> bool {
+        self.connects_to_controller(conn)
     }
 
     fn topic_names(&self) -> TopicNames {

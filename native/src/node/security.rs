@@ -73,7 +73,7 @@ pub(super) fn enable_tls<M: Viewed>(driver: &Driver<Taped<M>, FileDisk>, id: Nod
         return;
     }
     let (driver, outbound) = (driver.clone(), Arc::clone(&tls));
-    driver.set_tls(move |to| outbound.connector(to));
+    driver.set_tls(move |taped, conn| outbound.connector(taped.machine.is_to_controller(conn)));
     spawn_local(async move {
         loop {
             sleep(RELOAD_INTERVAL).await;

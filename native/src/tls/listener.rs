@@ -11,7 +11,6 @@ use std::{
 
 use lab_core::{
     config::NodeConfig,
-    id::Endpoint,
     printable::printable,
     security::{SecurityProtocol, listener},
 };
@@ -38,7 +37,6 @@ pub(crate) struct NodeTls {
     controller_name: String,
     /// `None` on a controller, which connects only to other controllers.
     inter_broker_name: Option<String>,
-    voters: Vec<Endpoint>,
 }
 
 impl NodeTls {
@@ -58,9 +56,7 @@ impl NodeTls {
             let loaded = ListenerTls::load(name, role, &node.properties);
             listeners.push(Arc::new(loaded.map_err(|why| format!("listener {name}: {why}"))?));
         }
-        let voters =
-            node.voters.iter().map(|voter| &voter.endpoint).chain(&node.quorum_bootstrap_servers).cloned().collect();
-        Ok(Self { listeners, controller_name, inter_broker_name, voters })
+        Ok(Self { listeners, controller_name, inter_broker_name })
     }
 
     pub(crate) fn is_used(&self) -> bool {
@@ -71,9 +67,9 @@ impl NodeTls {
         self.listeners.iter().find(|listener| listener.name == name)
     }
 
-    /// Returns how to connect to the node at `to`, or `None` if that listener does not use TLS.
-    pub(crate) fn connector(&self, to: &Endpoint) -> Option<Connector> {
-        let to_broker = self.inter_broker_name.as_ref().filter(|_| !self.voters.contains(to));
+    /// Returns how to connect to a controller or else to a broker, or `None` if that listener does not use TLS.
+    pub(crate) fn connector(&self, to_controller: bool) -> Option<Connector> {
+        let to_broker = self.inter_broker_name.as_ref().filter(|_| !to_controller);
         self.listener(to_broker.unwrap_or(&self.controller_name))?.state().loaded.connector.clone()
     }
 

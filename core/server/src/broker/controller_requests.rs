@@ -61,6 +61,13 @@ impl ControllerChannels {
     }
 }
 
+impl Broker {
+    /// Whether this broker opened `conn` to a controller, as opposed to another broker.
+    pub fn connects_to_controller(&self, conn: ConnId) -> bool {
+        self.raft.owns(conn) || ControllerChannelsComponent.owns(self, conn)
+    }
+}
+
 pub(super) struct ControllerChannelsComponent;
 
 impl Component for ControllerChannelsComponent {
