@@ -382,12 +382,12 @@ fn unsupported_features_are_named_before_anything_is_written() {
     let name = "listener.security.protocol.map".into();
     let secured =
         MetadataRecord::from(ConfigRecord { resource_type: 4, resource_name: "1".into(), name, value: secured });
-    let kraft_version = KRaftVersionRecord { version: 0, k_raft_version: 1 }.to_bytes(0).unwrap();
+    let kraft_version = KRaftVersionRecord { version: 0, k_raft_version: 2 }.to_bytes(0).unwrap();
     for (second, cause) in [
         (batch(1, &secured.encode()), "--delete-config"),
         // The frame of a DelegationTokenRecord.
         (batch(1, &[1, 10, 0]), "Delegation tokens"),
-        (control_batch(0, &[(ControlType::KRaftVersion, kraft_version)]), "kraft.version=1"),
+        (control_batch(0, &[(ControlType::KRaftVersion, kraft_version)]), "kraft.version=2"),
     ] {
         write(&log, [batch(0, &kafkas[0]), second].concat());
         node.rejects(cause);

@@ -97,6 +97,37 @@ fn the_only_controller_is_replaced_while_the_cluster_runs() {
 }
 
 #[test]
+fn a_controller_joins_by_itself_and_a_broker_finds_it_over_tls() {
+    let (dir, port) = (tempfile::tempdir().unwrap(), free_ports());
+    let [broker, old, new] = [0, 1, 2].map(|id| settings(dir.path(), port, id));
+    let stores = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tls");
+    for (file, option) in [(&broker, "-N"), (&old, "--standalone"), (&new, "-N")] {
+        // The broker's settings do not name the new controller.
+        let added = format!(
+            "controller.quorum.bootstrap.servers=127.0.0.1:{}\ncontroller.quorum.auto.join.enable={}\n\
+             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL\nssl.endpoint.identification.algorithm=\n\
+             ssl.keystore.location={stores}/rsa.p12\nssl.keystore.password=store-secret\n\
+             ssl.truststore.location={stores}/trust.jks\nssl.truststore.password=trust-secret\n",
+            port + 1,
+            *file == new
+        );
+        fs::write(file, fs::read_to_string(file).unwrap() + &added).unwrap();
+        format(file, &[option]).unwrap();
+    }
+    let _nodes = [&broker, &old, &new].map(|file| start(file));
+    let server = format!("127.0.0.1:{port}");
+    let quorum =
+        |args: &[&str]| outcome(&[&["tool", "kafka-metadata-quorum", "--bootstrap-server", &server], args].concat());
+    let directory = format!("--controller-directory-id={}", directory_id(dir.path(), 1));
+    until("controller 2 to take over", || {
+        // This fails for as long as controller 1 is the only voter.
+        let _ = quorum(&["remove-controller", "-i", "1", &directory]);
+        let status = quorum(&["describe", "--status"]).ok()?;
+        status.lines().any(|line| line.starts_with("LeaderId") && line.ends_with(" 2")).then_some(())
+    });
+}
+
+#[test]
 fn a_controller_is_formatted_with_valid_initial_voters() {
     let dir = tempfile::tempdir().unwrap();
     let file = settings(dir.path(), free_ports(), 1);
@@ -111,6 +142,7 @@ fn a_controller_is_formatted_with_valid_initial_voters() {
         let why = format(&file, options).unwrap_err();
         assert!(why.contains(cause) && !dir.path().join("1").exists(), "{options:?}: {why}");
     }
+    assert!(outcome(&["format", "-c", &file, "-N"]).unwrap_err().contains("needs the --cluster-id"));
     format(&file, &["-I", &voter, "--feature", "kraft.version=1"]).unwrap();
     assert_eq!(directory_id(dir.path(), 1), CLUSTER_ID);
 }

@@ -79,8 +79,8 @@ pub struct NodeConfig {
     /// The controllers from which a node learns the leader of a dynamic quorum (`controller.quorum.bootstrap.servers`).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub quorum_bootstrap_servers: Vec<Endpoint>,
-    /// Whether the node supports `kraft.version` 1 (KIP-853). It changes what nodes send, so it is off unless the node
-    /// has `controller.quorum.bootstrap.servers`, or its scenario sets `kraft.version`.
+    /// Whether the node supports `kraft.version` 1 (KIP-853). Real nodes do. It changes what nodes send, so it is off
+    /// in earlier recordings, and in a scenario that does not set `kraft.version`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub supports_dynamic_quorum: bool,
     /// The keys and values of the node's properties file, exactly as written. They are kept so that the node can report

@@ -60,7 +60,7 @@ const fn of(area: Area, text: &'static str) -> Simplification {
 pub const SIMPLIFICATIONS: &[Simplification] = &[
     of(
         Area::Quorum,
-        "A node supports kraft.version 1 (KIP-853) only if it has controller.quorum.bootstrap.servers, so set that on every node before upgrading a static quorum. controller.quorum.auto.join.enable has no effect. A removed voter can stand for election until it knows that its removal is committed; in Kafka it cannot.",
+        "A simulated node supports kraft.version 1 (KIP-853) only if its scenario sets kraft.version. A removed voter can stand for election until it knows that its removal is committed; in Kafka it cannot.",
     ),
     of(
         Area::Quorum,

@@ -59,6 +59,10 @@ pub(super) fn run(args: &FormatArgs) -> Outcome {
         warn_of_ignored_users(&args.add_scram);
         return Ok(());
     }
+    if args.cluster_id.is_none() && args.quorum.joins_existing_cluster() {
+        return Err(Failure::usage("--no-initial-controllers needs the --cluster-id of the cluster to join")
+            .next("`kafka-storage info` prints it on one of that cluster's nodes."));
+    }
     let id = args.cluster_id.clone().unwrap_or_else(|| node::random_uuid().to_string());
     let meta = node::format_with_voters(&config, &id, &features, &credentials, &voters)?;
     println!("formatted {dir} for node {} of cluster {id}, directory id {}", meta.node_id, meta.directory_id);

@@ -37,6 +37,10 @@ pub(super) struct QuorumArgs {
 }
 
 impl QuorumArgs {
+    pub(super) fn joins_existing_cluster(&self) -> bool {
+        self.no_initial_controllers
+    }
+
     /// Returns the voters to write to the directory. There are none for a static quorum, or for a node that joins one.
     pub(super) fn voters(&self, config: &ServerConfig, features: &BTreeMap<String, i16>) -> Outcome<Vec<VoterNode>> {
         let is_static = config.node.properties.get("controller.quorum.voters").is_some_and(|list| !list.is_empty());
@@ -81,7 +85,7 @@ impl QuorumArgs {
 
 fn parse_list(list: &str, listener: &str) -> Outcome<Vec<VoterNode>> {
     let mut voters: Vec<VoterNode> = Vec::new();
-    for text in list.split(',').map(str::trim) {
+    for text in list.trim_end_matches(',').split(',').map(str::trim) {
         let invalid = |why: &str| Failure::usage(format!("invalid --initial-controllers entry {text:?}: {why}"));
         let voter = parse(text, listener).ok_or_else(|| invalid("expected ID@HOST:PORT:DIRECTORY_ID"))?;
         if voters.iter().any(|other| other.key.id == voter.key.id) {

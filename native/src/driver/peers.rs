@@ -102,6 +102,11 @@ impl Peers {
     fn failed(&mut self, conn: &Conn, why: &str, is_normal_at_startup: bool) {
         debug!("cannot reach {}: {why}", conn.remote);
         let (logging, is_starting) = (self.logging, self.started.elapsed() < STARTUP);
+        // A bootstrap server of the quorum has no node ID.
+        if logging && !is_starting && !conn.accepted && conn.peer.get().is_none() {
+            let line = format!("cannot reach {}: {why}", conn.remote);
+            throttle::warn(Category::Peer, &line, &line);
+        }
         let Some((id, peer)) = self.peer(conn).filter(|_| logging) else { return };
         let failing_for = peer.failing_since.get_or_insert_with(Instant::now).elapsed();
         if !(is_normal_at_startup && is_starting && failing_for < STARTUP_GRACE) {

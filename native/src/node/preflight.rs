@@ -24,7 +24,6 @@ struct Target<'a> {
     config_file: &'a Path,
     /// The command-line option that points Kafka's tools at this node, such as `--bootstrap-server HOST:PORT`.
     bootstrap: String,
-    supports_dynamic_quorum: bool,
 }
 
 /// Checks, without writing anything, that the node can start on its data directory. Fails if the directory belongs to
@@ -35,8 +34,7 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
         Some(endpoint) if !config.broker => format!("--bootstrap-controller {endpoint}"),
         _ => format!("--bootstrap-server {}", config.node.advertised),
     };
-    let target =
-        Target { data_dir, config_file, bootstrap, supports_dynamic_quorum: config.node.supports_dynamic_quorum };
+    let target = Target { data_dir, config_file, bootstrap };
     // A broker that has run under the lab no longer updates Kafka's replica of the metadata log.
     let is_stale = !config.controller && data_dir.join(broker::METADATA_DIR).exists();
     let stored = if is_stale { StoredMetadata::default() } else { StoredMetadata::read(data_dir, config.controller) };
@@ -48,18 +46,21 @@ pub(super) fn check(config: &ServerConfig, config_file: &Path) -> Outcome {
     if config.controller && !stored.has_log {
         check_metadata_is_here(config)?;
     }
+    // This is no error, because a new controller may have stopped before it fetched the upgrade.
+    let is_static = stored.has_log && stored.features.get(configs::KRAFT_VERSION).is_none_or(|level| *level == 0);
+    if config.controller && is_static && config.node.voters.is_empty() {
+        tracing::warn!(
+            "the metadata log is that of a static quorum (kraft.version=0), so this controller cannot vote without \
+             controller.quorum.voters. Keep that key until `kafka-features upgrade --feature kraft.version=1` has run"
+        );
+    }
     Ok(())
 }
 
 /// Checks only that Kafka Lab supports the feature levels stored in `data_dir`. Used when `config_file` is invalid, so
 /// that both problems can be reported together.
 pub(super) fn check_without_config(data_dir: &Path, config_file: &Path) -> Outcome {
-    let target = Target {
-        data_dir,
-        config_file,
-        bootstrap: "--bootstrap-server HOST:PORT".into(),
-        supports_dynamic_quorum: true,
-    };
+    let target = Target { data_dir, config_file, bootstrap: "--bootstrap-server HOST:PORT".into() };
     target.check_features(&StoredMetadata::read(data_dir, true))
 }
 
@@ -87,11 +88,6 @@ impl Target<'_> {
 
     /// Checks that Kafka Lab supports every finalized feature level (Kafka: `ClusterControlManager.registerBroker`).
     fn check_features(&self, stored: &StoredMetadata) -> Outcome {
-        if stored.features.get(configs::KRAFT_VERSION) == Some(&1) && !self.supports_dynamic_quorum {
-            return Err(self
-                .failure("belongs to a dynamic quorum (kraft.version=1)")
-                .next("Set controller.quorum.bootstrap.servers in place of controller.quorum.voters."));
-        }
         let mut unsupported = Vec::new();
         let [mut disable, mut downgrade, mut upgrade] = [const { String::new() }; 3];
         for (name, &level) in stored.features.iter().filter(|(_, level)| **level != 0) {

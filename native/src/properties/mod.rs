@@ -232,7 +232,7 @@ impl Reader<'_> {
         self.node.voters = self.voters()?;
         let listeners = self.listeners(broker, controller)?;
         self.node.quorum_bootstrap_servers = self.bootstrap_servers()?;
-        self.node.supports_dynamic_quorum = !self.node.quorum_bootstrap_servers.is_empty();
+        self.node.supports_dynamic_quorum = true;
         let is_dynamic = self.node.voters.is_empty();
         if is_dynamic {
             self.node.voters.extend(self.standalone_voter(&listeners));

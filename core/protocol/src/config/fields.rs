@@ -61,6 +61,7 @@ pub const NODE_ACTED_ON: &[&str] = &[
     "authorizer.class.name",
     "broker.id",
     "controller.listener.names",
+    "controller.quorum.auto.join.enable",
     "controller.quorum.bootstrap.servers",
     "controller.quorum.voters",
     "early.start.listeners",

@@ -58,7 +58,7 @@ impl Raft {
         if self.download.is_some() {
             return self.fetch_snapshot_from(ctx, to);
         }
-        if self.config.supports_dynamic_quorum && self.maybe_send_update(ctx, to) {
+        if self.config.supports_dynamic_quorum && (self.maybe_send_update(ctx, to) || self.maybe_join(ctx, to)) {
             return;
         }
         let partition = FetchPartition {

@@ -111,7 +111,7 @@ pub struct Raft {
 
     change: Option<VoterChange>,
     change_result: Option<Result<(), VoterChangeError>>,
-    /// The earliest time for this voter's next UpdateRaftVoter request.
+    /// The earliest time for this controller's next request to update, add or remove a voter.
     update_at: Time,
     /// The last epoch whose leader accepted such a request.
     reported_epoch: i32,

@@ -38,6 +38,8 @@ pub(super) enum RequestKind {
     Fetch,
     FetchSnapshot,
     UpdateVoter,
+    /// AddRaftVoter or RemoveRaftVoter.
+    Join,
     ApiVersions,
 }
 
@@ -250,6 +252,8 @@ impl Raft {
                 let (_, response) = frame::parse_response::<UpdateRaftVoterRequest>(version, bytes).ok()?;
                 self.handle_update_response(request, &response);
             }
+            // The outcome shows in the log, and the request is repeated until it does.
+            RequestKind::Join => {}
             RequestKind::ApiVersions => {
                 let (_, response) = frame::parse_response::<ApiVersionsRequest>(version, bytes).ok()?;
                 self.handle_new_voter_response(ctx, Some(&response));

@@ -1,9 +1,11 @@
 //! The sending side of UpdateRaftVoter (KIP-853): a voter reports its address, directory id and supported versions to
-//! the leader (`KafkaRaftClient.shouldSendUpdateVoteRequest`).
+//! the leader (`KafkaRaftClient.shouldSendUpdateVoteRequest`). A controller that joins automatically asks to be added.
 
 use lab_common::id::NodeId;
 use lab_protocol::wire::{
+    add_raft_voter::{self, AddRaftVoterRequest},
     error::ErrorCode,
+    remove_raft_voter::RemoveRaftVoterRequest,
     update_raft_voter::{KRaftVersionFeature, Listener, UpdateRaftVoterRequest, UpdateRaftVoterResponse},
 };
 use lab_runtime::seam::Ctx;
@@ -59,6 +61,42 @@ impl Raft {
         };
         self.update_at = self.fetch_deadline();
         self.send_request(ctx, to, RequestKind::UpdateVoter, &request);
+        true
+    }
+
+    /// With `controller.quorum.auto.join.enable`, asks the leader `to` to make this observer a voter, in place of a
+    /// fetch. A voter with this node's id and a former disk is removed first (`KafkaRaftClient.pollFollowerAsObserver`).
+    /// Returns whether a request was sent.
+    pub(super) fn maybe_join(&mut self, ctx: &mut Ctx<'_>, to: NodeId) -> bool {
+        let is_following = matches!(self.role, Role::Follower { has_fetched: true, .. });
+        if !self.can_vote || self.is_voter || !is_following || self.election.leader != Some(to) {
+            return false;
+        }
+        let setting = self.config.properties.get("controller.quorum.auto.join.enable");
+        let is_enabled = setting.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
+        if !is_enabled || !self.voters.latest().is_dynamic() || self.now < self.update_at {
+            return false;
+        }
+        self.update_at = self.fetch_deadline();
+        let (cluster_id, voter_id) = (Some(self.config.cluster_id.clone()), self.config.node_id.0);
+        if let Some(former) = self.voters.latest().get(self.config.node_id) {
+            let request = RemoveRaftVoterRequest { cluster_id, voter_id, voter_directory_id: former.key.directory_id };
+            self.send_request(ctx, to, RequestKind::Join, &request);
+            return true;
+        }
+        let listeners = self.local_node().listeners.into_iter();
+        let request = AddRaftVoterRequest {
+            cluster_id,
+            timeout_ms: self.config.controller_quorum_request_timeout_ms.try_into().unwrap_or(i32::MAX),
+            voter_id,
+            voter_directory_id: self.config.directory_id,
+            listeners: listeners
+                .map(|(name, at)| add_raft_voter::Listener { name, host: at.host, port: at.port })
+                .collect(),
+            // The commit may need this node's next fetch, which waits for the response (KIP-1186).
+            ack_when_committed: false,
+        };
+        self.send_request(ctx, to, RequestKind::Join, &request);
         true
     }
 
