@@ -42,6 +42,8 @@ pub enum ServerMessage {
         /// place of the feature's control.
         cannot: Vec<UnsupportedFeature>,
     },
+    /// The cluster's new `bootstrap.servers` value, after a broker was added or removed.
+    Bootstrap { bootstrap: String },
     /// The changes to the cluster view since the previous update. Times are from the clock of the supervisor process,
     /// which runs the nodes.
     Update(Box<Update>),

@@ -57,9 +57,10 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
     let mut views = cluster.view.clone();
     let mut events = cluster.events.subscribe();
     let (done, mut answers) = mpsc::channel::<ServerMessage>(ACTIONS);
+    let mut bootstrap = cluster.current_bootstrap.clone();
     let hello = ServerMessage::Hello {
         cluster_id: cluster.cluster_id.clone(),
-        bootstrap: cluster.current_bootstrap.borrow().clone(),
+        bootstrap: bootstrap.borrow_and_update().clone(),
         cannot: cluster.cannot.to_vec(),
     };
     if !send(&mut socket, &hello).await {
@@ -85,6 +86,7 @@ async fn run_socket(mut socket: WebSocket, cluster: Handle) {
                 Err(RecvError::Lagged(dropped)) => ServerMessage::Events { events: Vec::new(), dropped },
                 Err(RecvError::Closed) => return,
             },
+            Ok(()) = bootstrap.changed() => ServerMessage::Bootstrap { bootstrap: bootstrap.borrow().clone() },
             Some(answer) = answers.recv() => answer,
             Some(mut newest) = typed.recv() => {
                 while let Ok(newer) = typed.try_recv() {
@@ -142,7 +144,11 @@ fn handle_message(
 fn spawn_request(cluster: Handle, ClientMessage { id, ask }: ClientMessage, done: mpsc::Sender<ServerMessage>) {
     tokio::spawn(async move {
         let message = match ask {
-            LiveRequest::Act(action) => ServerMessage::Done { id, error: cluster.act(action).await.err() },
+            LiveRequest::Act(action) => {
+                // The page shows the cause and the next step on one line.
+                let error = cluster.act(action).await.err().map(|why| why.replacen("\n  ", ". ", 1));
+                ServerMessage::Done { id, error }
+            }
             LiveRequest::Lesson { lesson } => {
                 ServerMessage::Done { id, error: start_lesson(&cluster, &lesson).await.err() }
             }

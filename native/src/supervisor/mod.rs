@@ -435,7 +435,7 @@ impl Supervisor {
             as_of: node.report_at,
             address: node.entry.address.clone(),
             pid: node.pid,
-            rack: None,
+            rack: node.rack.clone(),
             wrong_address: None,
             controller: node.report.as_ref().and_then(|report| report.controller.clone()),
             broker: node.report.as_ref().and_then(|report| report.broker.clone()),

@@ -23,6 +23,8 @@ type Metrics<'a> = (Option<&'a str>, u16);
 #[derive(Debug)]
 pub(super) struct NodeProcess {
     pub(super) entry: NodeEntry,
+    /// The `broker.rack` in the node's configuration when it was last started.
+    pub(super) rack: Option<String>,
     pub(super) state: ProcessState,
     pub(super) pid: Option<u32>,
     /// The number of times that this node has been started. Each message from the node's process carries this number,
@@ -42,6 +44,7 @@ impl NodeProcess {
     pub(super) fn new(entry: NodeEntry) -> Self {
         Self {
             entry,
+            rack: None,
             state: ProcessState::Down,
             pid: None,
             start: 0,
@@ -106,6 +109,8 @@ impl NodeProcess {
         metrics: Option<Metrics<'_>>,
     ) -> Outcome {
         assert!(!self.runs(), "a node is started once");
+        let config = crate::node::read_config(&self.entry.dir.join("server.properties"));
+        self.rack = config.ok().and_then(|config| config.node.rack);
         let what = || format!("cannot start node {}", self.entry.id);
         let log = File::options().create(true).append(true).open(self.log_path()).doing(what)?;
         let log_from = log.metadata().doing(what)?.len() as usize;

@@ -37,6 +37,10 @@ pub enum Section {
         pid: Option<u32>,
         rack: Option<String>,
     },
+    /// The node was removed from the cluster.
+    NoNode {
+        id: NodeId,
+    },
     Controller {
         node: NodeId,
         view: Option<Box<ControllerView>>,
@@ -88,6 +92,8 @@ impl Changes {
         for node in &view.nodes {
             changes_of_node(node, self.sent.node(node.id), &mut sections);
         }
+        let removed = self.sent.nodes.iter().filter(|node| view.node(node.id).is_none());
+        sections.extend(removed.map(|node| Section::NoNode { id: node.id }));
         if view.links != self.sent.links {
             sections.push(Section::Links { views: view.links.clone() });
         }
@@ -198,6 +204,7 @@ impl Assembly {
                 node.pid = pid;
                 node.rack = rack;
             }
+            Section::NoNode { id } => self.view.nodes.retain(|node| node.id != id),
             Section::Controller { node, view } => {
                 let node = self.node(node);
                 node.controller = view.map(|view| *view);
@@ -282,6 +289,8 @@ mod tests {
         view.nodes[0].broker = None;
         view.nodes[1].controller.as_mut().unwrap().epoch = 4;
         assert_eq!(send(&view), Some(2));
+        view.nodes.remove(0);
+        assert_eq!(send(&view), Some(1));
     }
 
     #[test]

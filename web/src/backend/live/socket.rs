@@ -91,6 +91,7 @@ fn handle_message(shared: &mut Shared, message: ServerMessage) {
                 }
             }
         }
+        ServerMessage::Bootstrap { bootstrap } => shared.state.bootstrap = bootstrap,
         ServerMessage::Update(update) => {
             shared.clock = Some((update.at, js_sys::Date::now()));
             if let Err(trouble) = shared.view.apply(*update) {
