@@ -128,6 +128,8 @@ pub(super) fn drain(args: &DrainArgs) -> Outcome {
         // A cordoned broker gets no new partitions (KIP-1066).
         alter_configs(&mut connections, BROKER, &id.to_string(), [("cordoned.log.dirs", Some("*"))])?;
         print::line(&format!("cordoned broker {id}"));
+    } else {
+        print::note(&format!("warning: broker {id} is down and cannot be cordoned, so new topics may still use it"));
     }
     loop {
         submit(&mut connections, &moves)?;

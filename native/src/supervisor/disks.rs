@@ -81,7 +81,7 @@ impl Supervisor {
                 .next("Nothing was changed. It halts by itself, unless it is paused."));
         }
         if !force {
-            check_no_loss(id, &self.assignment()?.partitions)?;
+            self.check_no_loss(id)?;
         }
         if has_failed(&entry) {
             fs::remove_file(&data).doing(|| format!("cannot remove {}", data.display()))?;
@@ -98,6 +98,23 @@ impl Supervisor {
         Ok(())
     }
 
+    /// Fails if broker `id` has the only replica of a partition that is known to hold every committed record (KIP-966).
+    fn check_no_loss(&self, id: NodeId) -> Outcome {
+        let partitions = self.assignment()?.partitions;
+        // The controller still lists a broker whose disk has also failed, until that broker registers again.
+        let has_log = |other: &NodeId, p: &PartitionView| {
+            self.nodes.get(other).is_some_and(|node| node.entry.dir.join(DATA).join(p.name.to_string()).is_dir())
+        };
+        let has_other = |p: &PartitionView| p.isr.iter().chain(&p.elr).any(|other| *other != id && has_log(other, p));
+        let at_risk: Vec<_> = partitions.iter().filter(|p| p.replicas.contains(&id) && !has_other(p)).collect();
+        if at_risk.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::new(format!("no broker with a working disk has all records of {}", names(&at_risk))).next(format!(
+            "Nothing was changed. Restore a failed disk, or accept the loss with `kafka-lab disk-replace {id} --force`."
+        )))
+    }
+
     /// Returns the entry of node `id`. Fails if there is no such node, or if it has the controller role.
     pub(super) fn broker_without_controller(&mut self, id: NodeId) -> Outcome<NodeEntry> {
         let entry = self.known(id).map_err(Failure::new)?.entry.clone();
@@ -107,18 +124,6 @@ impl Supervisor {
         Err(Failure::new(format!("node {id} is a voter of the metadata quorum, which needs its disk"))
             .next("Nothing was changed. Choose a broker without the controller role."))
     }
-}
-
-/// Fails if broker `id` has the only replica of a partition that is known to hold every committed record (KIP-966).
-fn check_no_loss(id: NodeId, partitions: &[PartitionView]) -> Outcome {
-    let is_last = |p: &&PartitionView| p.replicas.contains(&id) && p.isr.iter().chain(&p.elr).all(|other| *other == id);
-    let at_risk: Vec<_> = partitions.iter().filter(is_last).collect();
-    if at_risk.is_empty() {
-        return Ok(());
-    }
-    Err(Failure::new(format!("only the failed disk of broker {id} has all records of {}", names(&at_risk))).next(format!(
-        "Nothing was changed. Restore node-{id}/{DATA}, or accept the loss with `kafka-lab disk-replace {id} --force`."
-    )))
 }
 
 /// Lists the first few of `partitions`, and counts the rest.

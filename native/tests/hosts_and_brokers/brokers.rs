@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use lab_core::trace::EventKind;
+use lab_core::{live::ServerMessage, trace::EventKind};
 use serde_json::{Value, json};
 
 use crate::{
@@ -66,6 +66,11 @@ fn a_broker_is_added_from_the_page_and_takes_over_from_a_drained_one() {
     let serves =
         |page: &Page| page.view().nodes.iter().any(|n| n.id.0 == 4 && n.broker.as_ref().is_some_and(|b| !b.fenced));
     page.until("broker 4", |page| serves(page).then_some(()));
+    let added = format!(":{}", cluster.port + 3);
+    let lists_it =
+        |it: &ServerMessage| matches!(it, ServerMessage::Bootstrap { bootstrap } if bootstrap.ends_with(&added));
+    page.until("the new bootstrap servers", |page| page.answers.iter().any(lists_it).then_some(()));
+    assert!(page.view().nodes.iter().all(|node| node.rack.as_deref() == (node.id.0 == 4).then_some("b")));
     drop(page);
     let config = fs::read_to_string(cluster.dir.path().join("node-4/server.properties")).unwrap();
     assert!(config.contains("\nbroker.rack=b\n") && config.contains("\nnum.partitions=2\n"), "{config}");
@@ -113,6 +118,17 @@ fn a_secured_combined_node_gets_a_broker_that_survives_a_restart() {
     run(&cluster, "topics delete orders");
     run(&cluster, "remove-broker 2");
     assert!(run(&cluster, "add-broker").starts_with("added broker 3 at "));
+}
+
+#[test]
+fn a_replica_on_another_failed_disk_does_not_count_as_a_copy_of_the_records() {
+    let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1"]);
+    create(&cluster, "orders", "1:2");
+    run(&cluster, "disk-fail 1");
+    run(&cluster, "disk-fail 2");
+    rejected(&cluster, "disk-replace 1", "has all records of orders-0");
+    run(&cluster, "disk-replace 1 --force");
+    rejected(&cluster, "disk-replace 2", "has all records of orders-0");
 }
 
 #[test]
