@@ -22,6 +22,7 @@ mod known;
 mod mutate;
 mod names;
 mod normalize;
+mod operations;
 mod pair;
 mod report;
 mod request;
@@ -86,6 +87,8 @@ struct Options {
     groups: bool,
     /// Whether SASL users send the requests under generated ACLs (`--acls`).
     acls: bool,
+    /// Whether Kafka's tools perform operations on whole clusters instead (`--operations`).
+    operations: bool,
     binary: Option<PathBuf>,
     /// Whether to test only the APIs that Kafka Lab implements (`--built`), skipping those that only Apache Kafka
     /// supports.
@@ -104,6 +107,9 @@ pub fn compare(args: &[String]) -> Result<()> {
         Some(binary) => binary.clone(),
         None => lab::build_for_clients(lab::Build::Checked)?,
     };
+    if options.operations {
+        return operations::compare(&libs, &binary);
+    }
     print_status("starting Apache Kafka and the lab, one node each");
     if options.acls {
         return compare_acls(&options, &apis, &libs, &binary);
@@ -210,6 +216,7 @@ impl Options {
             api: None,
             groups: false,
             acls: false,
+            operations: false,
             binary: None,
             built: false,
             verbose: false,
@@ -225,12 +232,13 @@ impl Options {
                 "--binary" => options.binary = Some(value()?.into()),
                 "--groups" => options.groups = true,
                 "--acls" => options.acls = true,
+                "--operations" => options.operations = true,
                 "--built" => options.built = true,
                 "--json" => options.json = true,
                 "--verbose" => options.verbose = true,
                 other => bail!(
                     "unknown option {other}; compare takes --seeds N, --start N, --workers N, --api NAME, --binary PATH, \
-                     --groups, --acls, --built, --verbose and --json"
+                     --groups, --acls, --operations, --built, --verbose and --json"
                 ),
             }
         }

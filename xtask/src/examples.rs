@@ -28,7 +28,9 @@ pub const CHECKS: [(&str, &[&str], Check); 5] = [
             "examples/connect-files/run.sh",
             "native/tests/tls/generate.sh",
         ];
-        Ok(cmd!(sh, "shellcheck .ci/run {scripts...}").quiet().run()?)
+        let operations = sh.read_dir("xtask/operations")?.into_iter();
+        let operations = operations.filter(|path| path.extension().is_some_and(|extension| extension == "sh"));
+        Ok(cmd!(sh, "shellcheck .ci/run {scripts...} {operations...}").quiet().run()?)
     }),
     ("the workflow lint", &["actionlint"], |sh, _| Ok(cmd!(sh, "actionlint").quiet().run()?)),
 ];
@@ -54,6 +56,7 @@ fn java(sh: &Shell, binary: &Path) -> Result<()> {
     cmd!(sh, "{binary} {DEV...} mvn --quiet --batch-mode --file examples/java/pom.xml test").quiet().run()?;
     let Some(libs) = peer::jars()? else { return Ok(()) };
     let (classes, jar) = (sh.create_temp_dir()?, libs.join(format!("kafka-clients-{}.jar", peer::VERSION)));
-    let javac = cmd!(sh, "javac -Xlint:all -Werror -proc:none -cp {jar} xtask/failover/Failover.java -d");
+    let sources = ["xtask/failover/Failover.java", "xtask/operations/ToolServer.java"];
+    let javac = cmd!(sh, "javac -Xlint:all -Werror -proc:none -cp {jar} {sources...} -d");
     Ok(javac.arg(classes.path()).quiet().run()?)
 }

@@ -38,6 +38,14 @@ impl Row {
             && matches(self.kafka, &difference.kafka)
             && matches(self.lab, &difference.lab)
     }
+
+    /// Whether this row explains the two outcomes of the step `command` of `compare --operations`.
+    pub(super) fn covers_step(&self, command: &str, kafka: &str, lab: &str) -> bool {
+        self.apis.starts_with("kafka-")
+            && matches(self.path, command)
+            && matches(self.kafka, kafka)
+            && matches(self.lab, lab)
+    }
 }
 
 /// Whether `request` is known to leave Apache Kafka and Kafka Lab in different states, even if their responses match.
