@@ -13,6 +13,7 @@ use std::{collections::VecDeque, env, process::Command};
 
 use lab_core::{
     acl::STANDARD_AUTHORIZER,
+    id::NodeId,
     sim::{Scenario, World},
     tool::is_tool,
     view::Action,
@@ -29,6 +30,35 @@ fn tools_print_what_kafkas_print() {
     files::compare("tools", |text| {
         Ok(if env::var_os("KAFKA_PEER").is_some() { run_kafka_tools(text) } else { simulate(text) })
     });
+}
+
+#[test]
+fn a_tool_falls_back_to_the_bootstrap_servers_when_its_only_broker_dies() {
+    let mut world = World::new(Scenario::parse("controllers=1").unwrap(), 1);
+    world.run_for(5000);
+    for node in [NodeId(1), NodeId(2)] {
+        world.act(&Action::Stop { node }).unwrap();
+    }
+    world.run_for(15_000);
+    let typed_at = world.now();
+    let plan = r#"{"partitions":[{"topic":"orders","partition":0,"replicas":[3]}]}"#;
+    let line = format!("kafka-reassign-partitions --verify --preserve-throttles --reassignment-json-file '{plan}'");
+    world.act(&Action::Type { line }).unwrap();
+    let knows_broker = |world: &World| {
+        let view = world.view();
+        world.events_since(0).any(|it| it.at >= typed_at && it.text(&view).contains("responds to a client: Metadata"))
+    };
+    while !knows_broker(&world) {
+        assert!(world.typed().unwrap().runs);
+        world.run_for(1);
+    }
+    world.run_for(5);
+    world.act(&Action::Kill { node: NodeId(3) }).unwrap();
+    assert!(world.typed().unwrap().runs);
+    world.act(&Action::Start { node: NodeId(1) }).unwrap();
+    world.run_for(30_000);
+    let said = world.typed().unwrap().said;
+    assert!(said.starts_with("Status of partition reassignment"), "{said}");
 }
 
 fn simulate(text: &str) -> String {

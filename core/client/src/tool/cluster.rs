@@ -128,6 +128,8 @@ pub(super) struct ResponseCache {
     pub seed: u64,
     began_ms: u64,
     answers: Vec<CachedResponse>,
+    /// The length of `answers` when the newest response arrived, until a Metadata response there has been applied.
+    newest: Option<usize>,
     under_way: bool,
     /// The number of responses cached at the last [`Cluster::checkpoint`]. A retriable error discards only the
     /// responses after these, and their requests are sent again.
@@ -156,6 +158,7 @@ impl ResponseCache {
             wake_ms: None,
             began_ms: now_ms,
             answers: Vec::new(),
+            newest: None,
             under_way: false,
             kept: 0,
             restarted_ms: None,
@@ -177,6 +180,7 @@ impl ResponseCache {
                 NetworkEvent::Answer { version, frame, .. } => {
                     (self.under_way, self.began_ms) = (false, ctx.ms());
                     self.answers.push(CachedResponse::Frame { version, frame });
+                    self.newest = Some(self.answers.len());
                 }
                 NetworkEvent::Lost { .. } => self.schedule_retry(ctx.ms()),
                 NetworkEvent::Disconnected { .. } => {}
@@ -289,8 +293,9 @@ impl Transport for Cluster<'_, '_> {
         let topics = topics.map(|names| names.iter().map(topic).collect());
         let request = MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() };
         let metadata = self.request(call, Destination::Any, &request, |_| 0)?;
-        // Only the newest response updates the addresses, because cached ones may be stale.
-        if self.next == self.memory.answers.len() {
+        // Only the newest response updates the addresses, because cached ones may be stale. It does so once: a
+        // rerun would close the connection to a bootstrap server that the tool has since fallen back to (KIP-899).
+        if self.memory.newest.take_if(|newest| *newest == self.next).is_some() {
             let endpoint = |host: &str, port: i32| Endpoint { host: host.into(), port: port as u16 };
             let brokers: BTreeMap<i32, Endpoint> =
                 metadata.brokers.iter().map(|broker| (broker.node_id, endpoint(&broker.host, broker.port))).collect();
