@@ -52,6 +52,8 @@ pub(super) struct Groups {
     /// Maps each restarted consumer to the generation in which it rejoined its group, or `None` until it rejoins. The
     /// entry is removed when the consumer reaches another generation.
     returned: BTreeMap<NodeId, Option<i32>>,
+    /// Maps each consumer that owns partitions to the generation in which it received them.
+    holding: BTreeMap<NodeId, i32>,
 }
 
 impl Groups {
@@ -94,6 +96,13 @@ impl Groups {
         if self.looked.insert(id, looks) == Some(looks) {
             return;
         }
+        // A static member that exceeds `max.poll.interval.ms` gives up its partitions and its member id, and rejoins
+        // as if it had restarted (`AbstractCoordinator.maybeLeaveGroup`).
+        if !owned.is_empty() {
+            self.holding.insert(id, generation);
+        } else if let Some(held_in) = self.holding.remove(&id) {
+            self.returned.insert(id, Some(held_in));
+        }
         for partition in owned {
             let key = (group.to_owned(), generation, partition.clone());
             let owner = self.owners.entry(key).or_insert_with(|| member.to_owned());
@@ -113,6 +122,7 @@ impl Groups {
     /// to rejoin its group.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.sent.remove(&id);
+        self.holding.remove(&id);
         self.returned.insert(id, None);
     }
 

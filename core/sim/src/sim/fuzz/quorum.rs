@@ -28,11 +28,16 @@ pub(super) fn scenario(seed: u64) -> String {
 }
 
 /// Reports a controller, voter or observer, that disagrees with another about the leader or the voters.
-pub(super) fn disagreement(view: &ClusterView) -> Option<String> {
+///
+/// An observer of a static quorum may know no voters, since its log names none. That happens to a controller that was
+/// added during an upgrade to `kraft.version=1` which a new leader then truncated.
+pub(super) fn disagreement(view: &ClusterView, began_static: bool) -> Option<String> {
     let mut all = view.nodes.iter().filter_map(|node| Some((node.id, node.controller.as_ref()?)));
     let (first_id, first) = all.next()?;
-    let (id, _) =
-        all.find(|(_, it)| (it.epoch, it.leader, &it.voters) != (first.epoch, first.leader, &first.voters))?;
+    let (id, _) = all.find(|(_, it)| {
+        let knows_voters = it.voters == first.voters || (began_static && it.voters.is_empty());
+        (it.epoch, it.leader) != (first.epoch, first.leader) || !knows_voters
+    })?;
     Some(format!("controllers {first_id} and {id} disagree about the leader or the voters"))
 }
 
