@@ -4,7 +4,11 @@
 use lab_lessons::{Inline, Part, Variables, glossary, inline};
 use yew::prelude::*;
 
-use crate::{icon::Glyph, lesson::explained, model::key::KeyStyle};
+use crate::{
+    icon::Glyph,
+    lesson::{explained, split_suffix, unbroken},
+    model::key::KeyStyle,
+};
 
 /// A renderer for the text of one lesson step. It explains each glossary term where the term first appears.
 pub(super) struct Prose<'a> {
@@ -31,17 +35,11 @@ impl<'a> Prose<'a> {
         let mut pieces = inline(&text).into_iter().peekable();
         let mut html = Vec::new();
         while let Some(next) = pieces.next() {
-            // Browsers may break the line after a button, so keep a following punctuation mark attached to it.
-            let mark = match (&next, pieces.peek_mut()) {
-                (Inline::Tie { .. }, Some(Inline::Plain(rest))) if rest.starts_with(['.', ',', ':', ';']) => {
-                    Some(rest.remove(0))
-                }
-                _ => None,
-            };
-            html.push(match mark {
-                Some(mark) => html! { <span class="ls-unbroken">{ piece(next) }{ mark }</span> },
-                None => piece(next),
-            });
+            let mut suffix = String::new();
+            if let (Inline::Tie { .. }, Some(Inline::Plain(rest))) = (&next, pieces.peek_mut()) {
+                suffix = rest.drain(..split_suffix(rest).0.len()).collect();
+            }
+            html.push(unbroken(piece(next), &suffix));
         }
         Some(html.into_iter().collect())
     }

@@ -19,6 +19,7 @@ use crate::{
 pub(crate) use guide::use_guide;
 use tour::{STEPS, done, missing_topic, perform};
 pub use words::{explained, filled};
+pub(crate) use words::{split_suffix, unbroken};
 
 #[derive(Clone, Properties, PartialEq)]
 pub struct LessonProps {

@@ -7,8 +7,6 @@ use lab_lessons::{
 };
 use yew::prelude::*;
 
-const WORD_JOINER: char = '\u{2060}';
-
 /// Renders a paragraph of lesson text as HTML, with links for glossary terms. Variables in `text` must already be
 /// substituted. `known` lists the terms that have been linked already, which are not linked again.
 pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
@@ -21,19 +19,38 @@ pub fn explained(text: &str, known: &mut Vec<&'static str>) -> Html {
 }
 
 fn linked(text: &str, known: &mut Vec<&'static str>) -> Html {
-    let mut after_word = false;
-    let pieces = glossary::find(text, known).into_iter().map(|piece| match piece {
-        // A line can break after a button, so join the punctuation to it.
-        Piece::Text(text) if std::mem::take(&mut after_word) && text.starts_with(['.', ',', ':', ';', '?', '!', ')']) => {
-            html! { { format!("{WORD_JOINER}{text}") } }
-        }
-        Piece::Text(text) => html! { { text } },
-        Piece::Word(form, word) => {
-            after_word = true;
-            html! { <button type="button" class="word" data-word={word.name} aria-description={word.means}>{ form }</button> }
-        }
-    });
-    pieces.collect()
+    let mut pieces = glossary::find(text, known).into_iter().peekable();
+    let mut html = Vec::new();
+    while let Some(piece) = pieces.next() {
+        html.push(match piece {
+            Piece::Text(text) => html! { { text } },
+            Piece::Word(form, word) => {
+                let mut suffix = "";
+                if let Some(Piece::Text(rest)) = pieces.peek_mut() {
+                    (suffix, *rest) = split_suffix(rest);
+                }
+                let button = html! {
+                    <button type="button" class="word" data-word={word.name} aria-description={word.means}>{ form }</button>
+                };
+                unbroken(button, suffix)
+            }
+        });
+    }
+    html.into_iter().collect()
+}
+
+/// Splits the text after a term into what belongs on the term's line, such as a full stop or `'s`, and the rest.
+pub(crate) fn split_suffix(text: &str) -> (&str, &str) {
+    text.split_at(text.find(char::is_whitespace).unwrap_or(text.len()))
+}
+
+/// Keeps `suffix` on the line of `button`. Browsers may break a line after a button, even before a word joiner.
+pub(crate) fn unbroken(button: Html, suffix: &str) -> Html {
+    if suffix.is_empty() {
+        button
+    } else {
+        html! { <span class="ls-unbroken">{ button }{ suffix }</span> }
+    }
 }
 
 /// Renders lesson text, whose variables are already substituted, as HTML with bold and code spans but no glossary
