@@ -83,7 +83,9 @@ impl LabCluster {
 
     /// Returns the address that serves the page and `/metrics`.
     pub fn http_address(&self) -> Result<String> {
-        Ok(self.status()?["http"].as_str().context("status has the HTTP address")?.to_owned())
+        let status = self.status()?;
+        let url = status["http"].as_str().context("status has the HTTP address")?;
+        Ok(url.trim_start_matches("http://").trim_end_matches('/').to_owned())
     }
 
     fn status(&self) -> Result<Value> {
