@@ -20,7 +20,8 @@ use crate::lab;
 
 const PARTITIONS: usize = 10_000;
 const PER_TOPIC: usize = 1000;
-const RUNS: usize = 7;
+const ROUNDS: usize = 6;
+const SCRAPES: usize = 21;
 const RECORDS: &str = "3000000";
 
 pub fn metrics(binary: &Path) -> Result<()> {
@@ -29,25 +30,35 @@ pub fn metrics(binary: &Path) -> Result<()> {
     create_topic(binary, bootstrap, "load", 6, 1)?;
     produce(binary, bootstrap)?;
     let (mut alone, mut scraped) = (Vec::new(), Vec::new());
-    for _ in 0..RUNS {
-        alone.push(produce(binary, bootstrap)?);
-        scraped.push(while_scraping(http, || produce(binary, bootstrap))?);
+    // The rate drifts as the page cache fills, so each kind of run comes first equally often.
+    for is_scraped in [false, true, true, false].repeat(ROUNDS) {
+        if is_scraped {
+            scraped.push(while_scraping(http, || produce(binary, bootstrap))?);
+        } else {
+            alone.push(produce(binary, bootstrap)?);
+        }
     }
     println!("metrics: million records/s without scrapes {alone:.2?}, and with one per second {scraped:.2?}");
     println!("metrics: scrapes cost {:.1} % of the throughput", 100.0 * (1.0 - median(&scraped) / median(&alone)));
+    println!("metrics: a scrape of that node takes {:.1} ms", scrape_ms(http)?);
 
     for topic in 0..PARTITIONS / PER_TOPIC {
         create_topic(binary, bootstrap, &format!("many-{topic}"), PER_TOPIC, 1)?;
     }
     let complete = || scrape(http).ok().filter(|text| text.matches("\nkafka_log_log_size{").count() >= PARTITIONS);
     let text = lab::poll(Duration::from_secs(300), complete).context("the scrape lacks some partitions")?;
+    let ms = scrape_ms(http)?;
+    println!("metrics: a scrape of {PARTITIONS} partitions takes {ms:.0} ms, and has {} KiB", text.len() >> 10);
+    Ok(())
+}
+
+/// Returns the median duration of a scrape.
+fn scrape_ms(http: &str) -> Result<f64> {
     let timed = |_| {
         let begun = Instant::now();
         scrape(http).map(|_| begun.elapsed().as_secs_f64() * 1000.0)
     };
-    let ms = median(&(0..RUNS).map(timed).collect::<Result<Vec<_>>>()?);
-    println!("metrics: a scrape of {PARTITIONS} partitions takes {ms:.0} ms, and has {} KiB", text.len() >> 10);
-    Ok(())
+    Ok(median(&(0..SCRAPES).map(timed).collect::<Result<Vec<_>>>()?))
 }
 
 /// Returns the producer's throughput in millions of records per second.
