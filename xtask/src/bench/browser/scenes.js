@@ -6,6 +6,10 @@
   const frame = () => new Promise((next) => request(next));
   const sleep = (ms) => new Promise((next) => setTimeout(next, ms));
   const find = (selector) => document.querySelector(selector);
+  // The Sandbox's Play and Pause button has a text instead of a label.
+  const control = (name) =>
+    [...document.querySelectorAll("button.main, button.play")].find((button) => button.textContent.startsWith(name)) ??
+    find(`button[aria-label=${name}]`);
 
   // Resolves after the first frame that shows the selector has been painted.
   async function painted(selector) {
@@ -48,7 +52,7 @@
   // Keeps the scene playing. In a lesson it takes the steps, so that there is something to draw.
   function keepPlaying() {
     const primary = find(".ls-action > .is-primary");
-    if (!primary) return find("select[aria-label=Scene]") && find("button[aria-label=Play]")?.click();
+    if (!primary) return find("select[aria-label=Scene]") && control("Play")?.click();
     if (find(".ls-summary")) return find(".ls-play[aria-label=Play]")?.click();
     if (primary.textContent.startsWith("Pause")) return;
     if (primary.ariaDisabled !== "true") return primary.click();
@@ -60,7 +64,7 @@
     const [gaps, limit] = [[], performance.now() + 60000];
     let [total, flying] = [0, 0];
     for (let last = await frame(); total < 6000 && last < limit; ) {
-      const isPlaying = find("button[aria-label=Pause]");
+      const isPlaying = control("Pause");
       if (!isPlaying) keepPlaying();
       const now = await frame();
       if (isPlaying) {
@@ -71,7 +75,7 @@
       last = now;
     }
     if (!gaps.length) throw new Error(`${location.hash}: the scene did not play`);
-    find("button[aria-label=Pause]")?.click();
+    control("Pause")?.click();
     await sleep(500);
     const before = requested;
     await sleep(1000);
