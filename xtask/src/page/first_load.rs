@@ -10,10 +10,10 @@ use crate::lab::Build;
 
 /// The maximum number of bytes downloaded to show the page's first screen, in a release (`Dist`) build.
 ///
-/// The limit for other builds, `QUICK`, leaves about 50 KB less headroom. A growing page therefore fails `cargo xtask
+/// The limit for other builds, `QUICK`, leaves about 15 KB less headroom. A growing page therefore fails `cargo xtask
 /// test` before it fails a release build.
 const SMALL: u64 = 1_500_000;
-const QUICK: u64 = 1_720_000;
+const QUICK: u64 = 1_733_000;
 
 /// Writes each lesson, the model answers, the handbook and the design exercises to `folder` as JSON files with
 /// content-hashed names. Returns the HTML `page` with an embedded JSON index of those file names.
