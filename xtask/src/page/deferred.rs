@@ -71,7 +71,10 @@ const DEFERRED: &[Paths] = &[
 /// WASM file.
 const EXCEPTIONS: &[Paths] = &[
     // The compiler merges the code of the next two entries with identical code that the home page uses.
-    ("lab_protocol::wire::end_quorum_epoch", "LeaderEndpoint NodeEndpoint ResponsePartitionData"),
+    (
+        "lab_protocol::wire::end_quorum_epoch",
+        "EndQuorumEpochResponse LeaderEndpoint NodeEndpoint ResponsePartitionData",
+    ),
     ("lab_web::site", "handbook::pages::use_pages"),
     ("lab_protocol::wire", "batch::builder::ControlType"),
     ("lab_runtime", "net::login::set_security view::security::AccessView::of"),
