@@ -31,7 +31,7 @@ pub(crate) struct Trial {
     pub lines: Vec<String>,
 }
 
-/// What a rule did in one trial.
+/// The result of evaluating an alert rule in one trial.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
     pub trial: String,

@@ -49,7 +49,7 @@ pub(super) struct Leader {
     /// The replication progress of each other voter, by node id.
     pub(super) voters: BTreeMap<NodeId, Progress>,
     pub(super) observers: BTreeMap<ReplicaKey, Progress>,
-    /// What the other voters of a static quorum have reported with UpdateRaftVoter in this epoch.
+    /// The other voters of a static quorum, as described by their UpdateRaftVoter requests in this epoch.
     pub(super) reported: BTreeMap<NodeId, VoterNode>,
     pub(super) check_quorum_deadline: Time,
     /// The voters that have fetched during the current check-quorum period. Once they and the leader form a majority,
