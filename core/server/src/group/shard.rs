@@ -43,6 +43,12 @@ impl Shard {
         self.groups.keys().chain(self.modern.keys()).map(String::as_str)
     }
 
+    /// Returns the ID of each group with its generation, or with its group epoch if it is not a classic group.
+    pub fn epochs(&self) -> impl Iterator<Item = (&String, i32)> {
+        let classic = self.groups.iter().map(|(id, group)| (id, group.generation()));
+        classic.chain(self.modern.iter().map(|(id, group)| (id, group.epoch())))
+    }
+
     pub fn has_group(&self, id: &str) -> bool {
         self.groups.contains_key(id) || self.modern.contains_key(id)
     }

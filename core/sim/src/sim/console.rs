@@ -34,11 +34,6 @@ impl World {
         if !is_tool(line) {
             return Err(format!("{line:?} does not begin with the name of a Kafka tool"));
         }
-        if let Some(checks) = &mut self.checks
-            && line.contains("leader-election")
-        {
-            checks.election_requested();
-        }
         // Append the node, so that existing node indexes stay valid.
         let id = NodeId(NodeId::FIRST_CLIENT + self.lines.len() as i32);
         self.nodes.push(Node::new(id, Role::Tool(self.lines.len()), self.tracing));

@@ -26,7 +26,7 @@ use self::{
     converged::{first_problem, rebalancing},
     exemptions::Exemptions,
 };
-use super::{Scenario, Session, World, check::Exemption, reach::Reach};
+use super::{Scenario, Session, World, reach::Reach};
 
 /// The time at which fault injection starts, once the cluster is up. Injection ends at `FAULTS_TO`.
 const FAULTS_FROM: Time = Time::from_ms(6000);
@@ -403,8 +403,8 @@ impl Fuzz {
             let fenced = may_restart.then(|| exemptions.member_of_fenced_share_group(&view)).flatten();
             // Exemptions that were granted on the way to convergence may not be needed in the end.
             if problem.is_none() || needs_election || fenced.is_some() {
-                let applied = exemptions.applied;
-                self.world.exempted.extend(applied.into_iter().map(Exemption::name));
+                let applied = exemptions.found.exempted;
+                self.world.exempted.extend(applied);
             }
             let Some(what) = problem else { return Ok(()) };
             if let Some(member) = fenced.filter(|_| now < limit) {

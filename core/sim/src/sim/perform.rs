@@ -10,10 +10,7 @@ use lab_client::{
     external::Compatibility,
 };
 use lab_common::id::{NodeId, NodeKind};
-use lab_protocol::{
-    config::table::{self, Scope},
-    wire::api::ApiKey,
-};
+use lab_protocol::config::table::{self, Scope};
 use lab_runtime::{
     command::{AdminCommand, Command, ConsumerCommand},
     seam::{Input, Time},
@@ -175,9 +172,7 @@ impl World {
             return Err(format!("{node} is not listening"));
         }
         // Replaying an offset commit within its generation may legitimately move the group's offsets back.
-        if api_key == ApiKey::OffsetCommit.code()
-            && let Some(checks) = &mut self.checks
-        {
+        if let Some(checks) = &mut self.checks {
             checks.repeated(&frame);
         }
         self.post(ix, frame, None);
@@ -427,8 +422,12 @@ impl World {
         if let ConsumerCommand::Processing { ms } = command {
             check_duration("processing", *ms)?;
         }
-        if let (Some(checks), ConsumerCommand::Seek { partition, .. }) = (&mut self.checks, command) {
-            checks.sought(partition);
+        if let (Some(checks), ConsumerCommand::Seek { partition, to }) = (&mut self.checks, command) {
+            match &self.nodes[ix].process {
+                Some(Process::Consumer(consumer)) => checks.consumer_sought(consumer, partition, *to),
+                Some(Process::Application(it)) => checks.consumer_sought(it.consumer(), partition, *to),
+                _ => {}
+            }
         }
         self.dispatch_or_queue(ix, Input::Command(Command::Consumer(command.clone())));
         Ok(())

@@ -257,6 +257,10 @@ impl ModernGroup {
         format!("{:?}", Self { transient: Transient::default(), ..self.clone() })
     }
 
+    pub(super) fn epoch(&self) -> i32 {
+        self.epoch
+    }
+
     pub(super) fn is_share(&self) -> bool {
         self.group_type == GroupType::Share
     }

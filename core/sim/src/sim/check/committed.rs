@@ -17,7 +17,7 @@ use lab_server::{
 use lab_storage::disk::MemDisk;
 
 use super::{
-    Findings,
+    Exemption, Findings,
     exactly_once::{Output, Outputs},
     ledger::Ledger,
     log_matching::LogMatching,
@@ -68,7 +68,15 @@ struct CommittedLog {
     /// its log.
     is_compacted: bool,
     has_lost: bool,
+    /// The batches that a leader had committed and an unclean election lost, by base offset and producer numbers.
+    lost: SharedMap<(i64, ProducerNumbers), ()>,
+    /// The offset after the last record that a leader had committed or inherited at an unclean election. Below it, the
+    /// replicas may have had different records.
+    loss_end: i64,
 }
+
+/// A batch's producer id, producer epoch and base sequence number.
+type ProducerNumbers = (i64, i16, i32);
 
 /// The state of other checkers that is needed to check a committed batch, such as what unclean elections have lost.
 #[derive(Clone, Copy)]
@@ -110,6 +118,10 @@ impl BatchIdentity {
     fn matches(&self, known: &Self, compacted: bool) -> bool {
         let Self { crc, timestamp, .. } = if compacted { *known } else { *self };
         Self { crc, timestamp, ..*self } == *known
+    }
+
+    fn numbers(&self) -> ProducerNumbers {
+        (self.producer_id, self.producer_epoch, self.base_sequence)
     }
 
     fn last_sequence(&self, base_offset: i64) -> i32 {
@@ -221,10 +233,8 @@ impl Committed {
                 }
             }
             // Compaction removed the last records in favour of newer values, which an unclean election then lost.
-            if log.is_compacted && log.has_lost {
-                next = partition.log.log_end_offset();
-            }
-            if next != log.end {
+            let is_removed = log.is_compacted && partition.log.log_end_offset() == log.end && log.end <= log.loss_end;
+            if next != log.end && !found.waive(Exemption::CompactedBeforeLoss, is_removed) {
                 found.add("logs are equal at rest", format!("{name} on {id} ends at {next}, not at {}", log.end));
             }
         }
@@ -237,11 +247,16 @@ impl Committed {
     }
 
     /// Returns the oldest timestamp of the committed batches that start within `offsets`. Returns `None` if there are
-    /// none, or if the partition lost records in an unclean election.
+    /// none.
     pub(super) fn oldest_timestamp(&self, key: PartitionKey, offsets: Range<i64>) -> Option<i64> {
-        let log = self.logs.get(&key).filter(|log| !log.has_lost)?;
+        let log = self.logs.get(&key)?;
         let batches = log.batches.since(offsets.start).take_while(|(at, _)| *at < offsets.end);
         batches.map(|(_, batch)| batch.timestamp).min()
+    }
+
+    /// Whether an unclean election may have left the replicas of partition `key` with different records at `offset`.
+    pub(super) fn has_diverged(&self, key: PartitionKey, offset: i64) -> bool {
+        self.logs.get(&key).is_some_and(|log| offset < log.loss_end)
     }
 
     pub(super) fn key_of(&self, partition: &TopicPartition) -> Option<PartitionKey> {
@@ -300,29 +315,23 @@ impl Committed {
     ///
     /// Returns true if the batch's durability and order should be checked next: the batch is present, and the leader
     /// had not lost the producer's state when appending it.
-    pub(super) fn acknowledged(
-        &self,
-        delivery: &Delivery,
-        base_offset: i64,
-        losses: &Losses,
-        found: &mut Findings,
-    ) -> bool {
+    pub(super) fn acknowledged(&self, delivery: &Delivery, base_offset: i64, found: &mut Findings) -> bool {
         let partition = &delivery.partition;
         let key = self.names.get(partition);
         let batch = |key: &PartitionKey| self.logs[key].batches.get(base_offset);
         let is = key.and_then(batch);
         let numbers = (delivery.producer_id, delivery.producer_epoch, delivery.base_sequence);
-        let fits = |is: &BatchIdentity| (is.producer_id, is.producer_epoch, is.base_sequence) == numbers;
+        let fits = |is: &BatchIdentity| is.numbers() == numbers;
         if is.is_some_and(fits) {
             // Ordering is not guaranteed for a producer whose state the leader lost.
             return key.is_some_and(|key| !self.logs[key].memories.state_lost_at(base_offset));
         }
-        // The response was in flight when the topic was deleted and recreated.
-        if self.former.get(partition).into_iter().flatten().filter_map(batch).any(fits) {
-            return false;
-        }
-        // The response was in flight when its records were lost.
-        if key.is_none_or(|key| !losses.may_have_lost(*key, base_offset)) {
+        // The response was in flight when the topic was recreated, or a deposed leader sent it.
+        let former = || self.former.get(partition).into_iter().flatten();
+        let is_lost = |key: &PartitionKey| self.logs[key].lost.get((base_offset, numbers)).is_some();
+        if !found.waive(Exemption::RecreatedTopic, former().filter_map(batch).any(fits))
+            && !found.waive(Exemption::LostRecords, former().chain(key).any(is_lost))
+        {
             let detail = format!("{partition}: {numbers:?} at offset {base_offset}, where {is:?} was committed");
             found.add("acknowledged implies committed", detail);
         }
@@ -348,6 +357,7 @@ impl Committed {
             }
         }
         let end = log.end;
+        log.loss_end = log.loss_end.max(end).max(partition.log.log_end_offset());
         log.transactions.lose(at.min(end), found);
         // A second unclean election may restore records that the first one lost.
         if at >= end && !log.has_lost {
@@ -400,7 +410,9 @@ impl CommittedLog {
             let batches = match partition.log.read_batches(disk, next, 1 << 20) {
                 Ok(batches) if !batches.is_empty() => batches,
                 // Compaction removed the records in favour of newer values, which an unclean election then lost.
-                Ok(_) if self.is_compacted && known.losses.may_have_lost(partition.key, i64::MAX) => return,
+                Ok(_) if found.waive(Exemption::CompactedBeforeLoss, self.is_compacted && to <= self.loss_end) => {
+                    return;
+                }
                 Ok(_) => {
                     let detail = format!("{name} on {id}: nothing at {next}, high watermark {to}");
                     found.add("committed records stay", detail);
@@ -415,7 +427,11 @@ impl CommittedLog {
                     return;
                 }
                 next = header.next_offset();
-                if !known.losses.covers(partition.key, header.partition_leader_epoch, header.base_offset) {
+                let is_lost = known.losses.covers(partition.key, header.partition_leader_epoch, header.base_offset);
+                if found.waive(Exemption::LostRecords, is_lost) {
+                    self.lost.insert((header.base_offset, BatchIdentity::of(header).numbers()), ());
+                    self.loss_end = self.loss_end.max(next);
+                } else {
                     self.check_batch(id, partition, &batch, known, found);
                 }
             }
@@ -474,6 +490,9 @@ impl CommittedLog {
     /// numbers from the batches since `start`, the new leader's log start offset. That leader may not know the
     /// producers of earlier batches.
     fn lose(&mut self, from: i64, start: i64) {
+        for (at, batch) in self.batches.since(from) {
+            self.lost.insert((*at, batch.numbers()), ());
+        }
         self.batches.retain(|at, _| at < from);
         (self.end, self.has_lost) = (from, true);
         self.once.lose(from);

@@ -8,7 +8,7 @@ use lab_common::id::{NodeId, TopicPartition};
 use lab_runtime::view::GroupType;
 use lab_server::broker::Broker;
 
-use super::{Exemption, Findings, losses::Losses};
+use super::{Exemption, Findings, losses::Losses, rewinds::Rewinds};
 
 const ONE_OWNER: &str = "no partition has two owners";
 
@@ -19,8 +19,6 @@ pub(super) struct ConsumerGroups {
     groups: BTreeMap<String, (i32, BTreeMap<String, i32>)>,
     /// What each running consumer believes that it owns.
     claims: BTreeMap<NodeId, Claim>,
-    /// The topics that were deleted and created again.
-    recreated: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -29,7 +27,9 @@ struct Claim {
     member: String,
     epoch: i32,
     is_classic: bool,
-    partitions: BTreeSet<TopicPartition>,
+    /// Maps each partition to the earliest member epoch in which it may have been assigned. A member keeps a partition
+    /// until it is revoked, so an assignment that the coordinator has lost outlasts its epoch.
+    partitions: BTreeMap<TopicPartition, i32>,
 }
 
 impl ConsumerGroups {
@@ -72,50 +72,104 @@ impl ConsumerGroups {
 
     /// Checks that the consumer has not taken a partition from another member. A consumer that the coordinator has
     /// removed may still read, because it cannot know that yet.
-    pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
+    pub(super) fn consumer(
+        &mut self,
+        id: NodeId,
+        consumer: &Consumer,
+        losses: &Losses,
+        rewinds: &Rewinds,
+        found: &mut Findings,
+    ) {
         let Some((group, epoch, member, owned)) = consumer.ownership() else { return };
-        if self.claims.get(&id).is_some_and(|it| {
-            it.epoch == epoch && it.member == member && it.partitions.iter().eq(owned.iter().copied())
-        }) {
+        let before = self.claims.get(&id).filter(|it| it.member == member);
+        if before.is_some_and(|it| it.epoch == epoch && it.partitions.keys().eq(owned.iter().copied())) {
             return;
         }
+        // A member may reach the next epoch before it has applied an assignment.
+        let earliest = before.map(|it| it.epoch).filter(|it| *it > 0).map_or(epoch, |it| it.min(epoch));
+        let since = |partition| before.and_then(|it| it.partitions.get(partition)).copied().unwrap_or(earliest);
         let claim = Claim {
             group: group.to_owned(),
             member: member.to_owned(),
             epoch,
             is_classic: !consumer.uses_consumer_protocol(),
-            partitions: owned.into_iter().cloned().collect(),
+            partitions: owned.into_iter().map(|partition| (partition.clone(), since(partition))).collect(),
         };
+        self.check(id, &claim, losses, rewinds, found);
+        self.claims.insert(id, claim);
+    }
+
+    fn check(&self, id: NodeId, claim: &Claim, losses: &Losses, rewinds: &Rewinds, found: &mut Findings) {
+        let Claim { group, epoch, .. } = claim;
         let is_member = |it: &Claim| {
             self.groups.get(&it.group).is_some_and(|(_, epochs)| epochs.get(&it.member) == Some(&it.epoch))
         };
         let others = self
             .claims
             .iter()
-            .filter(|(other, it)| **other != id && it.group == group && is_member(it) && is_member(&claim));
+            .filter(|(other, it)| **other != id && it.group == *group && is_member(it) && is_member(claim));
         for (other, it) in others {
-            // A classic member knows topics by name, so it may still hold the partition of the deleted topic.
-            let is_ambiguous = |topic: &str| (it.is_classic || claim.is_classic) && self.recreated.contains(topic);
-            if let Some(partition) = it.partitions.intersection(&claim.partitions).find(|it| !is_ambiguous(&it.topic))
-                && !found.waive(Exemption::LostGroupState, losses.affects_group_write(group, -1))
-            {
-                found.add(
-                    ONE_OWNER,
-                    format!(
-                        "consumers {id} (epoch {epoch}) and {other} (epoch {}) of {group} read {partition}",
-                        it.epoch
-                    ),
-                );
+            for (partition, since) in &claim.partitions {
+                let Some(&since) = it.partitions.get(partition).map(|other| other.min(since)) else { continue };
+                // A classic member knows topics by name, so it may still hold the partition of the deleted topic.
+                let is_ambiguous =
+                    (it.is_classic || claim.is_classic) && rewinds.predates_topic(partition, group, since);
+                if !found.waive(Exemption::RecreatedTopic, is_ambiguous)
+                    && !found.waive(Exemption::LostGroupState, losses.affects_generation(group, since))
+                {
+                    let other = format!("{other} (epoch {})", it.epoch);
+                    found.add(
+                        ONE_OWNER,
+                        format!("consumers {id} (epoch {epoch}) and {other} of {group} read {partition}"),
+                    );
+                }
             }
         }
-        self.claims.insert(id, claim);
-    }
-
-    pub(super) fn topic_recreated(&mut self, topic: &str) {
-        self.recreated.insert(topic.to_owned());
     }
 
     pub(super) fn ended(&mut self, id: NodeId) {
         self.claims.remove(&id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lab_common::id::Uuid;
+    use lab_server::replica::PartitionKey;
+
+    use super::*;
+    use crate::sim::check::tests::{act, start};
+
+    /// Returns the exemptions and the number of violations if a second member of `billing` takes `orders-0`.
+    fn second_owner(world: &crate::sim::World, since: i32, is_classic: bool) -> (Vec<&'static str>, usize) {
+        let checks = world.checks.as_ref().unwrap();
+        let (mut groups, mut found) = (checks.consumer_groups.clone(), Findings::default());
+        let owner = groups.claims.get_mut(&NodeId(1101)).unwrap();
+        *owner.partitions.get_mut(&TopicPartition::new("orders", 0)).unwrap() = since;
+        let claim = Claim { is_classic, ..owner.clone() };
+        groups.check(NodeId(1102), &claim, &checks.losses, &checks.rewinds, &mut found);
+        (found.exempted, found.broken.len())
+    }
+
+    #[test]
+    fn two_owners_are_exempt_only_for_an_assignment_from_before_the_loss_or_the_recreation() {
+        let mut world = start(
+            "brokers=1,controllers=1,offsets.topic.num.partitions=1,topic orders partitions=1 rf=1,\
+             consumer A subscribe=orders group.id=billing group.protocol=consumer",
+        );
+        let epoch = world.view().groups()[0].generation;
+        assert_eq!(second_owner(&world, epoch, true), (vec![], 1));
+
+        let mut lossy = world.clone();
+        let losses = &mut lossy.checks.as_mut().unwrap().losses;
+        losses.cut(&losses.offsets_partition("billing"), PartitionKey { topic_id: Uuid::ZERO, partition: 0 }, 0, 0);
+        assert_eq!(second_owner(&lossy, epoch, false), (vec!["lost group state"], 0));
+        assert_eq!(second_owner(&lossy, epoch + 1, false), (vec![], 1));
+
+        act(&mut world, &["kafka-topics --delete --topic orders"], 8000);
+        act(&mut world, &["kafka-topics --create --topic orders"], 15_000);
+        assert_eq!(second_owner(&world, epoch, true), (vec!["recreated topic"], 0));
+        assert_eq!(second_owner(&world, epoch, false), (vec![], 1));
+        assert_eq!(second_owner(&world, world.view().groups()[0].generation, true), (vec![], 1));
     }
 }

@@ -11,9 +11,12 @@ use lab_protocol::wire::{
     frame::{decode_body, parse_request, parse_response, peek_correlation_id},
     offset_delete::OffsetDeleteRequest,
 };
-use lab_server::{broker::Broker, group::OFFSETS_TOPIC};
+use lab_server::{
+    broker::Broker,
+    group::{OFFSETS_TOPIC, Shard},
+};
 
-use super::{Exemption, Findings, losses::Losses};
+use super::{Exemption, Findings, losses::Losses, rewinds::Rewinds};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Deletions {
@@ -24,6 +27,21 @@ pub(super) struct Deletions {
     /// group. The value is the end of the group's `__consumer_offsets` log when the request arrived. Commits before
     /// that position must not reappear.
     done: BTreeMap<(String, Option<TopicPartition>), Position>,
+    /// The groups that the pending requests name. A deletion can take effect although its response is lost or reports a
+    /// timeout, so the checker looks for the effect at the coordinator.
+    targets: Vec<Target>,
+}
+
+/// What a group had when a request to delete it or its offsets arrived.
+#[derive(Clone, Debug)]
+struct Target {
+    broker: NodeId,
+    conn: ConnId,
+    group: String,
+    leader_epoch: i32,
+    generation: Option<i32>,
+    /// Each partition with an offset, and the offset below which the group may have processed its records.
+    offsets: Vec<(TopicPartition, i64)>,
 }
 
 #[derive(Clone, Debug)]
@@ -37,14 +55,14 @@ struct Request {
 /// The state of a group's `__consumer_offsets` partition when a DeleteGroups or OffsetDelete request arrives. Commits
 /// below `log_end_offset` came before the request, so they must never reappear once it has deleted them.
 #[derive(Clone, Copy, Debug)]
-struct Position {
+pub(super) struct Position {
     leader_epoch: i32,
-    log_end_offset: i64,
+    pub(super) log_end_offset: i64,
     had_open_transaction: bool,
 }
 
 impl Deletions {
-    pub(super) fn request(&mut self, id: NodeId, broker: &Broker, conn: ConnId, frame: &Bytes) {
+    pub(super) fn request(&mut self, id: NodeId, broker: &Broker, conn: ConnId, frame: &Bytes, losses: &Losses) {
         let is_deletion = |key: ApiKey| frame.starts_with(&key.code().to_be_bytes());
         if !is_deletion(ApiKey::DeleteGroups) && !is_deletion(ApiKey::OffsetDelete) {
             return;
@@ -56,7 +74,44 @@ impl Deletions {
             _ => decode_body(version, &body).map(|it: OffsetDeleteRequest| vec![it.group_id]),
         };
         let groups = groups.into_iter().flatten().filter_map(|group| position(broker, &group).map(|at| (group, at)));
-        self.requests.insert((id, conn), Request { api_key, version, correlation_id, groups: groups.collect() });
+        let groups: BTreeMap<String, Position> = groups.collect();
+        for (group, &Position { leader_epoch, .. }) in &groups {
+            let Some(shard) = shard(broker, group, leader_epoch, losses) else { continue };
+            let topics = broker.image().topics();
+            let partitions =
+                topics.flat_map(|it| it.partitions.keys().map(|&index| TopicPartition::new(&it.name, index)));
+            let processed = |partition: &TopicPartition| match shard.offsets().is_unstable(group, partition) {
+                true => Some(losses.high_watermark(partition)),
+                false => shard.offsets().get(group, partition, true).map(|it| it.offset),
+            };
+            let offsets =
+                partitions.filter_map(|partition| processed(&partition).map(|end| (partition, end))).collect();
+            let (group, generation) = (group.clone(), generation(shard, group));
+            self.targets.push(Target { broker: id, conn, group, leader_epoch, generation, offsets });
+        }
+        self.requests.insert((id, conn), Request { api_key, version, correlation_id, groups });
+    }
+
+    /// Reports to `rewinds` what the pending requests have deleted on broker `id`.
+    pub(super) fn observe(&mut self, id: NodeId, broker: &Broker, losses: &Losses, rewinds: &mut Rewinds) {
+        for target in self.targets.iter().filter(|target| target.broker == id) {
+            let group = &target.group;
+            let Some(shard) = shard(broker, group, target.leader_epoch, losses) else { continue };
+            if let Some(reached) = target.generation.filter(|_| generation(shard, group) < target.generation) {
+                rewinds.group_deleted(group, reached);
+            }
+            let offsets = shard.offsets();
+            for (partition, end) in &target.offsets {
+                if offsets.get(group, partition, true).is_none() && !offsets.is_unstable(group, partition) {
+                    rewinds.rewind((group.clone(), partition.clone()), Exemption::DeletedOffsets, *end);
+                }
+            }
+        }
+        self.targets.retain(|target| target.broker != id || self.requests.contains_key(&(id, target.conn)));
+    }
+
+    pub(super) fn closed(&mut self, id: NodeId, conn: ConnId) {
+        self.requests.remove(&(id, conn));
     }
 
     pub(super) fn response(&mut self, id: NodeId, conn: ConnId, frame: &Bytes, found: &mut Findings) {
@@ -76,6 +131,7 @@ impl Deletions {
     /// Discards the pending deletion requests of broker `id`, whose process has exited.
     pub(super) fn ended(&mut self, id: NodeId) {
         self.requests.retain(|(node, _), _| *node != id);
+        self.targets.retain(|target| target.broker != id);
     }
 
     pub(super) fn check(&self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
@@ -129,9 +185,20 @@ impl Request {
     }
 }
 
+/// Returns the coordinator state that holds `group`, if this broker is its coordinator in `leader_epoch`.
+fn shard<'a>(broker: &'a Broker, group: &str, leader_epoch: i32, losses: &Losses) -> Option<&'a Shard> {
+    let partition = losses.offsets_partition(group).partition;
+    let (_, context) = broker.groups().contexts().find(|(index, _)| *index == partition)?;
+    (context.is_active() && context.leader_epoch == leader_epoch).then_some(&context.shard)
+}
+
+fn generation(shard: &Shard, group: &str) -> Option<i32> {
+    shard.epochs().find(|(id, _)| *id == group).map(|(_, generation)| generation)
+}
+
 /// Returns the leader epoch and log end offset of the group's `__consumer_offsets` partition, and whether the group has
 /// offsets in an open transaction. Returns `None` if this broker does not coordinate the group.
-fn position(broker: &Broker, group: &str) -> Option<Position> {
+pub(super) fn position(broker: &Broker, group: &str) -> Option<Position> {
     let (index, context) = broker.groups().contexts().find(|(_, it)| it.is_active() && it.shard.has_group(group))?;
     let name = TopicPartition::new(OFFSETS_TOPIC, index);
     let replica = broker.replicas().partitions().find(|partition| partition.name == name)?;

@@ -9,7 +9,7 @@ use lab_common::id::TopicPartition;
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use lab_server::broker::Broker;
 
-use super::{Checks, Exemption, Findings, losses::Losses, shared_map::SharedMap};
+use super::{Checks, Exemption, Findings, losses::Losses, rewinds::Rewinds, shared_map::SharedMap};
 
 /// An output record of a consume-transform-produce application. `group`, `input` and `offset` identify the input record
 /// that it came from.
@@ -76,12 +76,6 @@ pub(super) struct ExactlyOnce {
     /// For each (group, input partition), the offset after the last record that is exempt from the exactly-once checks.
     /// A record is exempt if an unclean election may have lost the state of the transaction that processed it.
     in_lost_epochs: BTreeMap<(String, TopicPartition), i64>,
-    /// The names of topics that were deleted and recreated. A recreated topic reuses offsets, so a new record could be
-    /// mistaken for one that was processed twice. Duplicates that involve these topics are therefore not reported.
-    deleted: BTreeSet<String>,
-    /// The groups whose offsets an administrator may have deleted. They may process records again, so their duplicate
-    /// results are not reported.
-    rewound: BTreeSet<String>,
 }
 
 impl ExactlyOnce {
@@ -91,6 +85,7 @@ impl ExactlyOnce {
         output: Output,
         counts: bool,
         losses: &Losses,
+        rewinds: &Rewinds,
         found: &mut Findings,
     ) {
         let Output { group, input, offset, at, producer_id, producer_epoch } = output;
@@ -107,10 +102,8 @@ impl ExactlyOnce {
             return;
         }
         let before = self.done.entry(of.clone()).or_default().insert(offset, (partition.clone(), at));
-        let is_promised = !self.deleted.contains(&of.1.topic)
-            && !self.deleted.contains(&partition.topic)
-            && !self.rewound.contains(&of.0);
-        if let Some((where_, before)) = before.filter(|_| is_promised)
+        if let Some((where_, before)) = before
+            && !rewinds.may_reprocess(&of, offset, found)
             && !found.waive(Exemption::Reprocessing, offset < self.exempt_end(&of.0, &of.1, losses))
         {
             let (group, input) = of;
@@ -136,33 +129,24 @@ impl ExactlyOnce {
         losses.end_at_loss(input, is_used).max(in_lost_epochs.copied().unwrap_or(0))
     }
 
-    pub(super) fn deleted(&mut self, topic: &str) {
-        self.deleted.insert(topic.to_owned());
-    }
-
-    pub(super) fn rewound(&mut self, group: &str) {
-        self.rewound.insert(group.to_owned());
-    }
-
     /// Checks that each exactly-once application has output for every input record below its committed offset, and for
     /// no others. Covers the groups that `broker` coordinates. Call only once the cluster is quiescent.
     pub(super) fn check_quiescent(&self, broker: &Broker, checks: &Checks, found: &mut Findings) {
-        let Checks { committed, groups, reads, losses, .. } = checks;
+        let Checks { committed, reads, losses, rewinds, .. } = checks;
         for (_, context) in broker.groups().contexts().filter(|(_, context)| context.is_active()) {
-            for ((group, input), first) in &self.first {
+            for (key @ (group, input), first) in &self.first {
                 let offsets = context.shard.offsets();
                 let reached = offsets.of(group, true).find(|(partition, _)| *partition == input);
                 let Some((_, reached)) = reached else { continue };
-                if groups.may_go_back(group, input) || self.deleted.contains(&input.topic) {
-                    continue;
-                }
-                let results = self.done.get(&(group.clone(), input.clone()));
+                let results = self.done.get(key);
                 let has_result = |offset: i64| results.is_some_and(|results| results.get(offset).is_some());
                 let mut next = committed.next_to_read(input, reads.first_kept(input).max(*first), true);
                 let exempt_end = self.exempt_end(group, input, losses);
-                while next < reached.offset
-                    && (has_result(next) || found.waive(Exemption::Reprocessing, next < exempt_end))
-                {
+                let is_exempt = |offset: i64, found: &mut Findings| {
+                    rewinds.may_reprocess(key, offset, found)
+                        || found.waive(Exemption::Reprocessing, offset < exempt_end)
+                };
+                while next < reached.offset && (has_result(next) || is_exempt(next, found)) {
                     next = committed.next_to_read(input, next + 1, true);
                 }
                 if next < reached.offset {
@@ -171,7 +155,7 @@ impl ExactlyOnce {
                     found.add("what an application has read has a result", detail);
                 }
                 let mut beyond = results.into_iter().flat_map(|results| results.since(reached.offset));
-                if let Some((offset, _)) = beyond.find(|it| !found.waive(Exemption::Reprocessing, it.0 < exempt_end)) {
+                if let Some((offset, _)) = beyond.find(|it| !is_exempt(it.0, found)) {
                     let detail =
                         format!("{group} has committed {} in {input}, but {offset} has a result", reached.offset);
                     found.add("what has a result was read by the application", detail);

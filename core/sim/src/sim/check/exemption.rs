@@ -1,22 +1,34 @@
 //! The cases in which a check is waived, because Apache Kafka makes no guarantee there. The fuzzer reports how often each
 //! one applies.
 
-/// A reason to skip an invariant check because Apache Kafka itself makes no guarantee. The first six variants apply to
-/// liveness checks (`fuzz/exemptions.rs`). The others apply after an unclean election (`losses.rs`).
+/// A reason to skip an invariant check because Apache Kafka itself makes no guarantee. `docs/testing.md` lists the scope
+/// and the end of each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::sim) enum Exemption {
+    // Liveness (`fuzz/exemptions.rs`).
     HangingTransaction,
     StuckCoordinator,
     OffsetOfDeletedTopic,
     StaticMemberReturned,
     OnlyClassicMembers,
     ClearedElr,
+    ObserverWithoutVoters,
+    // Unclean elections (`losses.rs`).
+    RequestedElection,
+    LostRecords,
     UndecidedTransaction,
     LostTransactionState,
     LostGroupState,
     LostShareState,
     Reprocessing,
     CompactedBeforeLoss,
+    // Actions that move a group's position (`rewinds.rs`, `shares/resets.rs`).
+    Seek,
+    OverwrittenOffset,
+    DeletedOffsets,
+    DeletedGroup,
+    RecreatedTopic,
+    ResetShareOffsets,
 }
 
 impl Exemption {
@@ -28,12 +40,21 @@ impl Exemption {
             Self::StaticMemberReturned => "static member returned",
             Self::OnlyClassicMembers => "only classic members",
             Self::ClearedElr => "cleared ELR",
+            Self::ObserverWithoutVoters => "observer without voters",
+            Self::RequestedElection => "requested election",
+            Self::LostRecords => "lost records",
             Self::UndecidedTransaction => "undecided transaction",
             Self::LostTransactionState => "lost transaction state",
             Self::LostGroupState => "lost group state",
             Self::LostShareState => "lost share state",
             Self::Reprocessing => "reprocessing",
             Self::CompactedBeforeLoss => "compacted before a loss",
+            Self::Seek => "seek",
+            Self::OverwrittenOffset => "overwritten offset",
+            Self::DeletedOffsets => "deleted offsets",
+            Self::DeletedGroup => "deleted group",
+            Self::RecreatedTopic => "recreated topic",
+            Self::ResetShareOffsets => "reset share offsets",
         }
     }
 }

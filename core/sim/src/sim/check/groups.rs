@@ -2,7 +2,7 @@
 //! only the current generation commits offsets; committed offsets never go back; and a coordinator's state matches its
 //! log.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use lab_client::client::Consumer;
@@ -16,30 +16,25 @@ use lab_server::{
     group::{
         OFFSETS_TOPIC,
         classic::{ClassicGroup, State},
+        offsets::OffsetAndMetadata,
         shard::Shard,
     },
 };
 use lab_storage::disk::MemDisk;
 
-use super::{Exemption, Findings, losses::Losses};
+use super::{
+    Exemption, Findings,
+    losses::Losses,
+    rewinds::{GroupPartition, Rewinds},
+};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Groups {
     /// Maps each (group, generation, partition) to the member id of the consumer first seen to own that partition. A
     /// second owner in the same generation is a violation.
     owners: BTreeMap<(String, i32, TopicPartition), String>,
-    /// The highest committed offset that has been replicated for each (group, partition), as (coordinator's leader
-    /// epoch, offset). From that epoch on, no coordinator may have a lower offset.
-    committed: BTreeMap<(String, TopicPartition), (i32, i64)>,
-    /// The partitions whose committed offsets may decrease, because a consumer seeked in them or their topic was
-    /// recreated.
-    sought: BTreeSet<TopicPartition>,
-    /// The groups whose committed offsets may decrease, because an old OffsetCommit was resent or a command-line tool
-    /// changed their offsets.
-    repeated: BTreeSet<String>,
-    /// The groups that an administrator may have deleted. Their generation numbers may restart, so the generation
-    /// checks skip them.
-    deleted: BTreeSet<String>,
+    /// The last replicated offset commit of each group in each partition.
+    committed: BTreeMap<GroupPartition, Commit>,
     /// Maps each group to the newest generation in which a member received an assignment. Used to detect offset commits
     /// accepted from an older generation.
     newest: BTreeMap<String, i32>,
@@ -56,14 +51,30 @@ pub(super) struct Groups {
     holding: BTreeMap<NodeId, i32>,
 }
 
+/// A replicated offset commit. From the coordinator's `leader_epoch` on, no coordinator may have a lower offset.
+#[derive(Clone, Copy, Debug)]
+struct Commit {
+    leader_epoch: i32,
+    offset: i64,
+    /// The offset of the commit's record in `__consumer_offsets`.
+    at: i64,
+}
+
 impl Groups {
     /// Checks consumer `id` against the rest of its group: a partition has at most one owner per generation, and offset
     /// commits are accepted only from the newest generation. Adds any violation to `found`.
-    pub(super) fn consumer(&mut self, id: NodeId, consumer: &Consumer, losses: &Losses, found: &mut Findings) {
+    pub(super) fn consumer(
+        &mut self,
+        id: NodeId,
+        consumer: &Consumer,
+        losses: &Losses,
+        rewinds: &Rewinds,
+        found: &mut Findings,
+    ) {
         let Some((group, generation, member, owned)) = consumer.ownership() else { return };
-        let is_deleted = self.deleted.contains(group);
         let is_unique = |generation, found: &mut Findings| {
-            !is_deleted && !found.waive(Exemption::LostGroupState, losses.affects_generation(group, generation))
+            !found.waive(Exemption::DeletedGroup, rewinds.reuses_generation(group, generation))
+                && !found.waive(Exemption::LostGroupState, losses.affects_generation(group, generation))
         };
         let newest = match self.newest.get_mut(group) {
             Some(newest) => newest,
@@ -131,63 +142,57 @@ impl Groups {
         self.returned.get(&id).is_some_and(Option::is_some)
     }
 
-    /// Records that a consumer seeked in `partition`. From then on, committed offsets in that partition are allowed to
-    /// decrease.
-    pub(super) fn sought(&mut self, partition: &TopicPartition) {
-        self.sought.insert(partition.clone());
-    }
-
-    /// Records that an old OffsetCommit request of `group` was sent again. If the group's generation has not changed,
-    /// the coordinator accepts the request, so the committed offsets may move backwards.
-    pub(super) fn repeated(&mut self, group: &str) {
-        self.repeated.insert(group.to_owned());
-    }
-
-    pub(super) fn deleted(&mut self, group: &str) {
-        self.deleted.insert(group.to_owned());
-    }
-
-    /// Whether the committed offset of `group` in `partition` is allowed to decrease, because a consumer seeked in that
-    /// partition or an old offset commit was sent again.
-    pub(super) fn may_go_back(&self, group: &str, partition: &TopicPartition) -> bool {
-        self.sought.contains(partition) || self.repeated.contains(group)
-    }
-
     /// Checks that no committed offset decreases in the groups that broker `id` coordinates, even across a coordinator
     /// change. Adds any violation to `found`.
     ///
-    /// A coordinator that has been replaced is exempt, because its offsets may be out of date. A decrease is also
-    /// allowed after a consumer seeks, after a commit is resent, and after an unclean election loses records.
-    pub(super) fn broker(&mut self, id: NodeId, broker: &Broker, losses: &Losses, found: &mut Findings) {
+    /// A coordinator that has been replaced is not checked, because its offsets may be out of date.
+    pub(super) fn broker(
+        &mut self,
+        id: NodeId,
+        broker: &Broker,
+        losses: &Losses,
+        rewinds: &mut Rewinds,
+        found: &mut Findings,
+    ) {
         for (_, CoordinatorContext { shard, leader_epoch, .. }) in
             broker.groups().contexts().filter(|(_, c)| c.is_active())
         {
             for group in shard.group_ids() {
-                for (partition, offset) in shard.offsets().of(group, true) {
+                for (partition, next) in shard.offsets().of(group, true) {
                     let key = (group.to_owned(), partition.clone());
-                    let may_go_back = self.may_go_back(group, partition);
-                    let known = self.committed.get(&key).filter(|_| !may_go_back);
-                    let Some(&(epoch, furthest)) = known else { continue };
+                    let has_gone_back = |it: &&Commit| *leader_epoch >= it.leader_epoch && next.offset < it.offset;
+                    let Some(known) = self.committed.get(&key).filter(has_gone_back) else { continue };
+                    // A consumer may resume from an overwritten offset, and commit before the checker sees that replicated.
+                    let is_overwritten = rewinds.overwrites(&key, known.at, next).any(|offset| offset <= next.offset);
                     // After a loss in an unclean election, records must be read again.
-                    let has_gone_back = *leader_epoch >= epoch && offset.offset < furthest;
                     let is_used = |it: &TopicPartition| it == partition || *it == losses.offsets_partition(group);
-                    let has_lost = || furthest <= losses.end_at_loss(partition, is_used);
-                    if has_gone_back && !found.waive(Exemption::Reprocessing, has_lost()) {
-                        let offset = offset.offset;
+                    if !found.waive(Exemption::OverwrittenOffset, is_overwritten)
+                        && !rewinds.may_go_back(&key, known.offset, found)
+                        && !found.waive(Exemption::Reprocessing, known.offset <= losses.end_at_loss(partition, is_used))
+                    {
+                        let (offset, furthest) = (next.offset, known.offset);
                         let detail = format!(
                             "broker {id} has {offset} as the offset of {group} in {partition}, which was {furthest}"
                         );
                         found.add("committed offsets do not go back", detail);
                     }
                 }
-                for (partition, offset) in shard.offsets().of(group, false) {
-                    let key = (group.to_owned(), partition.clone());
-                    let known = self.committed.entry(key).or_insert((*leader_epoch, offset.offset));
-                    if offset.offset >= known.1 {
-                        *known = (known.0.max(*leader_epoch), offset.offset);
-                    }
+                for (partition, commit) in shard.offsets().of(group, false) {
+                    self.replicated((group.to_owned(), partition.clone()), *leader_epoch, commit, rewinds);
                 }
             }
+        }
+    }
+
+    /// Records an offset commit that a coordinator in `leader_epoch` has replicated, unless a newer one is known.
+    fn replicated(&mut self, key: GroupPartition, leader_epoch: i32, next: &OffsetAndMetadata, rewinds: &mut Rewinds) {
+        let commit = Commit { leader_epoch, offset: next.offset, at: next.at };
+        let known = self.committed.entry(key.clone()).or_insert(commit);
+        if next.offset >= known.offset || (leader_epoch >= known.leader_epoch && next.at > known.at) {
+            if next.offset != known.offset && rewinds.overwrites(&key, known.at, next).any(|it| it == next.offset) {
+                rewinds.rewind(key, Exemption::OverwrittenOffset, known.offset.max(next.offset));
+            }
+            *known = Commit { leader_epoch: leader_epoch.max(known.leader_epoch), ..commit };
         }
     }
 

@@ -11,7 +11,7 @@ use lab_server::{
 };
 
 use super::{
-    Findings,
+    Exemption, Findings,
     ledger::{Joined, Ledger},
     losses::Losses,
 };
@@ -29,6 +29,8 @@ struct ReplicaState {
     leads_in: Option<i32>,
     high_watermark: i64,
     log_end: i64,
+    /// The last leader epoch in the replica's log, or -1.
+    last_epoch: i32,
     /// Whether this replica's log end offset has moved as a follower since its process started.
     ///
     /// Until then, the leader may be using a fetch offset from before the restart. So the replica is not yet required
@@ -37,9 +39,10 @@ struct ReplicaState {
 }
 
 impl HighWatermark {
-    /// Returns the log end offset of a replica, or `None` if its broker is down or has not opened it.
-    pub(super) fn log_end(&self, id: NodeId, key: PartitionKey) -> Option<i64> {
-        self.replicas.get(&(id, key)).map(|seen| seen.log_end)
+    /// Returns the last leader epoch and the log end offset of a replica, or `None` if its broker is down or has not
+    /// opened it.
+    pub(super) fn log_end(&self, id: NodeId, key: PartitionKey) -> Option<(i32, i64)> {
+        self.replicas.get(&(id, key)).map(|seen| (seen.last_epoch, seen.log_end))
     }
 
     pub(super) fn check(
@@ -56,14 +59,18 @@ impl HighWatermark {
             let leads_in = p.leadership().map(|_| p.leader_epoch());
             let before = self.replicas.get(&(id, p.key)).copied();
             let has_copied = before.is_some_and(|b| b.has_copied || (b.log_end != log_end && leads_in.is_none()));
-            self.replicas.insert((id, p.key), ReplicaState { leads_in, high_watermark, log_end, has_copied });
+            let last_epoch = p.log.last_epoch().unwrap_or(-1);
+            self.replicas
+                .insert((id, p.key), ReplicaState { leads_in, high_watermark, log_end, last_epoch, has_copied });
             if !(p.log.log_start_offset()..=log_end).contains(&high_watermark) {
                 let start = p.log.log_start_offset();
                 let detail = format!("{} on {id}: {high_watermark} is not within {start}..={log_end}", p.name);
                 found.add("high watermark within the log", detail);
             }
             let Some(before) = before else { continue };
-            if log_end < before.high_watermark && !losses.may_have_lost(p.key, log_end) {
+            if log_end < before.high_watermark
+                && !found.waive(Exemption::LostRecords, losses.may_have_lost(p.key, before.last_epoch, log_end))
+            {
                 let detail =
                     format!("{} on {id}: the log ends at {log_end}, {} was committed", p.name, before.high_watermark);
                 found.add("nothing committed is cut off", detail);

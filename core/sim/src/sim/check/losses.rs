@@ -4,9 +4,16 @@
 //! With KIP-966, an unclean election happens only if `unclean.leader.election.enable` allows it, or if every member of
 //! the ISR and ELR restarted uncleanly, so that none is known to be complete.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use bytes::Bytes;
 use lab_common::id::TopicPartition;
+use lab_protocol::wire::{
+    api::ApiKey,
+    elect_leaders::ElectLeadersRequest,
+    envelope::EnvelopeRequest,
+    frame::{decode_body, parse_request},
+};
 use lab_server::{
     broker::Broker,
     controller::Controller,
@@ -14,10 +21,14 @@ use lab_server::{
     group::OFFSETS_TOPIC,
     metadata::registration::{PartitionRegistration, RECOVERING},
     replica::{PartitionKey, partition::Partition},
+    share::SHARE_STATE_TOPIC,
     transaction::TRANSACTION_STATE_TOPIC,
 };
 
-use super::Findings;
+use super::{Exemption, Findings};
+
+/// The `election_type` of an ElectLeaders request for an unclean election (KIP-460).
+const UNCLEAN: i8 = 1;
 
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Losses {
@@ -35,15 +46,15 @@ pub(in crate::sim) struct Losses {
     lost: BTreeMap<TopicPartition, Vec<Loss>>,
     progress: Progress,
     /// The number of partitions of `__consumer_offsets`, used to find the partition that stores a group.
-    /// `transaction_partitions` is the corresponding number for `__transaction_state`.
+    /// The next two are the corresponding numbers for `__transaction_state` and `__share_group_state`.
     offsets_partitions: i32,
     transaction_partitions: i32,
+    share_state_partitions: i32,
     /// Maps each producer id to its transactional id, which determines the `__transaction_state` partition that stores
     /// its transactions.
     transactional_ids: BTreeMap<i64, String>,
-    /// Whether an administrator has requested a leader election, as with `kafka-leader-election --election-type
-    /// unclean`. If so, the checker accepts unclean elections even for topics that do not enable them.
-    pub(super) asked_for: bool,
+    /// The partitions for which an administrator has requested an unclean election, until they get a leader.
+    requested: BTreeSet<PartitionKey>,
 }
 
 /// The greatest high watermarks, group generations and producer epochs seen so far.
@@ -52,7 +63,7 @@ pub(in crate::sim) struct Losses {
 #[derive(Clone, Debug, Default)]
 struct Progress {
     high_watermarks: BTreeMap<TopicPartition, i64>,
-    /// The highest generation that each consumer group has reached, by group id.
+    /// The highest generation or group epoch that each group has reached, by group id.
     generations: BTreeMap<String, i32>,
     /// The highest epoch that each transactional producer may have reached, by producer id. This is the coordinator's
     /// epoch plus one, because a bump may be in the log but not applied yet.
@@ -86,8 +97,8 @@ impl Losses {
         for partition in changed.iter().filter(|partition| partition.leadership().is_some()) {
             raise(&mut self.progress.high_watermarks, &partition.name, partition.high_watermark());
             if partition.name.topic == OFFSETS_TOPIC {
-                for group in broker.groups().contexts().flat_map(|(_, context)| context.shard.groups()) {
-                    raise(&mut self.progress.generations, &group.id, group.generation());
+                for (group, epoch) in broker.groups().contexts().flat_map(|(_, context)| context.shard.epochs()) {
+                    raise(&mut self.progress.generations, group, epoch);
                 }
             } else if partition.name.topic == TRANSACTION_STATE_TOPIC {
                 for (id, it) in broker.transactions().contexts().flat_map(|(_, context)| context.shard.transactions()) {
@@ -104,6 +115,28 @@ impl Losses {
         }
     }
 
+    /// Notes the partitions for which `frame` requests an unclean election, directly or through a broker.
+    pub(super) fn request(&mut self, controller: &Controller, frame: &Bytes) {
+        let Some(request) = unclean_election(frame).filter(|_| controller.raft().is_leader()) else { return };
+        let image = controller.image();
+        // A record that is not committed yet may remove a leader.
+        let is_current = image.offset() + 1 >= controller.raft().log_end_offset();
+        for topic in image.topics() {
+            for (&partition, state) in &topic.partitions {
+                let is_listed = request.topic_partitions.as_ref().is_none_or(|listed| {
+                    listed.iter().any(|it| it.topic == topic.name && it.partitions.contains(&partition))
+                });
+                if is_listed && (state.leader().is_none() || !is_current) {
+                    self.requested.insert(PartitionKey { topic_id: topic.id, partition });
+                }
+            }
+        }
+    }
+
+    pub(super) fn allow_any_election(&mut self) {
+        self.requested.extend(self.decided.keys());
+    }
+
     /// Detects new unclean elections in the metadata of `controller`, and records them so that the other checkers
     /// tolerate the records that those elections lose.
     ///
@@ -114,6 +147,7 @@ impl Losses {
         let count = |name| image.topic(name).map_or(0, |topic| topic.partitions.len() as i32);
         self.offsets_partitions = self.offsets_partitions.max(count(OFFSETS_TOPIC));
         self.transaction_partitions = self.transaction_partitions.max(count(TRANSACTION_STATE_TOPIC));
+        self.share_state_partitions = self.share_state_partitions.max(count(SHARE_STATE_TOPIC));
         for topic in image.topics() {
             for (&partition, new) in &topic.partitions {
                 let key = PartitionKey { topic_id: topic.id, partition };
@@ -125,7 +159,9 @@ impl Losses {
                     continue;
                 }
                 let mut safe = old.isr.iter().chain(&old.elr);
-                if new.leader_epoch > old.leader_epoch
+                let is_election = new.leader_epoch > old.leader_epoch && new.leader().is_some();
+                let is_requested = is_election && self.requested.remove(&key);
+                if is_election
                     && new.leader_recovery_state == RECOVERING
                     && new.leader().is_some_and(|leader| !safe.clone().any(|id| *id == leader))
                 {
@@ -134,7 +170,9 @@ impl Losses {
                     let is_new = |id| image.broker(id).is_some_and(|broker| broker.epoch > *offset);
                     let bypassed = safe.find(|id| !is_new(**id));
                     let allowed = image.unclean_leader_election_enable(&topic.name, controller.config());
-                    if let Some(bypassed) = bypassed.filter(|_| !allowed && !self.asked_for) {
+                    if let Some(bypassed) = bypassed.filter(|_| !allowed)
+                        && !found.waive(Exemption::RequestedElection, is_requested)
+                    {
                         let (name, leader) = (&topic.name, new.leader);
                         let detail = format!(
                             "{name}-{partition}: {leader} was elected, although {bypassed} has every committed record"
@@ -146,6 +184,16 @@ impl Losses {
                 self.decided.insert(key, (image.offset(), new.clone()));
             }
         }
+    }
+
+    /// Returns the highest high watermark that any partition of this name has had.
+    pub(super) fn high_watermark(&self, partition: &TopicPartition) -> i64 {
+        self.progress.high_watermarks.get(partition).copied().unwrap_or(0)
+    }
+
+    /// Returns the highest generation or group epoch that each group has reached.
+    pub(super) fn generations(&self) -> &BTreeMap<String, i32> {
+        &self.progress.generations
     }
 
     /// Returns one offset for each unclean election of `partition`: the first offset that the election may have lost.
@@ -169,16 +217,18 @@ impl Losses {
         TopicPartition::new(OFFSETS_TOPIC, partition_for(group, self.offsets_partitions))
     }
 
-    /// Whether the group's `__consumer_offsets` partition had an unclean election after the group reached `generation`.
-    /// If so, the coordinator may have forgotten that generation, and may use its number again.
-    pub(super) fn affects_generation(&self, group: &str, generation: i32) -> bool {
-        let mut losses = self.of(&self.offsets_partition(group));
-        losses.any(|loss| loss.scope.generations.get(group).is_some_and(|&reached| generation <= reached))
+    /// Returns the partition of `__share_group_state` that stores the state of share group `group` for a partition
+    /// (`SharePartitionKey.asCoordinatorKey`).
+    pub(in crate::sim) fn share_state_partition(&self, group: &str, key: PartitionKey) -> TopicPartition {
+        let text = format!("{group}:{}:{}", key.topic_id, key.partition);
+        TopicPartition::new(SHARE_STATE_TOPIC, partition_for(&text, self.share_state_partitions))
     }
 
-    /// Whether an unclean election has lost records of any partition of `topic`.
-    pub(in crate::sim) fn affects_topic(&self, topic: &str) -> bool {
-        self.lost.keys().any(|name| name.topic == topic)
+    /// Whether the group's `__consumer_offsets` partition had an unclean election after the group reached `generation`.
+    /// If so, the coordinator may have forgotten that generation, and may use its number again.
+    pub(in crate::sim) fn affects_generation(&self, group: &str, generation: i32) -> bool {
+        let mut losses = self.of(&self.offsets_partition(group));
+        losses.any(|loss| loss.scope.generations.get(group).is_some_and(|&reached| generation <= reached))
     }
 
     /// Whether records that `group`'s coordinator wrote in `leader_epoch` may have been lost. This is the case if the
@@ -225,11 +275,23 @@ impl Losses {
         self.cuts.get(&key).is_some_and(|cuts| cuts.iter().any(|&(unclean, at)| epoch < unclean && offset >= at))
     }
 
-    /// Whether an unclean election may have lost a record at `offset` of this partition, in any leader epoch. After
-    /// such an election, this is true for every offset until the checker has seen the new leader.
-    pub(super) fn may_have_lost(&self, key: PartitionKey, offset: i64) -> bool {
-        self.pending.contains_key(&key) || self.covers(key, -1, offset)
+    /// Like [`Self::covers`], but also true for every offset of an earlier epoch until the checker has seen the new
+    /// leader.
+    pub(super) fn may_have_lost(&self, key: PartitionKey, epoch: i32, offset: i64) -> bool {
+        self.pending.get(&key).is_some_and(|&unclean| epoch < unclean) || self.covers(key, epoch, offset)
     }
+}
+
+/// Returns the request in `frame`, or in its envelope (KIP-590), if it is for an unclean election.
+fn unclean_election(frame: &Bytes) -> Option<ElectLeadersRequest> {
+    let is = |frame: &Bytes, key: ApiKey| frame.starts_with(&key.code().to_be_bytes());
+    let mut frame = frame.clone();
+    if is(&frame, ApiKey::Envelope) {
+        let (head, body) = parse_request(&frame).ok()?;
+        frame = decode_body::<EnvelopeRequest>(head.api_version, &body).ok()?.request_data;
+    }
+    let (head, body) = is(&frame, ApiKey::ElectLeaders).then(|| parse_request(&frame))?.ok()?;
+    decode_body(head.api_version, &body).ok().filter(|it: &ElectLeadersRequest| it.election_type == UNCLEAN)
 }
 
 #[cfg(test)]

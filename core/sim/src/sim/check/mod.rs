@@ -43,7 +43,13 @@ mod responses;
 // The map in which checkers store their history.
 mod shared_map;
 
+// The cases in which a check is waived.
 mod exemption;
+mod operator;
+mod rewinds;
+
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 
@@ -52,13 +58,6 @@ use lab_client::client::{Consumer, Delivery, FetchedRecord, Producer};
 use lab_common::{
     hash::Fold,
     id::{ConnId, NodeId, TopicPartition},
-};
-use lab_protocol::wire::{
-    api::ApiKey,
-    delete_groups::DeleteGroupsRequest,
-    frame::{decode_body, parse_request},
-    offset_commit::OffsetCommitRequest,
-    offset_delete::OffsetDeleteRequest,
 };
 use lab_runtime::seam::{Now, Time};
 use lab_server::{
@@ -98,6 +97,7 @@ pub struct Checks {
     shares: shares::Shares,
     share_state: share_state::ShareState,
     deletions: deletions::Deletions,
+    pub(in crate::sim) rewinds: rewinds::Rewinds,
     producers: producers::Producers,
     restarts: once::Restarts,
     exactly_once: exactly_once::ExactlyOnce,
@@ -154,7 +154,7 @@ impl Findings {
 
     /// If `applies` is true, records that `exemption` was used to skip an invariant check. Returns `applies` unchanged,
     /// so that the call can be part of a condition.
-    fn waive(&mut self, exemption: Exemption, applies: bool) -> bool {
+    pub(in crate::sim) fn waive(&mut self, exemption: Exemption, applies: bool) -> bool {
         self.exempted.extend(applies.then(|| exemption.name()));
         applies
     }
@@ -262,42 +262,51 @@ impl Checks {
             // After a loss, the offsets that the checker has read are written again.
             let has_lost = self.losses.lost_from(&replica.name).next().is_some();
             self.retention
-                .allow(&replica.name, if has_lost { i64::MAX } else { self.share_state.prunable_below(replica, disk) });
+                .allow(replica.key, if has_lost { i64::MAX } else { self.share_state.prunable_below(replica, disk) });
         }
         self.storage.check((id, disk), &changed, now, &self.retention, found);
         self.retention.cleaner(id, broker, now);
         self.retention.check(id, &changed, now, &self.committed, found);
-        if changed.is_empty() {
-            return;
+        if !changed.is_empty() {
+            self.replicas((id, broker, disk), &changed, now, found);
         }
-        for partition in self.committed.register_partitions(&changed) {
+        self.deletions.observe(id, broker, &self.losses, &mut self.rewinds);
+        self.rewinds.broker(id, broker, &self.losses);
+        if changed.iter().any(|partition| partition.name.topic == OFFSETS_TOPIC) {
+            self.groups.broker(id, broker, &self.losses, &mut self.rewinds, found);
+            self.consumer_groups.broker(id, broker, found);
+            self.deletions.check(id, broker, &self.losses, found);
+        }
+    }
+
+    /// Checks the partition invariants on the `changed` replicas of broker `id`.
+    fn replicas(
+        &mut self,
+        (id, broker, disk): (NodeId, &Broker, &MemDisk),
+        changed: &[&Partition],
+        now: Now,
+        found: &mut Findings,
+    ) {
+        for partition in self.committed.register_partitions(changed) {
             self.acked.lose(&partition, 0);
             self.reads.topic_recreated(&partition, now.wall_ms);
-            // Group offsets for the deleted topic are eventually removed too.
-            self.groups.sought(&partition);
-            self.consumer_groups.topic_recreated(&partition.topic);
-            self.exactly_once.deleted(&partition.topic);
+            self.rewinds.topic_recreated(&partition, broker);
         }
-        self.losses.broker(broker, &changed);
-        self.accept_unclean_losses(id, &changed, disk, found);
-        self.leadership.broker(id, &changed, found);
-        for partition in &changed {
+        self.losses.broker(broker, changed);
+        self.accept_unclean_losses(id, changed, disk, found);
+        self.leadership.broker(id, changed, found);
+        for partition in changed {
             self.reads.deleted(&partition.name, partition.log.log_start_offset());
         }
         let (losses, producers) = (&self.losses, &self.producers);
         let known = CheckContext { losses, producers, restarts: &self.restarts, ledger: &self.ledger };
-        self.committed.check(id, &changed, disk, known, found);
+        self.committed.check(id, changed, disk, known, found);
         for (partition, output, counts) in self.committed.take_outputs() {
-            self.exactly_once.ended(&partition, output, counts, &self.losses, found);
+            self.exactly_once.ended(&partition, output, counts, &self.losses, &self.rewinds, found);
         }
-        self.compaction.check(id, &changed, disk, now, &self.committed, found);
-        self.high_watermark.check(id, broker, &changed, &self.losses, &self.ledger, found);
-        self.acked.check(id, &changed, disk, &self.ledger, found);
-        if changed.iter().any(|partition| partition.name.topic == OFFSETS_TOPIC) {
-            self.groups.broker(id, broker, &self.losses, found);
-            self.consumer_groups.broker(id, broker, found);
-            self.deletions.check(id, broker, &self.losses, found);
-        }
+        self.compaction.check(id, changed, disk, now, &self.committed, found);
+        self.high_watermark.check(id, broker, changed, &self.losses, &self.ledger, found);
+        self.acked.check(id, changed, disk, &self.ledger, found);
     }
 
     /// Returns the replicas on broker `id` whose role, leader epoch, offsets or retention settings have changed since
@@ -368,6 +377,7 @@ impl Checks {
         self.consumer_groups.ended(id);
         self.shares.ended(id);
         self.deletions.ended(id);
+        self.rewinds.ended(id);
         self.sessions.ended(id);
         self.answers.ended(id);
         self.reads.ended(id);
@@ -401,7 +411,7 @@ impl Checks {
         // -1 marks a duplicate whose original offset the broker no longer knows.
         let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
         let Some(base_offset) = told else { return };
-        if self.committed.acknowledged(delivery, base_offset, &self.losses, found) {
+        if self.committed.acknowledged(delivery, base_offset, found) {
             self.acked.delivered(id, delivery, base_offset, &self.producers, found);
         }
     }
@@ -420,58 +430,12 @@ impl Checks {
     /// most one owner per group generation, and only the newest generation may commit offsets.
     pub fn consumer(&mut self, id: NodeId, consumer: &Consumer, found: &mut Findings) {
         if self.consumer_groups.covers(consumer) {
-            self.consumer_groups.consumer(id, consumer, &self.losses, found);
+            self.consumer_groups.consumer(id, consumer, &self.losses, &self.rewinds, found);
         } else {
-            self.groups.consumer(id, consumer, &self.losses, found);
+            self.groups.consumer(id, consumer, &self.losses, &self.rewinds, found);
         }
         if let Some((.., owned)) = consumer.ownership() {
             self.reads.owns(id, &owned);
-        }
-    }
-
-    /// Tells the checkers that a consumer was asked to seek in `partition`. They then allow read positions and
-    /// committed offsets in that partition to move backwards.
-    pub fn sought(&mut self, partition: &TopicPartition) {
-        self.groups.sought(partition);
-        self.reads.sought(partition);
-    }
-
-    /// Tells the checkers that an administrator requested a leader election. From then on they accept unclean
-    /// elections, even for topics that do not enable them.
-    pub fn election_requested(&mut self) {
-        self.losses.asked_for = true;
-    }
-
-    /// Tells the checkers that the request `frame` was sent a second time. If it is an OffsetCommit, its group's
-    /// committed offsets are then allowed to move backwards.
-    pub fn repeated(&mut self, frame: &Bytes) {
-        if let Ok((head, body)) = parse_request(frame)
-            && let Ok(request) = decode_body::<OffsetCommitRequest>(head.api_version, &body)
-        {
-            self.groups.repeated(&request.group_id);
-        }
-    }
-
-    /// Tells the checkers that a command-line tool sent the request `frame`. If it is an OffsetCommit, OffsetDelete or
-    /// DeleteGroups, the affected groups' committed offsets are then allowed to move backwards.
-    pub fn administered(&mut self, frame: &Bytes) {
-        let Ok((head, body)) = parse_request(frame) else { return };
-        let groups = match head.api_key {
-            ApiKey::OffsetCommit => return self.repeated(frame),
-            ApiKey::OffsetDelete => {
-                decode_body::<OffsetDeleteRequest>(head.api_version, &body).map(|request| vec![request.group_id])
-            }
-            ApiKey::DeleteGroups => {
-                decode_body::<DeleteGroupsRequest>(head.api_version, &body).map(|request| request.groups_names)
-            }
-            _ => return,
-        };
-        for group in groups.into_iter().flatten() {
-            self.groups.repeated(&group);
-            self.exactly_once.rewound(&group);
-            if head.api_key == ApiKey::DeleteGroups {
-                self.groups.deleted(&group);
-            }
         }
     }
 
@@ -480,10 +444,11 @@ impl Checks {
     pub fn read(&mut self, id: NodeId, consumer: &Consumer, record: &FetchedRecord, found: &mut Findings) {
         // The fetch response was in flight when the record was lost.
         let key = self.committed.key_of(&record.partition);
-        if key.is_some_and(|key| self.losses.covers(key, record.leader_epoch, record.offset)) {
+        let is_lost = key.is_some_and(|key| self.losses.covers(key, record.leader_epoch, record.offset));
+        if found.waive(Exemption::LostRecords, is_lost) {
             return self.reads.sought(&record.partition);
         }
-        if self.reads.is_from_deleted_topic(id, record) {
+        if found.waive(Exemption::RecreatedTopic, self.reads.is_from_deleted_topic(id, record)) {
             return;
         }
         let generation = consumer.ownership().map_or(-1, |(_, generation, ..)| generation);
@@ -500,9 +465,12 @@ impl Checks {
     /// check its response.
     pub fn on_request(&mut self, id: NodeId, process: &Process, conn: ConnId, frame: &Bytes, now: Time) {
         self.answers.on_request((id, process), conn, frame, now, &mut self.sessions);
-        if let Process::Broker(broker) = process {
-            self.retention.request(frame);
-            self.deletions.request(id, broker, conn, frame);
+        if let Process::Controller(controller) = process {
+            self.losses.request(controller, frame);
+        } else if let Process::Broker(broker) = process {
+            self.retention.request(broker, frame);
+            self.rewinds.request(broker, frame);
+            self.deletions.request(id, broker, conn, frame, &self.losses);
             self.shares.request((id, broker), conn, frame, now);
         }
     }
@@ -537,6 +505,7 @@ impl Checks {
     /// its pending requests.
     pub fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.answers.closed(id, conn);
+        self.deletions.closed(id, conn);
         self.shares.closed(id, conn);
     }
 

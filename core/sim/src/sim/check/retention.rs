@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use lab_common::id::{NodeId, TopicPartition};
+use lab_common::id::NodeId;
 use lab_protocol::wire::{
     api::ApiKey,
     delete_records::DeleteRecordsRequest,
@@ -17,7 +17,7 @@ use lab_server::{
 };
 use lab_storage::disk::MemDisk;
 
-use super::{Findings, committed::Committed};
+use super::{Exemption, Findings, committed::Committed};
 
 /// The extra time that a broker gets to delete expired records, on top of its retention check interval. The broker may
 /// have to wait for a log cleaner pass to finish.
@@ -31,9 +31,9 @@ pub(super) struct Retention {
     /// records below that offset, the checker lets the others delete them too, even if the records have not expired.
     starts: BTreeMap<PartitionKey, i64>,
     replicas: BTreeMap<(NodeId, PartitionKey), ReplicaState>,
-    /// Maps each partition to the highest offset in any DeleteRecords request. Records below it may be deleted even if
-    /// they have not expired.
-    trimmed: BTreeMap<TopicPartition, i64>,
+    /// Maps each partition to the highest offset that a DeleteRecords request or its coordinator may delete up to.
+    /// Records below it may be deleted even if they have not expired.
+    trimmed: BTreeMap<PartitionKey, i64>,
     /// The time (Unix milliseconds) at which each broker last handled an input. `check_quiescent` uses it as the
     /// broker's current time, to tell how long a log has been idle.
     clocks: BTreeMap<NodeId, i64>,
@@ -55,25 +55,28 @@ struct ReplicaState {
 }
 
 impl Retention {
-    pub(super) fn request(&mut self, frame: &Bytes) {
+    pub(super) fn request(&mut self, broker: &Broker, frame: &Bytes) {
         if frame.starts_with(&ApiKey::DeleteRecords.code().to_be_bytes())
             && let Ok((head, body)) = parse_request(frame)
             && let Ok(request) = decode_body::<DeleteRecordsRequest>(head.api_version, &body)
         {
             for topic in request.topics {
                 for partition in topic.partitions {
-                    // -1 stands for the high watermark.
-                    let before = if partition.offset < 0 { i64::MAX } else { partition.offset };
-                    let known = self.trimmed.entry(TopicPartition::new(&topic.name, partition.partition_index));
-                    known.and_modify(|known| *known = before.max(*known)).or_insert(before);
+                    let Some(topic_id) = broker.image().topic_id(&topic.name) else { continue };
+                    let key = PartitionKey { topic_id, partition: partition.partition_index };
+                    let Some(end) = broker.replicas().get(key).map(|it| it.log.log_end_offset()) else { continue };
+                    // -1 stands for the high watermark, and an offset beyond the log is rejected.
+                    if partition.offset <= end {
+                        self.allow(key, if partition.offset < 0 { end } else { partition.offset });
+                    }
                 }
             }
         }
     }
 
     /// Allows the log start offset of `partition` to advance to `offset`.
-    pub(super) fn allow(&mut self, partition: &TopicPartition, offset: i64) {
-        let known = self.trimmed.entry(partition.clone()).or_insert(offset);
+    pub(super) fn allow(&mut self, partition: PartitionKey, offset: i64) {
+        let known = self.trimmed.entry(partition).or_insert(offset);
         *known = offset.max(*known);
     }
 
@@ -86,7 +89,7 @@ impl Retention {
     /// the greater of two offsets: the highest log start offset of any replica, and the highest offset in any
     /// DeleteRecords request.
     pub(super) fn allowed_start(&self, partition: &Partition) -> i64 {
-        self.highest_start(partition.key).max(self.trimmed.get(&partition.name).copied().unwrap_or(0))
+        self.highest_start(partition.key).max(self.trimmed.get(&partition.key).copied().unwrap_or(0))
     }
 
     /// Notes progress within a cleaner pass, which can take minutes because it syncs each segment that it writes.
@@ -136,7 +139,10 @@ impl Retention {
             let age_ms = now.wall_ms.saturating_sub(oldest);
             // The settings may have changed in the same step.
             let allows = |it: ReplicaState| it.retention_bytes >= 0 || (0..age_ms).contains(&it.retention_ms);
-            if !allows(before) && !allows(seen) {
+            if !allows(before)
+                && !allows(seen)
+                && !found.waive(Exemption::LostRecords, committed.has_diverged(key, before.first_segment))
+            {
                 let detail = format!("{} on {id} starts at {start}, past records aged {age_ms} ms", partition.name);
                 found.add("the log start passes only what has expired", detail);
             }

@@ -231,7 +231,7 @@ impl Shares {
 fn has_lost_state(losses: &Losses, group: &str, name: &TopicPartition) -> bool {
     losses.lost_from(name).next().is_some()
         || losses.affects_group_write(group, -1)
-        || losses.affects_topic(SHARE_STATE_TOPIC)
+        || losses.end_at_loss(name, |lost| lost.topic == SHARE_STATE_TOPIC) > 0
 }
 
 fn reset_groups(api_key: ApiKey, version: i16, body: &Bytes) -> Vec<String> {

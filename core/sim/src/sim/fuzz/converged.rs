@@ -13,7 +13,7 @@ use crate::sim::Scenario;
 /// replication, transactions, consumer groups and clients, ignoring the cases that `exemptions` allows.
 pub(super) fn first_problem(view: &ClusterView, scenario: &Scenario, exemptions: &mut Exemptions) -> Option<String> {
     replication_problem(view)
-        .or_else(|| scenario.kraft_version.and_then(|version| super::quorum::disagreement(view, version == 0)))
+        .or_else(|| scenario.kraft_version.and_then(|_| super::quorum::disagreement(view, exemptions)))
         .or_else(|| transaction_problem(view, exemptions))
         .or_else(|| rebalancing(view, |group| exemptions.may_stay_assigning(group)))
         .or_else(|| assignment_problem(view, scenario, exemptions))
@@ -160,7 +160,7 @@ fn share_problem(view: &ClusterView, exemptions: &mut Exemptions) -> Option<Stri
         for h in headline.iter().filter(|h| consumer.positions.iter().any(|p| p.name == h.partition.name)) {
             let name = &h.partition.name;
             let start = states.iter().find(|it| it.name == *name && !it.is_stored).map_or(-1, |it| it.start_offset);
-            if start < h.log_end_offset && !exemptions.may_share_lag(name) {
+            if start < h.log_end_offset && !exemptions.may_share_lag(view, group, name) {
                 return Some(format!("share group {group} starts at {start} of {name}"));
             }
         }

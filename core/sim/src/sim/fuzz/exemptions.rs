@@ -12,13 +12,13 @@ use lab_runtime::{
         TransactionView,
     },
 };
-use lab_server::share::SHARE_STATE_TOPIC;
+use lab_server::replica::{PartitionKey, partition::Partition};
 
 use crate::{
     program::Process,
     sim::{
         World,
-        check::{Checks, Exemption},
+        check::{Checks, Exemption, Findings},
     },
 };
 
@@ -27,7 +27,7 @@ use crate::{
 pub(super) struct Exemptions<'a> {
     world: &'a World,
     checks: &'a Checks,
-    pub(super) applied: BTreeSet<Exemption>,
+    pub(super) found: Findings,
     /// The partitions with a hanging transaction that an unclean election may have caused. Consumers that are blocked
     /// by such a transaction are exempt from the check that consumers eventually catch up.
     blocked: BTreeSet<TopicPartition>,
@@ -39,20 +39,19 @@ pub(super) struct Exemptions<'a> {
 impl<'a> Exemptions<'a> {
     pub(super) fn of(world: &'a World) -> Self {
         let checks = world.checks.as_deref().expect("the fuzzer runs with the checkers on");
-        Self { world, checks, applied: BTreeSet::new(), blocked: BTreeSet::new(), stuck: BTreeSet::new() }
-    }
-
-    /// Returns `applies` and, if it is true, records that `exemption` was used. An exemption skips a check in a
-    /// situation from which Apache Kafka does not recover either.
-    fn grant(&mut self, exemption: Exemption, applies: bool) -> bool {
-        if applies {
-            self.applied.insert(exemption);
-        }
-        applies
+        Self { world, checks, found: Findings::default(), blocked: BTreeSet::new(), stuck: BTreeSet::new() }
     }
 
     fn has_admin_command(&self, matches: impl Fn(&AdminCommand) -> bool) -> bool {
         self.world.actions().iter().any(|(_, action)| matches!(action, Action::Admin { command } if matches(command)))
+    }
+
+    /// Whether controller `id` may know no voters, because it joined a quorum that is still static, whose log names
+    /// none. That happens if it was added during an upgrade to `kraft.version=1` which a new leader then truncated.
+    pub(super) fn may_know_no_voters(&mut self, id: NodeId) -> bool {
+        let is_static = self.world.quorum_leader().is_some_and(|(_, raft)| raft.kraft_version() == 0);
+        let has_joined = self.world.scenario().joined_controllers.contains(&id);
+        self.found.waive(Exemption::ObserverWithoutVoters, is_static && has_joined)
     }
 
     fn was_deleted(&self, name: &str) -> bool {
@@ -70,18 +69,22 @@ impl<'a> Exemptions<'a> {
         if applies {
             self.blocked.insert(name.clone());
         }
-        self.grant(Exemption::HangingTransaction, applies)
+        self.found.waive(Exemption::HangingTransaction, applies)
+    }
+
+    /// Returns the replicas of partition `name` on the running brokers.
+    fn replicas(&self, name: &TopicPartition) -> impl Iterator<Item = &Partition> {
+        let brokers = self.world.nodes.iter().filter_map(|node| match &node.process {
+            Some(Process::Broker(broker)) => Some(broker),
+            _ => None,
+        });
+        brokers.flat_map(|broker| broker.replicas().partitions()).filter(move |it| it.name == *name)
     }
 
     /// Returns the (id, epoch) of each producer with an open transaction in any replica of partition `name`. One may
     /// appear more than once.
     fn open_producers(&self, name: &TopicPartition) -> impl Iterator<Item = (i64, i16)> {
-        let brokers = self.world.nodes.iter().filter_map(|node| match &node.process {
-            Some(Process::Broker(broker)) => Some(broker),
-            _ => None,
-        });
-        let replicas = brokers.flat_map(|broker| broker.replicas().partitions()).filter(move |it| it.name == *name);
-        let producers = replicas.flat_map(|replica| replica.log.producers().iter());
+        let producers = self.replicas(name).flat_map(|replica| replica.log.producers().iter());
         producers.filter(|(_, entry)| entry.current_txn_first_offset.is_some()).map(|(id, it)| (id, it.producer_epoch))
     }
 
@@ -93,7 +96,7 @@ impl<'a> Exemptions<'a> {
         if applies {
             self.stuck.insert(transaction.transactional_id.clone());
         }
-        self.grant(Exemption::StuckCoordinator, applies)
+        self.found.waive(Exemption::StuckCoordinator, applies)
     }
 
     pub(super) fn is_stuck(&self, transactional_id: Option<&str>) -> bool {
@@ -116,13 +119,14 @@ impl<'a> Exemptions<'a> {
         let is_fenced = |group: &str| {
             let members = || view.consumers().filter(|it| it.group_id.as_deref() == Some(group));
             let is_read = |name: &TopicPartition| members().flat_map(|it| &it.positions).any(|at| at.name == *name);
-            losses.lost_from(&losses.offsets_partition(group)).next().is_some()
+            let epoch = view.groups().iter().find(|it| it.id == group).map_or(0, |it| it.generation);
+            losses.affects_generation(group, epoch)
                 && view.share_partitions(group).iter().any(|stored| !is_read(&stored.name))
         };
         let mut members = view.consumers().filter(|it| it.share.is_some() && it.process == ProcessState::Alive);
-        let member = members.find(|it| it.group_id.as_deref().is_some_and(is_fenced))?;
-        self.applied.insert(Exemption::LostShareState);
-        Some(member.id)
+        let member = members.find(|it| it.group_id.as_deref().is_some_and(is_fenced));
+        self.found.waive(Exemption::LostShareState, member.is_some());
+        member.map(|member| member.id)
     }
 
     /// Whether `consumer` is allowed never to catch up from its position `at`.
@@ -139,15 +143,20 @@ impl<'a> Exemptions<'a> {
         }
         // A member may have committed an old topic's offset for the new one. A consumer that starts there waits for a
         // leader of that offset's epoch (`Metadata.updateLastSeenEpochIfNewer`), so it never fetches.
-        let has_old_epoch = consumer.group_id.is_some() && at.high_watermark < 0 && self.was_deleted(&at.name.topic);
-        self.grant(Exemption::OffsetOfDeletedTopic, has_old_epoch)
+        let is_old = self.checks.rewinds.recreated_below(&at.name).is_some_and(|end| at.position <= end);
+        let has_old_epoch = consumer.group_id.is_some() && at.high_watermark < 0 && is_old;
+        self.found.waive(Exemption::OffsetOfDeletedTopic, has_old_epoch)
     }
 
     /// Whether a share group may stay behind in a partition: a hanging transaction blocks it, or an unclean election
-    /// lost the initialization of its state.
-    pub(super) fn may_share_lag(&mut self, name: &TopicPartition) -> bool {
-        self.blocked.contains(name)
-            || self.grant(Exemption::LostShareState, self.checks.losses.affects_topic(SHARE_STATE_TOPIC))
+    /// lost the initialization of its state, which the group coordinator does not repeat.
+    pub(super) fn may_share_lag(&mut self, view: &ClusterView, group: &str, name: &TopicPartition) -> bool {
+        let losses = &self.checks.losses;
+        let has_lost = |key: PartitionKey| losses.lost_from(&losses.share_state_partition(group, key)).next().is_some();
+        let mut states = view.nodes.iter().filter_map(|node| node.broker.as_ref()).flat_map(|it| &it.share_partitions);
+        let is_stored = states.any(|it| it.is_stored && it.group == group && it.name == *name);
+        let applies = !is_stored && self.replicas(name).any(|replica| has_lost(replica.key));
+        self.blocked.contains(name) || self.found.waive(Exemption::LostShareState, applies)
     }
 
     /// Whether `group` may wait forever for a target assignment.
@@ -159,7 +168,7 @@ impl<'a> Exemptions<'a> {
         let applies = group.state == GroupState::Assigning
             && policy.eq_ignore_ascii_case("upgrade")
             && group.members.iter().all(|member| member.reconciliation.as_ref().is_some_and(|it| it.is_classic));
-        self.grant(Exemption::OnlyClassicMembers, applies)
+        self.found.waive(Exemption::OnlyClassicMembers, applies)
     }
 
     /// Whether the liveness check must allow partition `name` to have no consumer in `group`.
@@ -180,7 +189,7 @@ impl<'a> Exemptions<'a> {
             let has_returned = member.group_instance_id.is_some() && self.checks.has_just_returned(member.id);
             has_returned && (was_added || is_cooperative(member))
         });
-        self.grant(Exemption::StaticMemberReturned, applies)
+        self.found.waive(Exemption::StaticMemberReturned, applies)
     }
 
     /// Whether some partition can get a leader only if an operator requests an unclean election. This happens when its
@@ -193,7 +202,7 @@ impl<'a> Exemptions<'a> {
             };
             partition.isr.is_empty() && partition.elr.is_empty() && self.has_admin_command(clears)
         });
-        self.grant(Exemption::ClearedElr, applies)
+        self.found.waive(Exemption::ClearedElr, applies)
     }
 }
 
@@ -213,8 +222,29 @@ mod tests {
         world.act(&Action::AddConsumer { consumer: Some(member) }).unwrap();
         world.run_for(3000);
         let mut exemptions = Exemptions::of(&world);
-        assert!(!exemptions.may_be_unassigned("audit", &orders) && exemptions.applied.is_empty());
+        assert!(!exemptions.may_be_unassigned("audit", &orders) && exemptions.found.exempted.is_empty());
         assert!(exemptions.may_be_unassigned("billing", &orders));
-        assert_eq!(exemptions.applied, [Exemption::StaticMemberReturned].into());
+        assert_eq!(exemptions.found.exempted, [Exemption::StaticMemberReturned.name()]);
+    }
+
+    #[test]
+    fn only_a_controller_that_joined_may_know_no_voters_and_only_until_the_upgrade() {
+        let mut world = World::new(Scenario::parse("kraft.version=0,quiet").unwrap(), 1);
+        world.run_for(5000);
+        world.act(&Action::NewController).unwrap();
+        let problem = |world: &World, id: i32| {
+            let (mut view, mut exemptions) = (world.view(), Exemptions::of(world));
+            let node = view.nodes.iter_mut().find(|node| node.id == NodeId(id)).unwrap();
+            node.controller.as_mut().unwrap().voters.clear();
+            (super::super::quorum::disagreement(&view, &mut exemptions).is_some(), exemptions.found.exempted)
+        };
+        world.run_for(5000);
+        assert_eq!(problem(&world, 104), (false, vec!["observer without voters"]));
+        assert!(problem(&world, 102).0);
+
+        let line = "kafka-features --bootstrap-server localhost:9092 upgrade --feature kraft.version=1".into();
+        world.act(&Action::Type { line }).unwrap();
+        world.run_for(5000);
+        assert_eq!(problem(&world, 104), (true, vec![]));
     }
 }

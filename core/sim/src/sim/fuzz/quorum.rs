@@ -8,7 +8,7 @@ use lab_runtime::{
 };
 use lab_server::raft::ReplicaKey;
 
-use super::{FAULTS_FROM, FAULTS_TO, Fuzz};
+use super::{FAULTS_FROM, FAULTS_TO, Fuzz, exemptions::Exemptions};
 use crate::sim::quorum::replica_key;
 
 const UPGRADE: &str = "kafka-features --bootstrap-server localhost:9092 upgrade --feature kraft.version=1";
@@ -28,14 +28,11 @@ pub(super) fn scenario(seed: u64) -> String {
 }
 
 /// Reports a controller, voter or observer, that disagrees with another about the leader or the voters.
-///
-/// An observer of a static quorum may know no voters, since its log names none. That happens to a controller that was
-/// added during an upgrade to `kraft.version=1` which a new leader then truncated.
-pub(super) fn disagreement(view: &ClusterView, began_static: bool) -> Option<String> {
+pub(super) fn disagreement(view: &ClusterView, exemptions: &mut Exemptions) -> Option<String> {
     let mut all = view.nodes.iter().filter_map(|node| Some((node.id, node.controller.as_ref()?)));
-    let (first_id, first) = all.next()?;
-    let (id, _) = all.find(|(_, it)| {
-        let knows_voters = it.voters == first.voters || (began_static && it.voters.is_empty());
+    let (first_id, first) = all.clone().find(|(id, it)| it.leader == Some(*id)).or_else(|| all.clone().next())?;
+    let (id, _) = all.find(|(id, it)| {
+        let knows_voters = it.voters == first.voters || (it.voters.is_empty() && exemptions.may_know_no_voters(*id));
         (it.epoch, it.leader) != (first.epoch, first.leader) || !knows_voters
     })?;
     Some(format!("controllers {first_id} and {id} disagree about the leader or the voters"))
