@@ -248,6 +248,28 @@ bugs! {
         ShareDeliveryLimitIgnored,
         /// Injected bug: The share coordinator prunes its log past a share-partition's last snapshot.
         ShareSnapshotPruned,
+        /// Injected bug: A share-partition does not count a redelivery.
+        ShareRedeliveryNotCounted,
+        /// Injected bug: A new leader ignores the stored delivery counts.
+        ShareDeliveryCountNotRestored,
+        /// Injected bug: A released record is archived before it has reached the delivery count limit.
+        ShareReleasedRecordArchived,
+        /// Injected bug: A record is archived when its lock expires or its holder's share session ends.
+        ShareExpiredRecordArchived,
+        /// Injected bug: The start offset passes the undelivered rest of a batch (KIP-1206).
+        ShareStartOffsetPassesAvailable,
+        /// Injected bug: A share-partition stores its end offset as its start offset.
+        ShareEndOffsetStored,
+        /// Injected bug: A member can acknowledge a record that another member has acquired.
+        ShareAnyMemberAcknowledges,
+        /// Injected bug: A share-partition applies an acknowledgement although its state write failed.
+        ShareFailedWriteApplied,
+        /// Injected bug: The share coordinator's snapshot contains only the batches of the last write.
+        ShareSnapshotOfLastWrite,
+        /// Injected bug: A `read_committed` share group receives aborted records.
+        ShareAbortedDelivered,
+        /// Injected bug: A share-partition ignores `share.partition.max.record.locks`.
+        ShareLockLimitIgnored,
     }
     "transactions" {
         /// Injected bug: A fenced producer may end the transaction that its successor started (KIP-98).

@@ -56,7 +56,7 @@ const DEFERRED: &[Paths] = &[
     ("lab_sim::sim", "action check::pipelines compare facts::groups outcome scenario::draft trial what_if"),
     ("lab_sim::sim", "facts::security scenario::security::lines scenario::security::statements"),
     ("lab_sim::sim", "disks quorum"),
-    ("lab_sim::sim::check", "compaction::History::compare voter_sets"),
+    ("lab_sim::sim::check", "compaction::History::compare shares voter_sets"),
     ("lab_lessons", "alert answers cause design exercise fill handbook interview line model output quiz raw"),
     ("lab_web", "app::Desk build charts console frame inspector lesson phone quiz stage timeline words"),
     ("lab_web", "backend::bench backend::live memory::file memory::recall model::lifecycle model::strip"),

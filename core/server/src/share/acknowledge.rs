@@ -76,7 +76,7 @@ impl SharePartition {
         for (_, range) in self.ranges.range(*from..=batch.last_offset) {
             match range.lock.as_ref().filter(|_| range.pending.is_none() && !is_repeated) {
                 None => return invalid("The batch cannot be acknowledged. The batch is not in the acquired state."),
-                Some(lock) if lock.holder.member != member => {
+                Some(lock) if lock.holder.member != member && !bug!(ShareAnyMemberAcknowledges) => {
                     return invalid("Member is not the owner of batch record");
                 }
                 Some(_) => {}
@@ -95,6 +95,7 @@ impl SharePartition {
                 ctx.out.trace(|| GroupEvent::Settled { records: self.records(first), outcome, archived: false }.into());
                 return;
             }
+            _ if bug!(ShareReleasedRecordArchived) => DeliveryState::Archived,
             _ => released(range, settings),
         };
         if bug!(ShareAcknowledgementNotStored) {
@@ -130,6 +131,7 @@ impl SharePartition {
             .filter(|(_, range)| range.pending.is_none() && range.lock.as_ref().is_some_and(&is_released));
         for (first, state) in ranges.map(|(first, range)| (*first, released(range, settings))).collect::<Vec<_>>() {
             ctx.out.because(cause);
+            bug!(ShareExpiredRecordArchived => state = DeliveryState::Archived);
             self.queued.batches.push(self.ranges[&first].stored(first, state));
             self.unlock(ctx, first, outcome, state);
         }

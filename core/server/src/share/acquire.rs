@@ -57,11 +57,12 @@ impl SharePartition {
         let (Some(first), Some(last)) = (spans.first(), spans.last()) else { return Vec::new() };
         self.archive_below(first.first);
         let room = settings.max_locks - (self.end_offset - self.start_offset);
+        bug!(ShareLockLimitIgnored => room = settings.max_locks);
         let budget = if room > 0 { demand.max_records.min(room) } else { demand.max_records };
         if room > 0 {
             self.extend_with(spans, budget, demand);
         }
-        for span in spans.iter().filter(|span| span.is_skipped) {
+        for span in spans.iter().filter(|span| span.is_skipped && !bug!(ShareAbortedDelivered)) {
             self.archive(span.first, span.last + 1);
         }
         self.split_at(last.last + 1);
@@ -87,7 +88,9 @@ impl SharePartition {
             limit.into_iter().for_each(|limit| self.split_at(first.saturating_add(limit)));
             let range = self.ranges.get_mut(&first).expect("a split keeps the first offset");
             range.state = DeliveryState::Acquired;
-            range.delivery_count = range.delivery_count.saturating_add(1);
+            let delivery_count = range.delivery_count.saturating_add(1);
+            bug!(ShareRedeliveryNotCounted => delivery_count = 1);
+            range.delivery_count = delivery_count;
             range.lock = Some(Lock { holder: Arc::clone(holder), ends: ctx.now.mono.plus_ms(settings.lock_ms) });
             (count, previous_batch) = (count + range.last - first + 1, Some(range.batch));
             match acquired

@@ -210,6 +210,9 @@ impl Entry {
             );
         }
         let mut snapshot = ShareSnapshotValue { create_timestamp: env.ctx.now.wall_ms, ..self.next_snapshot(env) };
+        if bug!(ShareSnapshotOfLastWrite) {
+            snapshot.state_batches.clear();
+        }
         merge(&mut snapshot, &update);
         StateRecord::Snapshot(key.clone(), Some(snapshot))
     }

@@ -20,12 +20,35 @@ pub(crate) mod settings;
 mod tests;
 
 use lab_protocol::wire::share_state_records::ShareSnapshotKey;
+use lab_runtime::view::SharePartitionView;
 
+use self::partition::SharePartition;
 pub(crate) use crate::group::modern::GroupError as ShareError;
 use crate::replica::PartitionKey;
 
 /// The topic in which share coordinators store their state.
 pub const SHARE_STATE_TOPIC: &str = "__share_group_state";
+
+/// A share-partition that a broker leads or is loading, for the simulator's invariant checkers.
+#[derive(Clone, Copy, Debug)]
+pub struct LedShare<'a> {
+    pub group: &'a str,
+    pub partition: PartitionKey,
+    /// Identifies this reading of the stored state, within one incarnation of the broker.
+    pub load: u64,
+    pub(crate) loaded: Option<&'a SharePartition>,
+}
+
+impl LedShare<'_> {
+    /// Returns a number that changes whenever [`Self::view`] does, or `None` while the stored state is being read.
+    pub fn revision(&self) -> Option<u64> {
+        self.loaded.map(|loaded| loaded.revision)
+    }
+
+    pub fn view(&self) -> Option<SharePartitionView> {
+        self.loaded.map(SharePartition::view)
+    }
+}
 
 /// Identifies a share-partition: one share group's view of one partition (`SharePartitionKey`).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

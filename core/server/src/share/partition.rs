@@ -6,7 +6,10 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use lab_common::id::{ConnId, TopicPartition};
+use lab_common::{
+    bug,
+    id::{ConnId, TopicPartition},
+};
 use lab_protocol::wire::{
     read_share_group_state::StateBatch,
     share_state_records::{ShareSnapshotValue, ShareUpdateValue},
@@ -36,6 +39,8 @@ pub(crate) struct SharePartition {
     /// The first available offset in flight, and the earliest lock expiry. [`Self::settle`] updates both.
     next_available: Option<i64>,
     next_expiry: Option<Time>,
+    /// The number of calls to [`Self::settle`].
+    pub(super) revision: u64,
 }
 
 /// Consecutive records in the same state.
@@ -110,15 +115,15 @@ impl SharePartition {
             in_flight: None,
             next_available: None,
             next_expiry: None,
+            revision: 0,
         };
         for batch in combine(&stored.state_batches, stored.start_offset) {
             // The records between two stored batches were acquired once, which was not stored.
             partition.extend_to(batch.first_offset, DeliveryState::Available);
             partition.extend_to(batch.last_offset + 1, delivery_state(batch.delivery_state));
-            partition
-                .ranges
-                .entry(batch.first_offset)
-                .and_modify(|range| range.delivery_count = batch.delivery_count.max(0));
+            let delivery_count = batch.delivery_count.max(0);
+            bug!(ShareDeliveryCountNotRestored => delivery_count = 0);
+            partition.ranges.entry(batch.first_offset).and_modify(|range| range.delivery_count = delivery_count);
         }
         partition.settle();
         partition
@@ -144,7 +149,14 @@ impl SharePartition {
 
     /// Moves the start offset over completed records, after a change.
     pub(super) fn settle(&mut self) {
-        while let Some(first) = self.ranges.first_entry().filter(|first| first.get().state.is_terminal()) {
+        self.revision += 1;
+        let is_complete = |range: &Range| {
+            range.state.is_terminal()
+                || (bug!(ShareStartOffsetPassesAvailable)
+                    && range.state == DeliveryState::Available
+                    && range.delivery_count == 0)
+        };
+        while let Some(first) = self.ranges.first_entry().filter(|first| is_complete(first.get())) {
             self.start_offset = first.remove().last + 1;
         }
         assert_eq!(self.ranges.keys().next().copied().unwrap_or(self.end_offset), self.start_offset, "{}", self.name);
@@ -160,9 +172,10 @@ impl SharePartition {
 
     /// Returns the offset from which to read next, or `None` if the limit of records in flight is reached.
     pub fn fetch_offset(&self, max_locks: i64) -> Option<i64> {
-        if lab_common::bug!(ShareRecordAcquiredTwice) && self.next_expiry.is_some() {
+        if bug!(ShareRecordAcquiredTwice) && self.next_expiry.is_some() {
             return Some(self.start_offset);
         }
+        bug!(ShareLockLimitIgnored => max_locks = i64::MAX);
         self.next_available.or((self.end_offset - self.start_offset < max_locks).then_some(self.end_offset))
     }
 
@@ -189,10 +202,12 @@ impl SharePartition {
             .ranges
             .iter()
             .filter(|(_, range)| range.pending.map_or(range.state, |pending| pending.state).is_terminal());
+        let start_offset = self.start_offset;
+        bug!(ShareEndOffsetStored => start_offset = self.end_offset);
         let update = ShareUpdateValue {
             snapshot_epoch: 0,
             leader_epoch: self.leader_epoch,
-            start_offset: self.start_offset,
+            start_offset,
             delivery_complete_count: i32::try_from(complete.map(|(first, range)| range.last - first + 1).sum::<i64>())
                 .unwrap_or(i32::MAX),
             state_batches: combine(&std::mem::take(&mut write.batches), self.start_offset),
@@ -204,6 +219,7 @@ impl SharePartition {
     /// Applies the acknowledgements of the write in flight, or drops them if it failed. Returns the waiting connections.
     pub fn finish_write(&mut self, ctx: &mut Ctx, is_stored: bool) -> Vec<ConnId> {
         let Some(write) = self.in_flight.take() else { return Vec::new() };
+        bug!(ShareFailedWriteApplied => is_stored = true);
         let written = self
             .ranges
             .iter_mut()

@@ -25,7 +25,7 @@ use crate::{
     metadata::{configs::SHARE_VERSION, image::MetadataImage},
     replica::PartitionKey,
     share::{
-        SHARE_STATE_TOPIC,
+        LedShare, SHARE_STATE_TOPIC,
         coordinator::{Effect, Shard},
         sessions::{SessionKey, ShareSessions},
     },
@@ -192,6 +192,18 @@ impl Coordinator for Shard {
 }
 
 impl Broker {
+    /// Returns the share-partitions that this broker leads or is loading.
+    pub fn led_shares(&self) -> impl Iterator<Item = LedShare<'_>> {
+        self.shares.partitions.iter().flat_map(|(group, slots)| {
+            slots.iter().map(move |(&partition, slot)| LedShare {
+                group,
+                partition,
+                load: slot.load,
+                loaded: slot.loaded.as_ref(),
+            })
+        })
+    }
+
     pub(super) fn has_share_groups(&self) -> bool {
         self.image.feature_level(SHARE_VERSION) > 0
     }

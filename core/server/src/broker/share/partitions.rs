@@ -20,6 +20,8 @@ pub(super) struct Slot {
     leader_epoch: i32,
     /// The persister's job for the latest read or write. The results of other jobs are for a dropped predecessor.
     job: u64,
+    /// The job that read the state.
+    pub load: u64,
     /// `None` while the state is being read.
     pub loaded: Option<SharePartition>,
 }
@@ -38,7 +40,10 @@ impl Shares {
                 group.to_owned(),
                 vec![(key, StateOperation::Read { leader_epoch })],
             );
-            self.partitions.entry(group.to_owned()).or_default().insert(key, Slot { leader_epoch, job, loaded: None });
+            self.partitions
+                .entry(group.to_owned())
+                .or_default()
+                .insert(key, Slot { leader_epoch, job, load: job, loaded: None });
         }
     }
 
@@ -75,7 +80,7 @@ impl Broker {
                         .partitions
                         .entry(group.to_owned())
                         .or_default()
-                        .insert(key, Slot { leader_epoch, job, loaded: Some(loaded) }),
+                        .insert(key, Slot { leader_epoch, job, load: job, loaded: Some(loaded) }),
                 ),
                 Err(error) => self.shares.fail(group, key, &error),
             }

@@ -266,12 +266,17 @@ impl Committed {
     /// Returns the first offset at or after `from` that a consumer must receive. Transaction markers are skipped, and
     /// so are open and aborted transactions if `read_committed` is true. Returns `i64::MAX` for a compacted log,
     /// because any of its records may have been removed.
-    pub(super) fn next_to_read(&self, partition: &TopicPartition, mut from: i64, read_committed: bool) -> i64 {
-        let Some(log) = self.names.get(partition).and_then(|key| self.logs.get(key)) else { return from };
+    pub(super) fn next_to_read(&self, partition: &TopicPartition, from: i64, read_committed: bool) -> i64 {
+        self.key_of(partition).map_or(from, |key| self.next_to_read_in(key, from, read_committed))
+    }
+
+    /// Like [`Self::next_to_read`], for a reader that identifies the topic by its ID.
+    pub(super) fn next_to_read_in(&self, key: PartitionKey, mut from: i64, read_committed: bool) -> i64 {
+        let Some(log) = self.logs.get(&key) else { return from };
         if log.is_compacted {
             return i64::MAX;
         }
-        while let Some(&(at, batch)) = log.batches.before(from + 1)
+        while let Some(&(at, batch)) = log.batches.before(from.saturating_add(1))
             && batch.last_offset >= from
             && log.transactions.is_skipped(at, read_committed)
         {
@@ -283,6 +288,16 @@ impl Committed {
     /// Whether the batch with the base offset `batch` in partition `key` belongs to an open or aborted transaction.
     pub(super) fn is_uncommitted(&self, key: PartitionKey, batch: i64) -> bool {
         self.logs.get(&key).is_some_and(|log| log.transactions.is_uncommitted(batch))
+    }
+
+    /// Whether a `read_committed` reader may receive the batch with the base offset `batch`.
+    pub(super) fn may_be_read(&self, key: PartitionKey, batch: i64) -> bool {
+        self.logs.get(&key).is_none_or(|log| log.transactions.may_be_read(batch))
+    }
+
+    /// Returns the base offset of the last committed batch that starts at or before `offset`.
+    pub(super) fn batch_start(&self, key: PartitionKey, offset: i64) -> Option<i64> {
+        self.logs.get(&key)?.batches.before(offset + 1).map(|(at, _)| *at)
     }
 
     pub(super) fn is_undecided(&self, key: PartitionKey, batch: i64) -> bool {

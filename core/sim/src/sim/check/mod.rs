@@ -34,7 +34,6 @@ mod consumer_groups;
 mod deletions;
 mod groups;
 mod sessions;
-mod share_state;
 mod shares;
 
 // Server responses.
@@ -71,7 +70,7 @@ use lab_server::{
 use lab_storage::disk::MemDisk;
 
 pub(in crate::sim) use self::exemption::Exemption;
-use self::{committed::CheckContext, responses::Server};
+use self::{committed::CheckContext, responses::Server, shares::LogContext};
 use crate::program::Process;
 
 /// All of the simulator's invariant checkers, with the history that each has observed. Cloning a simulation clones this
@@ -94,8 +93,8 @@ pub struct Checks {
     pub(in crate::sim) losses: losses::Losses,
     groups: groups::Groups,
     consumer_groups: consumer_groups::ConsumerGroups,
-    shares: shares::Shares,
-    share_state: share_state::ShareState,
+    /// `None` until the cluster has a share group, so that a page without one need not load this code.
+    shares: Option<shares::Shares>,
     deletions: deletions::Deletions,
     pub(in crate::sim) rewinds: rewinds::Rewinds,
     producers: producers::Producers,
@@ -258,11 +257,11 @@ impl Checks {
             self.metadata.image(id, broker.image(), found);
         }
         let changed = self.changed(id, broker);
-        for replica in changed.iter().filter(|replica| replica.name.topic == SHARE_STATE_TOPIC) {
-            // After a loss, the offsets that the checker has read are written again.
-            let has_lost = self.losses.lost_from(&replica.name).next().is_some();
-            self.retention
-                .allow(replica.key, if has_lost { i64::MAX } else { self.share_state.prunable_below(replica, disk) });
+        if self.shares.is_none() && broker.image().topic(SHARE_STATE_TOPIC).is_some() {
+            self.shares = Some(Default::default());
+        }
+        if let Some(shares) = &mut self.shares {
+            shares.read_state(&changed, disk, &self.losses, &mut self.retention, found);
         }
         self.storage.check((id, disk), &changed, now, &self.retention, found);
         self.retention.cleaner(id, broker, now);
@@ -276,6 +275,10 @@ impl Checks {
             self.groups.broker(id, broker, &self.losses, &mut self.rewinds, found);
             self.consumer_groups.broker(id, broker, found);
             self.deletions.check(id, broker, &self.losses, found);
+        }
+        if let Some(shares) = &mut self.shares {
+            let logs = LogContext { losses: &self.losses, committed: &self.committed, retention: &self.retention };
+            shares.check((id, broker), logs, now.mono, found);
         }
     }
 
@@ -353,6 +356,7 @@ impl Checks {
             self.acked.lose(&p.name, from);
             self.compaction.lose(p.key, leader_epoch, from, found);
             self.reads.lose(&p.name, from);
+            self.shares.iter_mut().for_each(|shares| shares.lose(p, disk));
             if let Some((from, to)) = lost {
                 found.lost.push(Lost { partition: p.name.clone(), from, to, leader: id.0, leader_epoch });
             }
@@ -375,7 +379,7 @@ impl Checks {
         self.producers.ended(id);
         self.groups.ended(id);
         self.consumer_groups.ended(id);
-        self.shares.ended(id);
+        self.shares.iter_mut().for_each(|shares| shares.ended(id));
         self.deletions.ended(id);
         self.rewinds.ended(id);
         self.sessions.ended(id);
@@ -471,7 +475,7 @@ impl Checks {
             self.retention.request(broker, frame);
             self.rewinds.request(broker, frame);
             self.deletions.request(id, broker, conn, frame, &self.losses);
-            self.shares.request((id, broker), conn, frame, now);
+            self.shares.iter_mut().for_each(|shares| shares.request((id, broker), conn, frame, (now, &self.losses)));
         }
     }
 
@@ -487,18 +491,7 @@ impl Checks {
         let server = Server { id, process, disk };
         self.answers.on_response(&server, conn, frame, (&mut self.quorum, &mut self.sessions), found);
         self.deletions.response(id, conn, frame, found);
-    }
-
-    /// Checks a broker's response, sent at `now`, if it answers a share consumer.
-    pub(in crate::sim) fn on_share_response(
-        &mut self,
-        broker: (NodeId, &Broker),
-        conn: ConnId,
-        frame: &Bytes,
-        now: Time,
-        found: &mut Findings,
-    ) {
-        self.shares.response(broker, conn, frame, (now, &self.losses), found);
+        self.shares.iter_mut().for_each(|shares| shares.response(id, conn, frame, &self.losses));
     }
 
     /// Tells the checkers that connection `conn` of server `id` has closed, so that they no longer expect responses to
@@ -506,7 +499,7 @@ impl Checks {
     pub fn closed(&mut self, id: NodeId, conn: ConnId) {
         self.answers.closed(id, conn);
         self.deletions.closed(id, conn);
-        self.shares.closed(id, conn);
+        self.shares.iter_mut().for_each(|shares| shares.closed(id, conn));
     }
 
     /// Checks that each partition that broker `id` leads still contains every batch acknowledged with acks=all. Adds
@@ -524,7 +517,8 @@ impl Checks {
             storage::audit(id, partition, disk, found);
         }
         self.groups.check_quiescent(id, broker, disk, found);
-        self.shares.check_quiescent(broker, disk, &self.losses, found);
+        let logs = LogContext { losses: &self.losses, committed: &self.committed, retention: &self.retention };
+        self.shares.iter().for_each(|shares| shares.check_quiescent(broker, disk, logs, found));
         self.exactly_once.check_quiescent(broker, self, found);
     }
 

@@ -125,9 +125,6 @@ impl World {
         let (Some(checks), Some(process)) = (&mut self.checks, &node.process) else { return };
         let mut found = Findings::default();
         checks.on_response((node.id, process, &node.disk), conn, frame, &mut found);
-        if let Process::Broker(broker) = process {
-            checks.on_share_response((node.id, broker), conn, frame, self.now, &mut found);
-        }
         self.report_findings(ix, None, found);
     }
 
