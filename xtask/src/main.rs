@@ -42,7 +42,7 @@ cargo xtask tools                              install missing tools
 cargo xtask tidy                               run only the file and architecture checks
 cargo xtask compat   [--record]                check that no released command, flag or Rust path was removed, or record the current ones
 cargo xtask schemas [PATH]                     compare the messages with the schemas in Kafka's jars (PATH: their directory)
-cargo xtask snippets                           compile the lessons' Java against kafka-clients and Spring Kafka
+cargo xtask snippets [BINARY]                  compile the lessons' Java, and run it with failing processing and sends
 cargo xtask examples [NAME]                    run the Spring, Streams and Connect examples against `kafka-lab dev`
 cargo xtask monitoring [BINARY]                test the alert rules and the dashboard with Prometheus, against a real cluster
 cargo xtask compare [--seeds N] [--start N] [--groups | --acls]   send the same requests to Apache Kafka and the lab, and print how the responses differ
@@ -82,7 +82,7 @@ fn run() -> Result<()> {
         Some("tidy") => tidy::tidy().and_then(|()| invariants::check()),
         Some("compat") => compat::compat(rest),
         Some("schemas") => schemas::run(rest),
-        Some("snippets") => snippets::compile().map(drop),
+        Some("snippets") => snippets::snippets(rest),
         Some("examples") => examples::applications::examples(rest),
         Some("monitoring") => monitoring::monitoring(rest),
         Some("hammer") => hammer::hammer(rest),

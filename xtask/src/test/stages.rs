@@ -95,7 +95,8 @@ pub(super) fn schemas(_: &Shell) -> Result<Vec<Skip>> {
 }
 
 pub(super) fn snippets(_: &Shell) -> Result<Vec<Skip>> {
-    Ok(if snippets::compile()? { Vec::new() } else { missing("the lessons' Java", &["java", "javac", "mvn"]) })
+    let has_run = snippets::check(&Build::Checked.binary())?;
+    Ok(if has_run { Vec::new() } else { missing("the lessons' Java", &["java", "javac", "mvn"]) })
 }
 
 /// Returns one `Skip` for each of `programs` that is not installed, saying that the test named `check` needs that
