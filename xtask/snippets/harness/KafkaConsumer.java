@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Properties;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.serialization.Deserializer;
 
 /** Kafka's consumer, subscribed to the run's input topic and woken up when that has been read. */
 public final class KafkaConsumer<K, V> extends org.apache.kafka.clients.consumer.KafkaConsumer<K, V> {
@@ -20,7 +21,11 @@ public final class KafkaConsumer<K, V> extends org.apache.kafka.clients.consumer
     boolean isClosed;
 
     public KafkaConsumer(Properties properties) {
-        super(Run.CURRENT.get().isolate(properties));
+        this(properties, null, null);
+    }
+
+    public KafkaConsumer(Properties properties, Deserializer<K> keys, Deserializer<V> values) {
+        super(Run.CURRENT.get().isolate(properties), keys, values);
         run.consumers.add(this);
     }
 

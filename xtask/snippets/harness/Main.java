@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Runs the programs whose classes the arguments name, against the cluster at {@code KAFKA_BOOTSTRAP_SERVERS}.
@@ -27,7 +28,7 @@ public final class Main {
                 return null;
             }));
         }
-        for (var result : results) result.get();
+        for (var result : results) result.get(10, TimeUnit.MINUTES);
     }
 
     /**

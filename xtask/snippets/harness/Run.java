@@ -121,7 +121,7 @@ final class Run {
 
     /** Notes the result of one poll. */
     <K, V> ConsumerRecords<K, V> deliver(ConsumerRecords<K, V> records) {
-        if (Instant.now().isAfter(deadline)) throw new AssertionError("a run with " + this + " exceeded " + TIME_LIMIT);
+        stopIfOverdue();
         records.forEach(record -> delivered.add(Broker.id(record.partition(), record.offset())));
         return records;
     }
@@ -140,7 +140,14 @@ final class Run {
 
     /** Counts a send, and returns the topic that must receive it. */
     String nextTopic() {
+        stopIfOverdue();
         return sends.incrementAndGet() == fault.failingSend() ? Broker.REJECTING : Broker.OUTPUT;
+    }
+
+    private void stopIfOverdue() {
+        if (Instant.now().isBefore(deadline)) return;
+        problems.add("it did not end within " + TIME_LIMIT.toSeconds() + " s");
+        throw new WakeupException();
     }
 
     boolean processes() {
