@@ -35,7 +35,7 @@ const AT_LEAST_ONCE: &[Line] = &[
     ("    gateway.charge(order);", Some(CodePosition::Phase(ApplicationPhase::Processing))),
     ("    producer.send(payment(order));", Some(CodePosition::Send)),
     ("  }", None),
-    ("  producer.flush();", Some(CodePosition::Phase(ApplicationPhase::Flushing))),
+    ("  producer.flush(); // then check sends", Some(CodePosition::Phase(ApplicationPhase::Flushing))),
     ("  consumer.commitSync();", Some(CodePosition::Phase(ApplicationPhase::CommittingOffsets))),
     ("}", None),
 ];
