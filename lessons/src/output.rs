@@ -10,7 +10,7 @@ use lab_core::{
         admin::{CommittedOffset, Member, PartitionOffsets},
         format::{self, Table},
     },
-    view::{ClusterView, GroupView, MemberView},
+    view::{ClusterView, GroupView, MemberView, PartitionView},
     wire::describe_topic_partitions::DescribeTopicPartitionsResponsePartition,
 };
 
@@ -57,8 +57,8 @@ impl Command {
 
     pub(crate) fn run(&self, view: &ClusterView) -> String {
         match &self.what {
-            Query::UnderReplicated(topic) => partitions(view, topic, |isr, replicas, _| isr < replicas),
-            Query::UnderMinIsr(topic) => partitions(view, topic, |isr, _, min| isr < min),
+            Query::UnderReplicated(topic) => partitions(view, topic, PartitionView::is_under_replicated),
+            Query::UnderMinIsr(topic) => partitions(view, topic, |p| p.isr.len() < p.min_insync_replicas as usize),
             Query::Offsets(group) => with_group(view, group, |group| offsets(view, group)),
             Query::Members(group) => {
                 with_group(view, group, |group| Table::members(&group.id, &members(group)).brief().padded().to_string())
@@ -68,12 +68,12 @@ impl Command {
 }
 
 /// Formats the partitions of `topic` as `kafka-topics.sh --describe` does, one per line. A partition is included only
-/// if `wanted(isr_size, replica_count, min_insync_replicas)` returns true.
-fn partitions(view: &ClusterView, topic: &str, wanted: fn(usize, usize, usize) -> bool) -> String {
+/// if `is_listed` returns true.
+fn partitions(view: &ClusterView, topic: &str, is_listed: fn(&PartitionView) -> bool) -> String {
     let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
     let mut printed = String::new();
     for p in view.headline().into_iter().map(|headline| headline.partition).filter(|p| p.name.topic == topic) {
-        if !wanted(p.isr.len(), p.replicas.len(), p.min_insync_replicas as usize) {
+        if !is_listed(&p) {
             continue;
         }
         let partition = DescribeTopicPartitionsResponsePartition {

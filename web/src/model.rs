@@ -23,7 +23,7 @@ use lab_core::{
     trace::Names,
     view::{
         ApplicationPhase, ApplicationView, BrokerView, ClientView, ClusterView, ConsumerView, GroupState, Headline,
-        NodeView, PartitionView, ProcessState, TransactionPhase,
+        NodeState, NodeView, PartitionView, ProcessState, TransactionPhase,
     },
 };
 
@@ -37,41 +37,6 @@ pub use self::{
     transaction::{phase_label, state_label, transactional_label},
 };
 
-/// A node's status, as shown on its box in the cluster diagram: its process state, or `Fenced` for a running broker
-/// that the controller has fenced.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Condition {
-    Alive,
-    Fenced,
-    Paused,
-    Stopping,
-    Down,
-}
-
-impl Condition {
-    /// Returns the status as a lowercase word, such as `fenced`. Accessible descriptions use these words, so they must
-    /// stay stable.
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::Alive => "alive",
-            Self::Fenced => "fenced",
-            Self::Paused => "paused",
-            Self::Stopping => "stopping",
-            Self::Down => "down",
-        }
-    }
-}
-
-pub fn condition(view: &ClusterView, node: &NodeView) -> Condition {
-    match node.process {
-        ProcessState::Down => Condition::Down,
-        ProcessState::Paused => Condition::Paused,
-        ProcessState::Stopping => Condition::Stopping,
-        ProcessState::Alive if fenced(view, node.id) => Condition::Fenced,
-        ProcessState::Alive => Condition::Alive,
-    }
-}
-
 /// Whether the active controller has fenced this broker.
 pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
     let active = view.active_controller().and_then(|n| n.controller.as_ref()?.active.as_ref());
@@ -81,7 +46,7 @@ pub fn fenced(view: &ClusterView, broker: NodeId) -> bool {
 /// Whether the cluster has no active fault: every node is alive and unfenced, every external system (such as a
 /// database) is running, and no network link is cut or slowed.
 pub fn is_fault_free(view: &ClusterView) -> bool {
-    let runs = |node: &NodeView| node.process == ProcessState::Alive && !fenced(view, node.id);
+    let runs = |node: &NodeView| view.state_of(node) == NodeState::Alive;
     view.nodes.iter().all(runs)
         && view.externals.iter().all(|it| it.process == ProcessState::Alive)
         && view.links.iter().all(|link| !link.cut && link.extra_ms == 0)
@@ -249,9 +214,9 @@ pub fn partition_description(h: &Headline) -> String {
 
 /// Returns a broker's accessible description: `alive, rack b, leads orders-0, follows orders-1 (in sync)`.
 pub fn broker_description(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> String {
-    let condition = condition(view, node);
-    let mut words = vec![condition.word().to_string()];
-    if condition != Condition::Fenced && fenced(view, node.id) {
+    let condition = view.state_of(node);
+    let mut words = vec![condition.name().to_string()];
+    if condition != NodeState::Fenced && fenced(view, node.id) {
         words.push("fenced".into());
     }
     words.extend(node.rack.as_ref().map(|rack| format!("rack {rack}")));

@@ -11,6 +11,7 @@ mod pipeline;
 mod records;
 mod reduce;
 mod security;
+mod state;
 mod terminal;
 
 use std::collections::BTreeMap;
@@ -38,6 +39,7 @@ pub use self::{
     records::PendingBatch,
     reduce::Headline,
     security::{AccessView, AclView, ListenerView, QuotaView, SecurityView},
+    state::{BrokerState, NodeState, replication_factor},
     terminal::TerminalCommand,
 };
 pub use crate::trace::{Payload, RecordPreview};
@@ -97,6 +99,9 @@ pub struct NodeView {
     pub process: ProcessState,
     /// When the node's state was read. Older than `ClusterView::at` for a node that is down or paused.
     pub as_of: Time,
+    /// Whether a real node that should be running has stopped reporting, so that its state here is out of date.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_stale: bool,
     pub address: String,
     pub pid: Option<u32>,
     pub rack: Option<String>,
@@ -188,12 +193,20 @@ pub struct PartitionView {
     pub partition_epoch: i32,
     /// The effective `min.insync.replicas`, capped at the number of replicas (`Partition.effectiveMinIsr`).
     pub min_insync_replicas: i32,
+    /// The broker that led when the ISR became empty. It is elected once the ELR is empty too (KIP-966).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_known_leader: Option<NodeId>,
+    /// The topic's `unclean.leader.election.enable`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allows_unclean_election: bool,
 }
 
 /// One broker's replicas, groups, transactions and clients as that broker sees them, for display. The controller may
 /// have newer information.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct BrokerView {
+    #[serde(default)]
+    pub state: BrokerState,
     pub broker_epoch: i64,
     pub fenced: bool,
     /// The offset up to which the broker has replayed the metadata log.
@@ -339,6 +352,9 @@ pub struct ReplicaView {
     pub isr: Vec<NodeId>,
     /// On a leader, a proposed ISR that the controller has not yet confirmed.
     pub pending_isr: Option<Vec<NodeId>>,
+    /// The partition's [`replication_factor`].
+    #[serde(default)]
+    pub replication_factor: usize,
     pub log_start_offset: i64,
     pub high_watermark: i64,
     /// The first offset of the oldest open transaction, or else the high watermark. `read_committed` consumers read up

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    view::{PartitionView, RecordView, ReplicaView},
+    view::{PartitionView, RecordView, ReplicaView, replication_factor},
     wire::{
         batch,
         error::ErrorCode,
@@ -57,6 +57,7 @@ pub(super) fn replicas(
         view.leader = partition.leader;
         view.leader_epoch = partition.leader_epoch;
         view.isr = if view.is_leader { partition.isr.clone() } else { Vec::new() };
+        view.replication_factor = replication_factor(&partition.replicas, &partition.adding);
         view.log_end_offset = end;
         if number >= TAILS {
             view.tail.clear();

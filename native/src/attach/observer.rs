@@ -18,6 +18,7 @@ use lab_core::{
         describe_configs::{DescribeConfigsRequest, DescribeConfigsResource},
         describe_quorum::{DescribeQuorumRequest, PartitionData, ResponsePartitionData, TopicData},
         error::ErrorCode,
+        list_partition_reassignments::{ListPartitionReassignmentsRequest, OngoingPartitionReassignment},
         metadata::MetadataResponse,
     },
 };
@@ -42,6 +43,8 @@ const VOTER_SILENT_MS: i64 = 5_000;
 const CONFIG_REFRESH_INTERVAL: Duration = Duration::from_secs(30);
 const TOPIC: i8 = 2;
 
+type Reassignments = BTreeMap<TopicPartition, OngoingPartitionReassignment>;
+
 pub(super) struct Observer {
     target: Target,
     clock: Clock,
@@ -62,6 +65,7 @@ pub(super) struct Observer {
 struct ClusterDescription {
     cluster: DescribeClusterResponse,
     metadata: MetadataResponse,
+    reassignments: Reassignments,
     /// The state of the KRaft quorum, or `None` if the cluster predates KRaft or DescribeQuorum fails.
     quorum: Option<ResponsePartitionData>,
     /// Whether the authorizer denied DescribeQuorum.
@@ -103,7 +107,7 @@ impl Observer {
             );
         }
         self.cluster_id.clone_from(&answers.cluster.cluster_id);
-        let partitions = self.partitions(&answers.metadata);
+        let partitions = self.partitions(&answers.metadata, &answers.reassignments);
         let mut nodes: BTreeMap<NodeId, NodeView> = BTreeMap::new();
         for broker in &answers.cluster.brokers {
             let node = self.broker(broker, &answers, &partitions);
@@ -164,7 +168,7 @@ impl Observer {
         })
     }
 
-    fn partitions(&mut self, metadata: &MetadataResponse) -> Vec<PartitionView> {
+    fn partitions(&mut self, metadata: &MetadataResponse, reassignments: &Reassignments) -> Vec<PartitionView> {
         let topics: Vec<&str> = metadata.topics.iter().filter_map(|topic| topic.name.as_deref()).collect();
         self.look_up_configs(&topics);
         let mut partitions = Vec::new();
@@ -173,17 +177,19 @@ impl Observer {
             let name = topic.name.clone().unwrap_or_default();
             for partition in &topic.partitions {
                 let min_insync_replicas = self.min_insync_replicas.get(&name).copied().unwrap_or(1);
+                let name = TopicPartition::new(&name, partition.partition_index);
+                let reassignment = reassignments.get(&name);
                 partitions.push(PartitionView {
-                    name: TopicPartition::new(&name, partition.partition_index),
+                    name,
                     replicas: nodes(&partition.replica_nodes),
                     isr: nodes(&partition.isr_nodes),
-                    elr: Vec::new(),
-                    adding: Vec::new(),
-                    removing: Vec::new(),
+                    adding: reassignment.map_or_else(Vec::new, |it| nodes(&it.adding_replicas)),
+                    removing: reassignment.map_or_else(Vec::new, |it| nodes(&it.removing_replicas)),
                     leader: partition.leader_id,
                     leader_epoch: partition.leader_epoch,
                     partition_epoch: -1,
                     min_insync_replicas: min_insync_replicas.min(partition.replica_nodes.len() as i32),
+                    ..PartitionView::default()
                 });
             }
         }
@@ -230,6 +236,7 @@ impl Observer {
             Ok((replicas, groups::share_partitions(client, &groups, &high_watermarks)?, groups))
         });
         let process = if heard.is_err() && told.is_fenced { ProcessState::Down } else { ProcessState::Alive };
+        let is_stale = heard.is_err() && !told.is_fenced;
         match heard {
             Ok((replicas, share_partitions, groups)) => {
                 let replayed = answers.quorum.iter().flat_map(|q| q.observers.iter().chain(&q.current_voters));
@@ -261,6 +268,7 @@ impl Observer {
             id,
             process,
             as_of,
+            is_stale,
             address: address.to_string(),
             rack: told.rack.clone(),
             broker: Some(broker),
@@ -325,7 +333,21 @@ fn describe_cluster(client: &mut Client) -> Outcome<ClusterDescription> {
     let is_quorum_denied = quorum.as_ref().is_some_and(|response| response.error_code == denied);
     let quorum = quorum.and_then(|mut answer| answer.topics.pop()?.partitions.pop()).filter(|q| q.error_code == 0);
     let zookeeper_controller = (!client.has_quorum()).then_some(NodeId(metadata.controller_id));
-    Ok(ClusterDescription { cluster, metadata, quorum, is_quorum_denied, zookeeper_controller })
+    // Without a quorum leader, the request would only time out.
+    let has_controller = quorum.is_some() || is_quorum_denied || zookeeper_controller.is_some();
+    let reassignments = if has_controller { list_reassignments(client) } else { Reassignments::new() };
+    Ok(ClusterDescription { cluster, metadata, reassignments, quorum, is_quorum_denied, zookeeper_controller })
+}
+
+/// Returns the ongoing reassignments, or none if the cluster does not list them to this client.
+fn list_reassignments(client: &mut Client) -> Reassignments {
+    let topics = client.call(&ListPartitionReassignmentsRequest::default()).map(|response| response.topics);
+    let mut reassignments = Reassignments::new();
+    for topic in topics.unwrap_or_default() {
+        let name = |index| TopicPartition::new(&topic.name, index);
+        reassignments.extend(topic.partitions.into_iter().map(|it| (name(it.partition_index), it)));
+    }
+    reassignments
 }
 
 fn sole_controller(active: ActiveView) -> ControllerView {

@@ -57,14 +57,14 @@ fn of_partition(view: &ClusterView, partition: &TopicPartition) -> Rows {
 
 fn of_node(view: &ClusterView, id: NodeId) -> Rows {
     let Some(node) = view.node(id) else { return vec![("node", html! { "not in this cluster" })] };
-    let mut rows: Rows =
-        vec![("process", html! { model::condition(view, node).word() }), ("address", html! { &node.address })];
+    let mut rows: Rows = vec![("process", html! { view.state_of(node).name() }), ("address", html! { &node.address })];
     rows.extend(node.pid.map(|pid| ("pid", html! { pid })));
     if let Some(broker) = &node.broker {
         rows.push(("broker epoch", html! { model::number_or_unknown(broker.broker_epoch) }));
         rows.push(("metadata", html! { broker.metadata_offset }));
         let fenced = if model::fenced(view, id) { "yes" } else { "no" };
-        rows.push(("fenced", html! { fenced }));
+        let note = if view.running_controller().is_some() { "" } else { " (unconfirmed: no active controller)" };
+        rows.push(("fenced", html! { format!("{fenced}{note}") }));
         if let Some((left, silent, _)) = model::countdown(view, id) {
             rows.push(("heartbeat", html! { format!("{silent} ms ago") }));
             rows.push(("session ends", html! { format!("in {left} ms") }));

@@ -47,6 +47,7 @@ impl Health {
         let checks = [
             Cluster::lost_majority,
             Cluster::unavailable,
+            Cluster::stale_report,
             Cluster::wrong_address,
             Cluster::full_disk,
             Cluster::under_min_isr,
@@ -195,6 +196,12 @@ impl Cluster<'_> {
         Some(Health { countdown, ..Health::new(Level::Outage, symptom, cause).about(first) })
     }
 
+    fn stale_report(&self) -> Option<Health> {
+        let node = self.view.nodes.iter().find(|node| node.is_stale && runs(node))?;
+        let cause = format!("{} has stopped reporting", self.view.name(node.id));
+        Some(Health::new(Level::Degraded, "The state shown is out of date", cause))
+    }
+
     fn wrong_address(&self) -> Option<Health> {
         let address = |p: &PartitionView| self.view.node(NodeId(p.leader))?.wrong_address.as_ref();
         let (first, others) = self.affected(|partition| address(partition).is_some())?;
@@ -321,11 +328,8 @@ impl Cluster<'_> {
     }
 
     fn under_replicated(&self) -> Option<Health> {
-        // As in Kafka's UnderReplicatedPartitions, a replica that a reassignment adds does not count.
-        let missing =
-            |p: &PartitionView| p.replicas.iter().copied().find(|id| !p.isr.contains(id) && !p.adding.contains(id));
-        let (first, others) = self.affected(|partition| missing(partition).is_some())?;
-        let broker = missing(first)?;
+        let (first, others) = self.affected(PartitionView::is_under_replicated)?;
+        let broker = first.replicas.iter().copied().find(|id| !first.isr.contains(id) && !first.adding.contains(id))?;
         let symptom = format!("{} {} under-replicated", names(first, others), if others == 0 { "is" } else { "are" });
         let state = match self.view.node(broker).map(|node| node.process) {
             Some(ProcessState::Stopping) => "shutting down",
@@ -357,7 +361,8 @@ impl Cluster<'_> {
     }
 
     fn unknown_broker(&self) -> Option<Health> {
-        let node = self.view.nodes.iter().find(|node| is_unknown(self.view, node))?;
+        let node =
+            self.view.nodes.iter().find(|node| is_unknown(self.view, node) || is_unregistered(self.view, node.id))?;
         Some(Health::new(Level::Degraded, format!("Broker {} is not serving", node.id), "it has not registered"))
     }
 }

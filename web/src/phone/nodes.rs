@@ -51,7 +51,7 @@ pub fn Nodes(props: &NodesProps) -> Html {
 }
 
 fn broker(view: &ClusterView, node: &NodeView, headlines: &[Headline]) -> Html {
-    let condition = model::condition(view, node).word();
+    let condition = view.state_of(node).name();
     let note = if model::fenced(view, node.id) && condition != "fenced" {
         ", fenced"
     } else if !headlines.is_empty() && !headlines.iter().any(|h| h.partition.replicas.contains(&node.id)) {

@@ -6,7 +6,7 @@ use lab_core::{
     id::{NodeId, TopicPartition},
     seam::Time,
     trace::EventKind,
-    view::{ClusterView, Headline, NodeView, ProcessState},
+    view::{ClusterView, Headline, NodeState, NodeView, ProcessState},
 };
 use yew::prelude::*;
 
@@ -23,7 +23,7 @@ use crate::{
     context::use_choose,
     icon::{Crown, Icon},
     lab::Lab,
-    model::{self, Condition, Role, Strip},
+    model::{self, Role, Strip},
     ui::{Layout, Selection, UiAction, UiDispatcher},
 };
 
@@ -32,7 +32,7 @@ use crate::{
 pub struct Card {
     id: NodeId,
     process: ProcessState,
-    condition: Condition,
+    condition: NodeState,
     fenced: bool,
     description: String,
     strips: Vec<Strip>,
@@ -63,7 +63,7 @@ pub fn card(view: &ClusterView, node: &NodeView, headlines: &[Headline], shown: 
         |h: &Headline| if h.partition.name == shown.picked || !shown.flat { Size::BIG.cells() as usize } else { 0 };
     let drawn = shown.partitions.iter().filter_map(|at| headlines.get(*at));
     let strips: Vec<Strip> = drawn.filter_map(|h| model::strip(view, h, node.id, records(h))).collect();
-    let condition = model::condition(view, node);
+    let condition = view.state_of(node);
     Card {
         id: node.id,
         process: node.process,
@@ -139,7 +139,7 @@ fn healthy_footer(node: &NodeView, headlines: &[Headline]) -> AttrValue {
 /// broker and when. For example, "killed 12.431, fenced 20.904" means that the broker was killed at 12.431 s and fenced
 /// at 20.904 s. Events after `now` are ignored.
 pub fn fault_footers(view: &ClusterView, lab: &Lab, now: Time) -> BTreeMap<NodeId, AttrValue> {
-    let unwell = model::brokers(view).filter(|(node, _)| model::condition(view, node) != Condition::Alive);
+    let unwell = model::brokers(view).filter(|(node, _)| view.state_of(node) != NodeState::Alive);
     lab.story(|story| {
         let words = |id: NodeId| {
             let befell = story.outage_cause(id, now);
@@ -186,19 +186,19 @@ pub fn Broker(props: &BrokerProps) -> Html {
     let class = classes!(
         "card",
         "broker",
-        card.condition.word(),
+        card.condition.name(),
         props.picked.then_some("sel"),
         is_narrow.then_some("sb-narrow")
     );
     html! {
         <section {class} role="group" aria-label={format!("Broker {}", card.id)} aria-description={card.description.clone()}
-            data-node={card.id.to_string()} data-state={card.condition.word()} {style}>
+            data-node={card.id.to_string()} data-state={card.condition.name()} {style}>
             <header>
                 { ring(card.condition) }
                 <button class="name" onclick={pick} aria-label={format!("Inspect broker {}", card.id)}>{ format!("Broker {}", card.id) }</button>
                 { state_badges(card) }
                 <span class="end">
-                    if card.process != ProcessState::Down { <ProcessButtons node={card.id} kind="broker" process={card.process} narrow={card.fenced} /> }
+                    if card.process != ProcessState::Down { <ProcessButtons node={card.id} kind="broker" process={card.process} narrow={card.condition != NodeState::Alive} /> }
                 </span>
             </header>
             <div role="group" aria-label={format!("Replicas on broker {}", card.id)} data-roving="vertical">
@@ -266,16 +266,17 @@ fn more(card: &Card, choose: &UiDispatcher) -> Html {
     html! { <button class="btn low more" aria-label={name.clone()} title={name} {onclick}>{ mark }</button> }
 }
 
-/// Renders a node's status icon: a ring with a dot when it is running, a cross when it is down, and two bars when it is
-/// paused.
-pub fn ring(condition: Condition) -> Html {
+/// Renders a node's status icon: a ring with a dot when it is running, a cross when it is down, two bars when it is
+/// paused, and nothing when it is starting or its state is unknown.
+pub fn ring(condition: NodeState) -> Html {
     let inner = match condition {
-        Condition::Down => {
+        NodeState::Down => {
             html! { <><circle class="ring off" cx="7" cy="7" r="5.25" /><path d="m4.5 4.5 5 5m0-5-5 5" stroke="var(--ink-2)" stroke-width="1.5" /></> }
         }
-        Condition::Paused => {
+        NodeState::Paused => {
             html! { <><circle class="ring off" cx="7" cy="7" r="5.25" /><path d="M5.6 5v4M8.4 5v4" stroke="var(--ink-2)" stroke-width="1.5" /></> }
         }
+        NodeState::Starting | NodeState::Unknown => html! { <circle class="ring off" cx="7" cy="7" r="5.25" /> },
         _ => {
             html! { <><circle class="ring" cx="7" cy="7" r="5" stroke-dasharray="25 6.4" /><circle cx="7" cy="7" r="1.8" fill="var(--ok)" /></> }
         }
@@ -283,19 +284,20 @@ pub fn ring(condition: Condition) -> Html {
     html! { <svg width="14" height="14" viewBox="0 0 14 14" aria-hidden="true">{ inner }</svg> }
 }
 
-/// Renders a broker's state as text badges (DOWN, PAUSED, STOPPING, FENCED), so that no state is conveyed by colour or
-/// pattern alone.
+/// Renders a broker's state as text badges such as DOWN and FENCED, so that no state is conveyed by colour or pattern
+/// alone.
 fn state_badges(card: &Card) -> Html {
+    let fenced = || html! { <span class="badge line" data-word="fenced">{ "FENCED" }</span> };
     html! {
         <>
             { match card.condition {
-                Condition::Down => html! { <span class="badge fault">{ "DOWN" }</span> },
-                Condition::Paused => html! { <span class="badge line">{ "PAUSED" }</span> },
-                Condition::Stopping => html! { <span class="badge line">{ "STOPPING" }</span> },
-                Condition::Fenced | Condition::Alive => Html::default(),
+                NodeState::Down => html! { <span class="badge fault">{ "DOWN" }</span> },
+                NodeState::Alive => Html::default(),
+                NodeState::Fenced => fenced(),
+                state => html! { <span class="badge line">{ state.name().to_ascii_uppercase() }</span> },
             } }
             // Only one badge fits beside the buttons of a running process. The footer shows both states.
-            if card.fenced && !matches!(card.condition, Condition::Paused | Condition::Stopping) { <span class="badge line" data-word="fenced">{ "FENCED" }</span> }
+            if card.fenced && card.condition == NodeState::Down { { fenced() } }
         </>
     }
 }

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    view::{ClusterView, Headline, ProcessState},
+    view::{ClusterView, Headline, NodeState, ProcessState},
 };
 use yew::prelude::*;
 
@@ -27,7 +27,7 @@ use crate::{
     icon::Crown,
     lab::Snapshot,
     model::{
-        self, Condition, Role,
+        self, Role,
         group::{Group, PartitionProgress},
         rack::Rack,
         reassign,
@@ -91,7 +91,7 @@ struct Line {
     row: usize,
     id: NodeId,
     process: ProcessState,
-    condition: Condition,
+    condition: NodeState,
     fenced: bool,
     description: String,
     leads: usize,
@@ -166,7 +166,7 @@ fn lines(view: &ClusterView, racks: &[Rack], headlines: &[Headline]) -> Vec<Line
             row,
             id: node.id,
             process: node.process,
-            condition: model::condition(view, node),
+            condition: view.state_of(node),
             fenced: model::fenced(view, node.id),
             description: model::broker_description(view, node, headlines),
             leads: headlines.iter().filter(|h| h.partition.leader == node.id.0).count(),
@@ -186,7 +186,7 @@ fn severities(view: &ClusterView, headlines: &[Headline]) -> Vec<u8> {
     let degree = |h: &Headline| {
         let p = &h.partition;
         let isr = p.isr.len();
-        if (isr as i32) < p.min_insync_replicas || !lives(p.leader) { 2 } else { u8::from(isr < p.replicas.len()) }
+        if (isr as i32) < p.min_insync_replicas || !lives(p.leader) { 2 } else { u8::from(p.is_under_replicated()) }
     };
     headlines.iter().map(degree).collect()
 }
@@ -244,7 +244,7 @@ fn Row(props: &RowProps) -> Html {
         let (choose, id) = (choose.clone(), line.id);
         Callback::from(move |_: MouseEvent| choose.dispatch(UiAction::Select(Selection::Node(id))))
     };
-    let condition = line.condition.word();
+    let condition = line.condition.name();
     let cells = line.cells.iter().enumerate().map(|(i, cell)| {
         let picked = classes!((props.picked == Some(i)).then_some("picked"), starts_topic(&props.names, i).then_some("begins"));
         let Some(cell) = cell else { return html! { <span key={i} class={classes!("cell", "none", picked)}></span> } };
@@ -269,7 +269,7 @@ fn Row(props: &RowProps) -> Html {
             <span class="who">{ ring(line.condition) }
                 <button class="name" onclick={pick} aria-label={format!("Inspect broker {}", line.id)}>{ format!("Broker {}", line.id) }</button>
                 if line.fenced { <span class="badge line">{ "FENCED" }</span> }
-                else if line.condition != Condition::Alive { <span class="badge fault">{ condition.to_uppercase() }</span> }
+                else if line.condition != NodeState::Alive { <span class="badge fault">{ condition.to_uppercase() }</span> }
                 <span class="push"></span>
                 <ProcessButtons node={line.id} kind="broker" process={line.process} />
             </span>

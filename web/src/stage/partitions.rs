@@ -74,7 +74,7 @@ fn other_brokers(view: &ClusterView, headlines: &[Headline], picked: &Headline) 
             <section key={node.id.0} class="card row" role="group" aria-label={format!("Broker {}", node.id)}
                 aria-description={model::broker_description(view, node, headlines)} data-node={node.id.to_string()}>
                 <b>{ format!("Broker {}", node.id) }</b>
-                <span class="micro dim">{ format!("{}, {held}", model::condition(view, node).word()) }</span>
+                <span class="micro dim">{ format!("{}, {held}", view.state_of(node).name()) }</span>
                 <span class="push"><ProcessButtons node={node.id} kind="broker" process={node.process} /></span>
             </section>
         }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use lab_core::{
     id::{NodeId, TopicPartition},
-    view::{ClusterView, PartitionView},
+    view::{ClusterView, NodeState, PartitionView},
 };
 use yew::prelude::*;
 
@@ -12,7 +12,7 @@ use super::edit::{Editing, use_editing};
 use crate::{
     context::{use_choose, use_lab},
     lab::Lab,
-    model::{self, Condition, Strip, reassign},
+    model::{self, Strip, reassign},
     ui::{Dialog, UiAction},
 };
 
@@ -95,6 +95,6 @@ fn details(view: &ClusterView, broker: NodeId) -> String {
     let replicas = node.broker.as_ref().map_or(0, |broker| broker.replicas.len());
     let mut details = vec![model::health::count(replicas, "replica")];
     details.extend(node.rack.as_ref().map(|rack| format!("rack {rack}")));
-    details.extend(Some(model::condition(view, node)).filter(|it| *it != Condition::Alive).map(|it| it.word().into()));
+    details.extend(Some(view.state_of(node)).filter(|it| *it != NodeState::Alive).map(|it| it.name().into()));
     details.join(", ")
 }

@@ -37,6 +37,11 @@ pub enum Section {
         pid: Option<u32>,
         rack: Option<String>,
     },
+    /// The node has stopped reporting, or reports again.
+    Stale {
+        id: NodeId,
+        is_stale: bool,
+    },
     /// The node was removed from the cluster.
     NoNode {
         id: NodeId,
@@ -119,6 +124,9 @@ fn changes_of_node(node: &NodeView, sent: Option<&NodeView>, sections: &mut Vec<
         let (kind, process, pid, address, rack) = process(node);
         sections.push(Section::Node { id, kind, process, address, pid, rack });
     }
+    if node.is_stale != sent.is_some_and(|n| n.is_stale) {
+        sections.push(Section::Stale { id, is_stale: node.is_stale });
+    }
     if node.controller != sent.and_then(|n| n.controller.clone()) {
         sections.push(Section::Controller { node: id, view: node.controller.clone().map(Box::new) });
     }
@@ -149,6 +157,7 @@ fn changes_of_node(node: &NodeView, sent: Option<&NodeView>, sections: &mut Vec<
 /// Returns a copy of `broker` without its replicas and client connections, which are sent as separate updates.
 fn broker_summary(broker: &BrokerView) -> BrokerView {
     BrokerView {
+        state: broker.state,
         broker_epoch: broker.broker_epoch,
         fenced: broker.fenced,
         metadata_offset: broker.metadata_offset,
@@ -204,6 +213,7 @@ impl Assembly {
                 node.pid = pid;
                 node.rack = rack;
             }
+            Section::Stale { id, is_stale } => self.node(id).is_stale = is_stale,
             Section::NoNode { id } => self.view.nodes.retain(|node| node.id != id),
             Section::Controller { node, view } => {
                 let node = self.node(node);

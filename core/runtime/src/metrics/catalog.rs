@@ -28,8 +28,8 @@ pub static METRICS: &[Metric] = &[
     ),
     metric(
         "kafka_server_replicamanager_underreplicatedpartitions",
-        "Led partitions with a follower out of sync",
-        Broker(|b| replicas(b, |r| r.is_leader && r.followers.iter().any(|f| !f.in_sync))),
+        "Led partitions whose ISR is smaller than their replication factor",
+        Broker(|b| replicas(b, ReplicaView::is_under_replicated)),
     ),
     metric(
         "kafka_server_replicamanager_underminisrpartitioncount",
@@ -63,8 +63,8 @@ pub static METRICS: &[Metric] = &[
     ),
     metric(
         "kafka_server_kafkaserver_brokerstate",
-        "3: running. 1: starting, or fenced",
-        Broker(|b| Some(if b.fenced { 1 } else { 3 })),
+        "1: starting. 2: recovering. 3: running, even if fenced. 6, 7: shutting down",
+        Broker(|b| Some(b.state as i64)),
     ),
     metric(
         "kafka_server_brokermetadatametrics_lastappliedrecordoffset",
@@ -109,8 +109,8 @@ pub static METRICS: &[Metric] = &[
     metric("kafka_cluster_partition_atminisr", "1: the ISR is at min.insync.replicas", MinIsr(usize::eq)),
     metric(
         "kafka_cluster_partition_replicascount",
-        "Replicas of the led partition",
-        Replica(|r| r.is_leader.then_some(r.followers.len() as i64 + 1)),
+        "Replication factor of the led partition",
+        Replica(|r| r.is_leader.then_some(r.replication_factor as i64)),
     ),
     metric(
         "kafka_server_raftmetrics_current_epoch",
@@ -230,8 +230,8 @@ pub static METRICS: &[Metric] = &[
     metric("kafka_topic_partition_in_sync_replica", "Size of the ISR", Partition(|p| p.isr.len() as i64)),
     metric(
         "kafka_topic_partition_under_replicated_partition",
-        "1: a replica is outside the ISR",
-        Partition(|p| (p.isr.len() < p.replicas.len()).into()),
+        "1: the ISR is smaller than the replication factor",
+        Partition(|p| p.is_under_replicated().into()),
     ),
     metric("kafka_consumergroup_members", "Members of the group", Group(|g| g.members.len())),
     metric("kafka_consumergroup_current_offset", "Committed offset", CommittedOffset),

@@ -10,6 +10,7 @@ use lab_protocol::wire::{
 use lab_runtime::{
     seam::{Ctx, Output, Time},
     trace::EventKind,
+    view::BrokerState,
 };
 
 use super::{Broker, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose};
@@ -89,6 +90,23 @@ impl Component for LifecycleComponent {
 }
 
 impl Broker {
+    pub(super) fn state(&self) -> BrokerState {
+        match &self.lifecycle {
+            _ if self.is_closing() => BrokerState::ShuttingDown,
+            Lifecycle { wants_shutdown: true, listening: true, .. } => BrokerState::PendingControlledShutdown,
+            Lifecycle { wants_shutdown: true, .. } => BrokerState::ShuttingDown,
+            Lifecycle { listening: true, .. } => BrokerState::Running,
+            Lifecycle { ready: true, .. } => BrokerState::Recovery,
+            _ => BrokerState::Starting,
+        }
+    }
+
+    /// Whether no controller has accepted a heartbeat for `broker.session.timeout.ms`. The broker may then have been
+    /// fenced without knowing it.
+    pub fn has_lost_controller(&self, now: Time) -> bool {
+        now.ms_since(self.lifecycle.last_answer) > self.config.broker_session_timeout_ms
+    }
+
     /// Sends a registration or a heartbeat if one is due.
     fn drive_lifecycle(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;

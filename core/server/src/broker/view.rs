@@ -37,10 +37,11 @@ impl Broker {
         }
     }
 
-    /// Returns a minimal view of the broker, in constant time. The view holds only the broker epoch, whether the broker
-    /// is fenced, the last replayed metadata offset, the controller that the broker knows of, and any storage error.
+    /// Returns a minimal view of the broker, in constant time. The view holds only the broker's state and epoch,
+    /// whether it is fenced, the last replayed metadata offset, the controller that it knows of, and any storage error.
     pub fn bare_view(&self) -> BrokerView {
         BrokerView {
+            state: self.state(),
             broker_epoch: self.lifecycle.broker_epoch,
             fenced: self.lifecycle.fenced,
             metadata_offset: self.image.offset(),

@@ -103,6 +103,7 @@ impl Controller {
     fn partition_views(&self, image: &MetadataImage) -> Vec<PartitionView> {
         let partitions = image.topics().flat_map(|topic| {
             let min_insync_replicas = image.min_insync_replicas(&topic.name, &self.config);
+            let allows_unclean_election = image.unclean_leader_election_enable(&topic.name, &self.config);
             topic.partitions.iter().map(move |(&partition, p)| PartitionView {
                 name: TopicPartition::new(&topic.name, partition),
                 replicas: p.replicas.clone(),
@@ -114,6 +115,8 @@ impl Controller {
                 leader_epoch: p.leader_epoch,
                 partition_epoch: p.partition_epoch,
                 min_insync_replicas: min_insync_replicas.min(p.replicas.len() as i32),
+                last_known_leader: p.last_known_elr.first().copied(),
+                allows_unclean_election,
             })
         });
         partitions.collect()

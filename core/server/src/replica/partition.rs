@@ -361,6 +361,10 @@ impl Partition {
             leader_epoch: self.registration.leader_epoch,
             isr: leadership.map_or_else(Vec::new, |l| l.isr.clone()),
             pending_isr: leadership.and_then(|l| l.pending.as_ref()).map(|p: &PendingIsr| p.isr.clone()),
+            replication_factor: lab_runtime::view::replication_factor(
+                &self.registration.replicas,
+                &self.registration.adding_replicas,
+            ),
             log_start_offset: self.log.log_start_offset(),
             high_watermark: self.high_watermark,
             last_stable_offset: self.last_stable_offset(),
