@@ -136,3 +136,33 @@ fn bad_input_names_the_cause_and_leaves_nothing() {
     let output = dev(&tmp.path().join("missing"), &["--port", "0"]).output().unwrap();
     assert!(stderr(&output).contains("Set TMPDIR"), "{}", stderr(&output));
 }
+
+#[test]
+fn fault_commands_act_on_the_disposable_cluster_only() {
+    let (tmp, other) = (tempfile::tempdir().unwrap(), lab::Cluster::up(&["--brokers=1", "--combined"]));
+    std::os::unix::fs::symlink(other.dir.path(), tmp.path().join("kafka-lab")).unwrap();
+    let script = r#"set -e
+        shows() { for try in $(seq 600); do "$LAB" status | grep -Eq "$1" && return; sleep 0.1; done; exit 9; }
+        echo coffee | "$LAB" produce orders
+        "$LAB" kill 1; shows '^1 .* down'; "$LAB" start 1 --wait
+        "$LAB" stop 1; shows '^1 .* down'; "$LAB" start 1 --wait
+        "$LAB" pause 1; shows '^1 .* paused'; "$LAB" resume 1
+        "$LAB" slow 1 2 5; "$LAB" cut 2 101; shows '^2 .* fenced'; "$LAB" heal; shows '^2 .* alive'
+        shows 'under-replicated 0, without a leader 0'
+        "$LAB" disk-fail 1; "$LAB" disk-replace 1; "$LAB" start 1 --wait
+        "$LAB" consume orders --count 1
+        # Without the directory, the address still shows that the default cluster is not meant.
+        unset KAFKA_LAB_DIR; "$LAB" kill 1"#;
+    let timeouts = ["--config=broker.session.timeout.ms=2000", "--config=broker.heartbeat.interval.ms=200"];
+    let args = [&timeouts[..], &["--port=0", "--brokers=2", "--topic=orders", "--", "sh", "-c", script]].concat();
+    let mut command = dev(tmp.path(), &args);
+    command.env("XDG_DATA_HOME", tmp.path()).env("KAFKA_LAB_DIR", other.dir.path());
+    let pids = other.pids();
+    let output = command.env("KAFKA_LAB_BOOTSTRAP", other.bootstrap()).output().unwrap();
+    assert!(output.stdout.ends_with(b"coffee\n"), "{output:?}");
+    assert!(
+        !output.status.success()
+            && (stderr(&output).contains("is not the cluster in") || cfg!(not(target_os = "linux")))
+    );
+    assert_eq!(other.pids(), pids);
+}

@@ -1,12 +1,16 @@
 //! `kafka_lab::testing`, as an application's tests would use it. Any Kafka client works in place of the lab's own.
 
-use std::net::TcpStream;
-
-use kafka_lab::{admin, testing::TestCluster};
-use lab_core::{
-    view::Action,
-    wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
+use std::{
+    io::{Read, Write},
+    net::TcpStream,
+    time::Duration,
 };
+
+use kafka_lab::{
+    admin,
+    testing::{Action, NodeId, TestCluster},
+};
+use lab_core::wire::list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic};
 
 fn produce(cluster: &TestCluster, value: &str) {
     let record =
@@ -49,6 +53,29 @@ fn records_survive_the_crash_of_their_leader() {
     cluster.restart_broker(leader).unwrap();
     assert!(cluster.bootstrap_servers().split(',').all(|address| TcpStream::connect(address).is_ok()));
     assert!(cluster.kill_broker(4).unwrap_err().cause().contains("no broker 4"));
+}
+
+#[test]
+fn a_paused_broker_responds_only_after_it_resumes() {
+    let (cluster, node) = (TestCluster::start().unwrap(), NodeId(1));
+    cluster.act(Action::Pause { node }).unwrap();
+    assert!(cluster.wait_until_alive(1).unwrap_err().cause().contains("paused"));
+    // ApiVersions v0, with correlation ID 7 and no client ID.
+    let mut stream = TcpStream::connect(cluster.bootstrap_servers()).unwrap();
+    stream.write_all(&[0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 0xff, 0xff]).unwrap();
+    let mut head = [0; 8];
+    stream.set_read_timeout(Some(Duration::from_millis(300))).unwrap();
+    assert!(stream.read_exact(&mut head).is_err());
+
+    cluster.act(Action::Resume { node }).unwrap();
+    cluster.wait_until_alive(1).unwrap();
+    stream.set_read_timeout(None).unwrap();
+    stream.read_exact(&mut head).unwrap();
+    assert_eq!(head[7], 7);
+
+    assert!(cluster.act(Action::PowerLoss { node }).unwrap_err().cause().contains("cannot do this"));
+    // Dropping the cluster also ends a paused node.
+    cluster.act(Action::Pause { node }).unwrap();
 }
 
 #[tokio::test]

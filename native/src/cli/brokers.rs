@@ -16,7 +16,7 @@ use lab_core::{
     command::admin::reassign,
     id::NodeId,
     tool::admin::{BROKER, Destination, Transport, alter_configs},
-    view::{Action, ActiveView},
+    view::{Action, ActiveView, NodeState},
     wire::{describe_log_dirs::DescribeLogDirsRequest, error::ErrorCode, unregister_broker::UnregisterBrokerRequest},
 };
 use serde_json::json;
@@ -38,6 +38,8 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The time to wait for a new broker to serve clients.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
+/// The time to wait for a failed broker's session to expire.
+const FENCING_TIMEOUT: Duration = Duration::from_secs(30);
 /// The time to wait for a report from an active controller. It outlasts a controller failover.
 const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -76,7 +78,7 @@ pub(super) struct RemoveArgs {
 pub(super) struct ReplaceArgs {
     /// Broker ID
     id: i32,
-    /// Replace the disk even if no other broker has all of its records
+    /// Replace the disk even if committed records may be lost
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -84,7 +86,7 @@ pub(super) struct ReplaceArgs {
 }
 
 pub(super) fn add(args: &AddArgs) -> Outcome {
-    let cluster = Cluster(args.on.dir.path());
+    let cluster = Cluster(args.on.dir.path_to_change()?);
     // A broker could not register without an active controller.
     cluster.assignment()?;
     let id = cluster.change(BrokerChange::Add { rack: args.rack.clone() })?;
@@ -95,7 +97,7 @@ pub(super) fn add(args: &AddArgs) -> Outcome {
         if Client::connect(Target { bootstrap: broker.address.clone(), ..target.clone() }).is_ok() {
             break broker;
         }
-        if broker.pid.is_none() || began.elapsed() > START_TIMEOUT {
+        if broker.is(NodeState::Down) || began.elapsed() > START_TIMEOUT {
             let log = cluster.0.join(format!("node-{id}/node.log"));
             return Err(Failure::new(format!("broker {id} was added, but does not serve clients"))
                 .next(format!("See {}. `kafka-lab remove-broker {id}` removes it again.", log.display())));
@@ -111,7 +113,7 @@ pub(super) fn add(args: &AddArgs) -> Outcome {
 }
 
 pub(super) fn drain(args: &DrainArgs) -> Outcome {
-    let (cluster, id, began) = (Cluster(args.dir.path()), NodeId(args.id), Instant::now());
+    let (cluster, id, began) = (Cluster(args.dir.path_to_change()?), NodeId(args.id), Instant::now());
     if !cluster.node(id)?.roles.contains("broker") {
         return Err(Failure::new(format!("node {id} is not a broker")));
     }
@@ -169,8 +171,8 @@ fn submit(connections: &mut Connections, moves: &[Move]) -> Outcome {
 }
 
 pub(super) fn remove(args: &RemoveArgs) -> Outcome {
-    let (cluster, node) = (Cluster(args.dir.path()), NodeId(args.id));
-    let was_running = cluster.node(node)?.pid.is_some();
+    let (cluster, node) = (Cluster(args.dir.path_to_change()?), NodeId(args.id));
+    let was_running = !cluster.node(node)?.is(NodeState::Down);
     let assignment = cluster.assignment()?;
     cluster.change(BrokerChange::CheckRemoval { node })?;
     let others = cluster.live_brokers(&assignment)?.into_iter().filter(|broker| broker.id != node);
@@ -209,11 +211,13 @@ fn unregister(client: &mut Client, node: NodeId) -> Outcome {
 }
 
 pub(super) fn replace_disk(args: &ReplaceArgs) -> Outcome {
-    let (cluster, node) = (Cluster(args.dir.path()), NodeId(args.id));
-    if !args.force {
-        cluster.assignment()?;
+    let (cluster, node) = (Cluster(args.dir.path_to_change()?), NodeId(args.id));
+    if args.force {
+        cluster.change(BrokerChange::ReplaceDisk { node, force: true })?;
+    } else {
+        cluster.await_fencing(node)?;
+        cluster.act(Action::DiskReplace { node })?;
     }
-    cluster.change(BrokerChange::ReplaceDisk { node, force: args.force })?;
     print::line(&format!("broker {node} has an empty disk; `kafka-lab start {node}` refills it from the leaders"));
     Ok(())
 }
@@ -246,6 +250,20 @@ impl Cluster {
             sleep(POLL_INTERVAL);
         }
         Err(no_active_controller())
+    }
+
+    /// Waits for a limited time until broker `id` is fenced, if it is down. Until then it stays in its ISRs, so a leader
+    /// that shuts down could hand its partitions to it.
+    fn await_fencing(&self, id: NodeId) -> Outcome {
+        let is_unfenced = || Ok::<_, Failure>(self.assignment()?.brokers.iter().any(|it| it.id == id && !it.fenced));
+        if is_unfenced()? && self.node(id)?.is(NodeState::Down) {
+            print::note(&format!("waiting for the controller to fence broker {id}"));
+            let began = Instant::now();
+            while is_unfenced()? && began.elapsed() < FENCING_TIMEOUT {
+                sleep(POLL_INTERVAL);
+            }
+        }
+        Ok(())
     }
 
     fn node(&self, id: NodeId) -> Outcome<NodeStatus> {

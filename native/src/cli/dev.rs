@@ -11,7 +11,7 @@ use tokio::{
     time::timeout,
 };
 
-use super::{DEV_BOOTSTRAP, pair, signals::Signals, up};
+use super::{DEV_BOOTSTRAP, DEV_DIR, pair, print, signals::Signals, up};
 use crate::{
     failure::{Failure, Outcome, While},
     node,
@@ -36,7 +36,8 @@ pub(super) struct DevArgs {
     /// Set a broker property, as in Kafka's server.properties. May be repeated
     #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
     config: Vec<(String, String)>,
-    /// Run this command with KAFKA_BOOTSTRAP_SERVERS set, then stop the cluster and exit with the command's status
+    /// Run this command with KAFKA_BOOTSTRAP_SERVERS and KAFKA_LAB_DIR set, then stop the cluster and exit with the
+    /// command's status
     #[arg(last = true)]
     command: Vec<OsString>,
 }
@@ -67,12 +68,14 @@ pub(super) fn run(args: &DevArgs) -> Outcome {
         }
         up::print_flushed(&format!("ready bootstrap={}", cluster.bootstrap_servers()));
         let Some((program, arguments)) = args.command.split_first() else {
+            print::note(&format!("`kafka-lab status` and the fault commands take --dir {}", cluster.dir().display()));
             signals.next().await;
             return Ok(());
         };
         let mut command = Command::new(program);
         command.args(arguments).kill_on_drop(true);
         command.envs(["KAFKA_BOOTSTRAP_SERVERS", DEV_BOOTSTRAP].map(|name| (name, cluster.bootstrap_servers())));
+        command.env(DEV_DIR, std::path::absolute(cluster.dir()).doing(|| "cannot find the current directory".into())?);
         let child = command.spawn().map_err(|error| {
             // The statuses that shells use.
             let status = if error.kind() == ErrorKind::NotFound { 127 } else { 126 };

@@ -1,39 +1,71 @@
 //! `status` and the fault injection commands, which reach a running cluster through its control socket.
 
-use std::path::Path;
+use std::{path::Path, time::Duration};
 
+use clap::Args;
 use lab_core::{id::NodeId, view::Action};
 use serde_json::json;
 
-use super::{OneNode, Running, print};
+use super::{OneNode, Running, duration_ms, print};
 use crate::{
     failure::{Failure, Outcome},
     supervisor::{
         control::{self, Request},
-        status::Status,
+        status::{Status, wait_until_alive},
     },
 };
+
+#[derive(Debug, Args)]
+pub(super) struct StartArgs {
+    #[command(flatten)]
+    node: OneNode,
+    /// Wait until the node is alive. A broker is then registered, unfenced and serving clients
+    #[arg(long)]
+    wait: bool,
+    /// How long --wait waits
+    #[arg(long, default_value = "60s", value_name = "DURATION", value_parser = duration_ms, requires = "wait")]
+    timeout: u64,
+}
+
+pub(super) fn start(args: &StartArgs) -> Outcome {
+    let (node, dir) = (NodeId(args.node.id), args.node.on.dir.path_to_change()?);
+    let action = Action::Start { node };
+    perform(&dir, &action)?;
+    if args.wait {
+        wait_until_alive(node, Duration::from_millis(args.timeout), || status_of(&dir))?;
+    }
+    report(&args.node.on, &action, |status| state_of(status, node))
+}
 
 /// Applies an action, such as kill or pause, to one node of a running cluster. `one` selects the cluster and the node.
 pub(super) fn node(one: &OneNode, action: impl FnOnce(NodeId) -> Action) -> Outcome {
     let node = NodeId(one.id);
-    act(&one.on, action(node), |status| json!(status.nodes.iter().find(|known| known.id == node)))
+    act(&one.on, &action(node), |status| state_of(status, node))
 }
 
 /// Cuts, slows or restores network links in a running cluster, as `action` specifies. The command-line arguments in
 /// `on` select the cluster.
-pub(super) fn links(on: &Running, action: Action) -> Outcome {
+pub(super) fn links(on: &Running, action: &Action) -> Outcome {
     act(on, action, |status| json!(status.links))
 }
 
-fn act(on: &Running, action: Action, led_to: impl FnOnce(&Status) -> serde_json::Value) -> Outcome {
-    let dir = on.dir.path();
-    let asked = json!(action);
-    if let Some(error) = control::request(&dir, &Request::Act { act: action })?.error {
-        return Err(Failure::new(error));
-    }
+fn state_of(status: &Status, node: NodeId) -> serde_json::Value {
+    json!(status.nodes.iter().find(|known| known.id == node))
+}
+
+fn act(on: &Running, action: &Action, led_to: impl FnOnce(&Status) -> serde_json::Value) -> Outcome {
+    perform(&on.dir.path_to_change()?, action)?;
+    report(on, action, led_to)
+}
+
+fn perform(dir: &Path, action: &Action) -> Outcome {
+    control::request(dir, &Request::Act { act: action.clone() })?.error.map_or(Ok(()), |error| Err(Failure::new(error)))
+}
+
+/// With `--json`, prints `action` and the part of the status that `led_to` selects.
+fn report(on: &Running, action: &Action, led_to: impl FnOnce(&Status) -> serde_json::Value) -> Outcome {
     if on.json {
-        print::json(&json!({ "asked": asked, "now": led_to(&status_of(&dir)?) }));
+        print::json(&json!({ "asked": action, "now": led_to(&status_of(&on.dir.path())?) }));
     }
     Ok(())
 }
@@ -68,10 +100,15 @@ pub(super) fn status(dir: &Path, json: bool) -> Outcome {
     print::table(&["NODE", "PID", "ROLES", "ADDRESS", "STATE", "LEADS", "REPLICAS", "MEMORY"], &rows);
     let leader = status.quorum.leader.map_or_else(|| "none".into(), |leader| leader.to_string());
     println!("quorum: leader {leader}, epoch {}, high watermark {}", status.quorum.epoch, status.quorum.high_watermark);
-    println!(
-        "partitions: {}, under-replicated {}, without a leader {}",
-        status.partitions, status.under_replicated, status.offline
-    );
+    if status.quorum.leader.is_some() {
+        println!(
+            "partitions: {}, under-replicated {}, without a leader {}",
+            status.partitions, status.under_replicated, status.offline
+        );
+    }
+    for note in &status.stale {
+        println!("stale: {note}");
+    }
     for link in &status.links {
         println!("link: {link}");
     }

@@ -90,7 +90,7 @@ enum Command {
     /// Shut a node down cleanly
     Stop(OneNode),
     /// Start a node that is down
-    Start(OneNode),
+    Start(faults::StartArgs),
     /// Pause a node's process (SIGSTOP)
     Pause(OneNode),
     /// Resume a paused node (SIGCONT)
@@ -176,15 +176,39 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct Dir {
-    /// Directory of the cluster [default: kafka-lab in your user data directory]
+    /// Directory of the cluster [default: $KAFKA_LAB_DIR, else kafka-lab in your user data directory]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
 }
 
 impl Dir {
     fn path(&self) -> PathBuf {
-        self.dir.clone().unwrap_or_else(layout::default_dir)
+        self.dir.clone().or_else(dir_from_environment).unwrap_or_else(layout::default_dir)
     }
+
+    /// Like [`Self::path`], for a command that changes the running cluster. Does not fall back to the default cluster
+    /// while the environment points clients at another one.
+    fn path_to_change(&self) -> Outcome<PathBuf> {
+        let is_named = self.dir.is_some() || dir_from_environment().is_some();
+        let clients = std::env::var(DEV_BOOTSTRAP).ok().filter(|list| !is_named && !list.is_empty());
+        let Some((clients, file)) = clients.and_then(|clients| Some((clients, running_default()?))) else {
+            return Ok(self.path());
+        };
+        let normalize = |address: &str| address.trim().replace("localhost:", "127.0.0.1:");
+        if clients.split(',').any(|address| file.brokers().any(|it| normalize(&it.address) == normalize(address))) {
+            return Ok(self.path());
+        }
+        Err(Failure::new(format!(
+            "{DEV_BOOTSTRAP} is {clients}, which is not the cluster in {}",
+            self.path().display()
+        ))
+        .next(format!("Nothing was changed. Select a cluster with --dir or {DEV_DIR}."))
+        .escaped())
+    }
+}
+
+fn dir_from_environment() -> Option<PathBuf> {
+    std::env::var_os(DEV_DIR).filter(|dir| !dir.is_empty()).map(PathBuf::from)
 }
 
 #[derive(Debug, Args)]
@@ -208,12 +232,14 @@ struct Running {
 /// The environment variable through which `kafka-lab dev` passes its cluster's bootstrap address to other `kafka-lab`
 /// commands. Those commands ignore `KAFKA_BOOTSTRAP_SERVERS`, because it may name a production cluster.
 const DEV_BOOTSTRAP: &str = "KAFKA_LAB_BOOTSTRAP";
+/// The environment variable that replaces the default of `--dir`. `kafka-lab dev` sets it to its cluster's directory.
+const DEV_DIR: &str = "KAFKA_LAB_DIR";
 
 /// The cluster to connect to.
 #[derive(Debug, Default, Args)]
 struct Bootstrap {
-    /// Bootstrap brokers of any Kafka cluster [default: $KAFKA_LAB_BOOTSTRAP, else the running cluster of kafka-lab up,
-    /// else 127.0.0.1:9092]
+    /// Bootstrap brokers of any Kafka cluster [default: $KAFKA_LAB_BOOTSTRAP, else the cluster in $KAFKA_LAB_DIR, else
+    /// the running cluster of kafka-lab up, else 127.0.0.1:9092]
     #[arg(long, visible_alias = "bootstrap-server", value_name = "HOST:PORT,...")]
     bootstrap: Option<String>,
     /// Use the cluster that kafka-lab up runs in this directory
@@ -236,17 +262,25 @@ impl Bootstrap {
     /// Returns the file of `--command-config`, or else the administrator's file if the command selects a secured cluster
     /// by its directory. Those credentials are never sent to an address that the user named.
     fn client_config(&self) -> Outcome<Option<PathBuf>> {
-        let is_named = self.bootstrap.is_some() || std::env::var_os(DEV_BOOTSTRAP).is_some();
-        Ok(match (&self.command_config, &self.dir) {
+        Ok(match (&self.command_config, &self.selected_dir()) {
             (Some(file), _) => Some(file.clone()),
             (None, Some(dir)) => layout::read(dir)?.and_then(|file| file.admin_config(dir)),
-            (None, None) if is_named => None,
+            (None, None) if self.has_address() => None,
             (None, None) => running_default().and_then(|file| file.admin_config(&layout::default_dir())),
         })
     }
 
+    fn has_address(&self) -> bool {
+        self.bootstrap.is_some() || std::env::var_os(DEV_BOOTSTRAP).is_some()
+    }
+
+    /// Returns the directory of `--dir`, or else that of the environment unless an address is given.
+    fn selected_dir(&self) -> Option<PathBuf> {
+        self.dir.clone().or_else(|| dir_from_environment().filter(|_| !self.has_address()))
+    }
+
     fn address(&self) -> Outcome<String> {
-        if let Some(dir) = &self.dir {
+        if let Some(dir) = &self.selected_dir() {
             // The ports in cluster.json may belong to another cluster: the directory may be a copy, or left by a crash.
             return Ok(faults::status_of(dir)?.bootstrap);
         }
@@ -327,12 +361,12 @@ fn run(command: Command, page: Files) -> Outcome {
         Command::DiskReplace(args) => brokers::replace_disk(&args),
         Command::Kill(one) => faults::node(&one, |node| Action::Kill { node }),
         Command::Stop(one) => faults::node(&one, |node| Action::Stop { node }),
-        Command::Start(one) => faults::node(&one, |node| Action::Start { node }),
+        Command::Start(args) => faults::start(&args),
         Command::Pause(one) => faults::node(&one, |node| Action::Pause { node }),
         Command::Resume(one) => faults::node(&one, |node| Action::Resume { node }),
-        Command::Cut { a, b, one_way, on } => faults::links(&on, Action::Cut { a: NodeId(a), b: NodeId(b), one_way }),
-        Command::Slow { a, b, ms, on } => faults::links(&on, Action::Slow { a: NodeId(a), b: NodeId(b), ms }),
-        Command::Heal(on) => faults::links(&on, Action::Heal),
+        Command::Cut { a, b, one_way, on } => faults::links(&on, &Action::Cut { a: NodeId(a), b: NodeId(b), one_way }),
+        Command::Slow { a, b, ms, on } => faults::links(&on, &Action::Slow { a: NodeId(a), b: NodeId(b), ms }),
+        Command::Heal(on) => faults::links(&on, &Action::Heal),
         Command::Topics(command) => topics::run(command).map_err(Failure::escaped),
         Command::Tool(args) => tool::run(&args),
         Command::Produce(args) => produce::run(&args).map_err(Failure::escaped),

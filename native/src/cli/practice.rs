@@ -170,7 +170,7 @@ fn command_line(dir: &Path, words: &[OsString], broker: Option<i32>) -> Outcome<
 /// connection and never respond. Fails if the list would be empty.
 fn bootstrap(status: &Status, only: Option<i32>) -> Outcome<String> {
     let brokers = status.nodes.iter().filter(|node| node.roles == "broker" && only.is_none_or(|id| id == node.id.0));
-    let running = brokers.filter(|node| ["alive", "fenced"].contains(&node.state.as_str()));
+    let running = brokers.filter(|node| ["alive", "starting", "fenced", "unknown"].contains(&node.state.as_str()));
     let addresses: Vec<&str> = running.map(|node| node.address.as_str()).collect();
     if addresses.is_empty() {
         let cause = only.map_or_else(|| "no broker is running".into(), |id| format!("broker {id} is not running"));

@@ -1,20 +1,15 @@
 //! `/healthz` of one node and of a whole cluster: 200 with `ok`, or 503 with the cause.
 
 use axum::{extract::State, http::StatusCode};
+use lab_core::view::NodeState;
 
 use super::{Server, metrics::NodeMetrics};
-use crate::node::{self, channel::Report};
 
 type Health = (StatusCode, String);
 
-/// Returns the HTTP status and body of `/healthz` for one node, given its status report. It is 200 if the node has no
-/// storage error and is ready to serve, and otherwise 503.
-pub(super) fn of_node(report: Option<&Report>) -> Health {
-    match report.and_then(storage_error) {
-        Some(error) => health(format!("unhealthy: {error}\n")),
-        None if report.is_some_and(node::is_ready) => health(String::new()),
-        None => health("not ready: the node is fenced, or knows no quorum leader\n".into()),
-    }
+/// Returns the response of a node's own `/healthz`. `node` is `None` if the node did not report.
+pub(super) fn of_node(node: Option<&NodeMetrics>) -> Health {
+    health(node.map_or_else(|| Some("not ready: the node is stopping\n".into()), problem).unwrap_or_default())
 }
 
 pub(super) async fn handle(State(server): State<Server>) -> Health {
@@ -24,19 +19,24 @@ pub(super) async fn handle(State(server): State<Server>) -> Health {
     }
 }
 
-/// Returns the HTTP status and body of `/healthz` for a cluster: 503 if a running node has a storage error, and
-/// otherwise 200. Unavailable nodes do not count as unhealthy, because users kill, pause and isolate nodes on purpose.
+/// Returns the response of a cluster's `/healthz`, with a line for each running node that has a problem. Nodes that
+/// are down, stopping or paused do not count, because users cause those states on purpose.
 fn of_cluster(nodes: &[NodeMetrics]) -> Health {
-    let line = |node: &NodeMetrics| {
-        let error = storage_error(node.report.as_ref()?)?;
-        Some(format!("node {} is unhealthy: {error}\n", node.node))
-    };
-    health(nodes.iter().filter(|node| node.up).filter_map(line).collect())
+    let running = nodes.iter().filter(|node| node.up && node.state != NodeState::Stopping);
+    health(running.filter_map(|node| Some(format!("node {} is {}", node.node, problem(node)?))).collect())
 }
 
-fn storage_error(report: &Report) -> Option<&str> {
-    let of_broker = report.broker.as_ref().and_then(|broker| broker.storage_error.as_deref());
-    of_broker.or_else(|| report.controller.as_ref()?.storage_error.as_deref())
+fn problem(node: &NodeMetrics) -> Option<String> {
+    let storage_error = node.report.as_ref().and_then(|report| {
+        let of_broker = report.broker.as_ref().and_then(|broker| broker.storage_error.as_deref());
+        of_broker.or_else(|| report.controller.as_ref()?.storage_error.as_deref())
+    });
+    match (storage_error, node.state, node.stale) {
+        (Some(error), ..) => Some(format!("unhealthy: {error}\n")),
+        (None, NodeState::Alive | NodeState::Unknown, Some(cause)) => Some(format!("stale: {cause}\n")),
+        (None, NodeState::Alive, None) => None,
+        (None, state, _) => Some(format!("not ready: {}\n", state.name())),
+    }
 }
 
 fn health(problems: String) -> Health {

@@ -9,6 +9,7 @@ use axum::{
 use lab_core::{
     id::NodeId,
     metrics::{Source, write_text},
+    view::{BrokerState, NodeState},
 };
 use prometheus_client::{
     encoding::{EncodeLabelSet, EncodeMetric, MetricEncoder, text::encode},
@@ -17,7 +18,7 @@ use prometheus_client::{
 };
 
 use super::Server;
-use crate::node::channel::Report;
+use crate::node::{self, channel::Report};
 
 pub use crate::deprecated::http_metrics::*;
 
@@ -28,6 +29,27 @@ pub struct NodeMetrics {
     pub node: NodeId,
     pub up: bool,
     pub report: Option<Report>,
+    pub state: NodeState,
+    /// The reason why `state` and `report` may be out of date, if there is one.
+    pub stale: Option<&'static str>,
+}
+
+impl NodeMetrics {
+    /// Returns the metrics that a node serves itself, without the active controller's view of it.
+    pub(crate) fn of_own_report(node: NodeId, report: Report) -> Self {
+        let state = match &report.broker {
+            Some(broker) if broker.state == BrokerState::Running && broker.fenced => NodeState::Fenced,
+            Some(broker) if broker.state != BrokerState::Running => NodeState::Starting,
+            _ if report.has_lost_controller || !node::is_ready(&report) => NodeState::Unknown,
+            _ => NodeState::Alive,
+        };
+        let stale = if report.has_lost_controller {
+            Some("no controller accepts the broker's heartbeats, so it may be fenced")
+        } else {
+            (state == NodeState::Unknown).then_some("the node knows no quorum leader")
+        };
+        Self { node, up: true, report: Some(report), state, stale }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -64,6 +86,19 @@ pub fn response(nodes: &[NodeMetrics]) -> Response {
 }
 
 type Row<T> = (&'static str, &'static str, fn(&Report) -> Option<T>);
+
+type Flag = (&'static str, &'static str, fn(&NodeMetrics) -> bool);
+
+/// The gauges that every node has, even without a report.
+const FLAGS: &[Flag] = &[
+    ("kafka_lab_node_up", "Whether the node's process runs and is not paused", |node| node.up),
+    ("kafka_lab_node_alive", "Whether the node serves, and as a broker is registered and unfenced", |node| {
+        node.state == NodeState::Alive
+    }),
+    ("kafka_lab_node_stale", "Whether the node's report is old, or no active controller confirms it", |node| {
+        node.stale.is_some()
+    }),
+];
 
 /// The Prometheus gauges. Each has a name, a help text, and a function that reads its value from a node's report, or
 /// returns `None` if the gauge does not apply to that node.
@@ -105,9 +140,10 @@ fn core_text(nodes: &[NodeMetrics]) -> String {
 fn text(nodes: &[NodeMetrics]) -> String {
     let mut registry = Registry::default();
     let label = |node: &NodeMetrics| NodeLabel { node: node.node.0 };
-    let up = nodes.iter().map(|node| (label(node), ConstGauge::new(i64::from(node.up))));
-    let up = Series(MetricType::Gauge, up.collect::<Vec<_>>());
-    registry.register("kafka_lab_node_up", "Whether the node's process runs and is not paused", up);
+    for (name, help, holds) in FLAGS {
+        let values = nodes.iter().map(|node| (label(node), ConstGauge::new(i64::from(holds(node)))));
+        registry.register(*name, *help, Series(MetricType::Gauge, values.collect::<Vec<_>>()));
+    }
     for (name, help, get) in GAUGES {
         let values = nodes.iter().filter_map(|node| Some((label(node), ConstGauge::new(get(node.report.as_ref()?)?))));
         registry.register(*name, *help, Series(MetricType::Gauge, values.collect::<Vec<_>>()));
@@ -139,7 +175,8 @@ fn text(nodes: &[NodeMetrics]) -> String {
     let help = "Total milliseconds from request arrival to response";
     registry.register("kafka_network_requestmetrics_timems", help, Series(MetricType::Counter, times.collect()));
     let quantiles = requests().into_iter().flat_map(|(node, r)| {
-        [("0.5", r.p50_ms), ("0.99", r.p99_ms), ("1", r.max_ms)]
+        // Strimzi's rules turn `50thPercentile` into "0.50". Releases up to 0.3.0 had only "0.5".
+        [("0.50", r.p50_ms), ("0.5", r.p50_ms), ("0.99", r.p99_ms), ("1", r.max_ms)]
             .map(|(quantile, ms)| (QuantileLabel { node, request: r.request.clone(), quantile }, ConstGauge::new(ms)))
     });
     let help = "Milliseconds from request arrival to response, over the last half minute";
@@ -185,6 +222,8 @@ mod tests {
         let follower = |in_sync| FollowerView { in_sync, end_offset: 40, ..FollowerView::default() };
         let replica = |is_leader, in_sync| ReplicaView {
             is_leader,
+            isr: vec![NodeId(1); 1 + usize::from(in_sync)],
+            replication_factor: 2,
             log_end_offset: 42,
             followers: vec![follower(in_sync)],
             ..ReplicaView::default()
@@ -193,12 +232,18 @@ mod tests {
         let stats = Some(Box::new(BrokerStats { replication, ..BrokerStats::default() }));
         let broker =
             BrokerView { replicas: vec![replica(true, true), replica(true, false)], stats, ..BrokerView::default() };
-        let request = RequestMetrics { request: "Produce".into(), count: 3, p99_ms: 1.5, ..RequestMetrics::default() };
+        let request = RequestMetrics {
+            request: "Produce".into(),
+            count: 3,
+            p50_ms: 0.25,
+            p99_ms: 1.5,
+            ..RequestMetrics::default()
+        };
         let one = Report { broker: Some(broker), requests: vec![request], ..Report::default() };
         let active = Some(ActiveView::default());
         let controller = Some(ControllerView { epoch: 5, active, ..ControllerView::default() });
         let other = Report { controller, cpu_ms: 1250, ..Report::default() };
-        let figures = |node, report| NodeMetrics { node: NodeId(node), up: true, report: Some(report) };
+        let figures = |node, report| NodeMetrics::of_own_report(NodeId(node), report);
         let text = text(&[figures(1, one), figures(101, other), NodeMetrics { node: NodeId(2), ..Default::default() }]);
         for line in [
             "kafka_lab_node_up{node=\"2\"} 0",
@@ -211,6 +256,8 @@ mod tests {
             "kafka_server_raftmetrics_currentepoch{node=\"101\"} 5",
             "kafka_network_requestmetrics_requests_total{node=\"1\",request=\"Produce\"} 3",
             "kafka_network_requestmetrics_totaltimems{node=\"1\",request=\"Produce\",quantile=\"0.99\"} 1.5",
+            "kafka_network_requestmetrics_totaltimems{node=\"1\",request=\"Produce\",quantile=\"0.50\"} 0.25",
+            "kafka_network_requestmetrics_totaltimems{node=\"1\",request=\"Produce\",quantile=\"0.5\"} 0.25",
         ] {
             assert!(text.lines().any(|found| found == line), "{line} is missing in:\n{text}");
         }

@@ -112,9 +112,7 @@ pub async fn serve_node(listener: StdListener, reports: mpsc::Sender<oneshot::Se
         let figures: Vec<NodeMetrics> = request_metrics(&reports).await.into_iter().collect();
         metrics::response(&figures)
     };
-    let health = |State(reports): Reports| async move {
-        health::of_node(request_metrics(&reports).await.and_then(|figures| figures.report).as_ref())
-    };
+    let health = |State(reports): Reports| async move { health::of_node(request_metrics(&reports).await.as_ref()) };
     let app = Router::new().route("/metrics", get(metrics_of)).route("/healthz", get(health)).with_state(reports);
     let listener = TcpListener::from_std(listener).doing(|| "cannot serve the metrics".into())?;
     axum::serve(listener, app).await.doing(|| "the metrics server failed".into())

@@ -67,6 +67,10 @@ pub struct Report {
     pub whole: bool,
     pub controller: Option<ControllerView>,
     pub broker: Option<BrokerView>,
+    /// Whether no controller has accepted the broker's heartbeats for a broker session, so that it may have been fenced
+    /// without knowing it.
+    #[serde(default)]
+    pub has_lost_controller: bool,
     pub counters: Counters,
     /// The process's resident set size (physical memory in use), in bytes.
     pub rss_bytes: u64,

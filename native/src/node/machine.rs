@@ -45,6 +45,8 @@ pub(super) enum MachineRequest {
     Frame(EventId, oneshot::Sender<Option<CapturedFrame>>),
     Links(LinkTable),
     Tracing(bool),
+    /// Blocks the thread, as SIGSTOP would, until the channel's sender is dropped.
+    Freeze(std::sync::mpsc::Receiver<()>),
     /// Starts a controlled shutdown of the broker or controller. The `done` channel of its `Running` handle is
     /// signalled when it has exited.
     Stop,
@@ -92,6 +94,7 @@ impl Viewed for Broker {
     }
 
     fn describe(&self, disk: &dyn Disk, now: Now, detail: Detail, report: &mut Report) {
+        report.has_lost_controller = self.has_lost_controller(now.mono);
         report.broker = Some(match detail {
             Detail::Bare => self.bare_view(),
             Detail::Brief => self.brief_view(now),
@@ -221,6 +224,7 @@ async fn run<M: Viewed>(
                     });
                     driver.set_tap(Some(tap(&requests, watch.as_ref())));
                 }
+                Some(MachineRequest::Freeze(until)) => _ = until.recv(),
                 Some(MachineRequest::Stop) => driver.step(Input::Shutdown),
                 None => return,
             },

@@ -240,7 +240,7 @@ async fn run_async(
             () = sleep_until(node.next_report), if node.writer.is_some() => node.report().await,
             Some(reply) = asked_reports.recv() => {
                 let report = report(&node.machines, Detail::Brief).await;
-                let _ = reply.send(NodeMetrics { node: config.node.node_id, up: true, report: Some(report) });
+                let _ = reply.send(NodeMetrics::of_own_report(config.node.node_id, report));
             }
             Some(events) = events.recv() => node.send(&NodeMessage::Events { events }).await,
             name = ended(&mut node.machines) => {
@@ -438,6 +438,7 @@ async fn report(machines: &[Running], detail: Detail) -> Report {
         if let Ok(part) = answer.await {
             whole.controller = part.controller.or(whole.controller);
             whole.broker = part.broker.or(whole.broker);
+            whole.has_lost_controller |= part.has_lost_controller;
             whole.counters = whole.counters.plus(part.counters);
             RequestMetrics::merge(&mut whole.requests, part.requests);
             whole.isr_shrinks += part.isr_shrinks;

@@ -8,7 +8,7 @@ use lab_core::{
 use rustix::process::Signal;
 use tokio::{sync::oneshot, time::Instant};
 
-use super::{ACTION_TIMEOUT, PendingAction, SecuritySource, Supervisor, process::NodeProcess};
+use super::{ACTION_TIMEOUT, PendingAction, SecuritySource, Supervisor, process::NodeProcess, reports::Reply};
 use crate::{
     admin,
     driver::{LinkFault, LinkTable},
@@ -42,7 +42,7 @@ impl Supervisor {
                 Ok(true) => return self.wait(node, true, reply),
                 result => result.map(drop).map_err(|failure| failure.to_string()),
             },
-            Action::DiskReplace { node } => self.replace_disk(node, false).map_err(|failure| failure.to_string()),
+            Action::DiskReplace { node } => return self.request_reports(Reply::ReplaceDisk(node, reply)),
             Action::Pause { node } => self.change_process(node, EventKind::Paused, |process| {
                 process.signal(Signal::STOP);
                 process.state = ProcessState::Paused;
@@ -113,7 +113,10 @@ impl Supervisor {
         if self.running(node)?.state != ProcessState::Paused {
             return Err(format!("node {node} is not paused"));
         }
+        let now = self.clock.time();
         self.change_process(node, EventKind::Resumed, |process| {
+            // The pause does not count as silence.
+            process.report_at = now;
             process.signal(Signal::CONT);
             process.state = ProcessState::Alive;
         })

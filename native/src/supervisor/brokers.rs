@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fs};
 
 use lab_core::{
     id::{NodeId, NodeKind},
-    view::{ActiveView, ProcessState},
+    view::ActiveView,
 };
 use serde::{Deserialize, Serialize};
 use tracing::info;
@@ -56,14 +56,9 @@ impl Supervisor {
 
     /// Returns the brokers and partitions in the active controller's latest report.
     pub(super) fn assignment(&self) -> Outcome<ActiveView> {
-        self.active_controller().map(|(_, active)| active).ok_or_else(no_active_controller)
-    }
-
-    /// Returns the active controller's ID and latest report, unless its process is paused or down.
-    pub(super) fn active_controller(&self) -> Option<(NodeId, ActiveView)> {
         let view = self.view();
-        let node = view.active_controller().filter(|node| node.process == ProcessState::Alive)?;
-        Some((node.id, node.controller.as_ref()?.active.clone()?))
+        let active = view.running_controller().and_then(|node| node.controller.as_ref()?.active.clone());
+        active.ok_or_else(no_active_controller)
     }
 
     pub(super) fn add_broker(&mut self, rack: Option<String>) -> Outcome<NodeId> {

@@ -67,8 +67,8 @@ impl Supervisor {
         Ok(node.runs() && node.state != ProcessState::Paused)
     }
 
-    /// Formats an empty data directory for broker `id`, whose disk has failed. Unless `force` is set, every record on
-    /// the old disk must also be on another broker.
+    /// Formats an empty data directory for broker `id`, whose disk has failed. Unless `force` is set, no committed
+    /// record may be lost as a result.
     pub(super) fn replace_disk(&mut self, id: NodeId, force: bool) -> Outcome {
         let entry = self.broker_without_controller(id)?;
         let data = entry.dir.join(DATA);
@@ -96,23 +96,6 @@ impl Supervisor {
         }
         self.record_event(id, EventKind::DiskReplaced);
         Ok(())
-    }
-
-    /// Fails if broker `id` has the only replica of a partition that is known to hold every committed record (KIP-966).
-    fn check_no_loss(&self, id: NodeId) -> Outcome {
-        let partitions = self.assignment()?.partitions;
-        // The controller still lists a broker whose disk has also failed, until that broker registers again.
-        let has_log = |other: &NodeId, p: &PartitionView| {
-            self.nodes.get(other).is_some_and(|node| node.entry.dir.join(DATA).join(p.name.to_string()).is_dir())
-        };
-        let has_other = |p: &PartitionView| p.isr.iter().chain(&p.elr).any(|other| *other != id && has_log(other, p));
-        let at_risk: Vec<_> = partitions.iter().filter(|p| p.replicas.contains(&id) && !has_other(p)).collect();
-        if at_risk.is_empty() {
-            return Ok(());
-        }
-        Err(Failure::new(format!("no broker with a working disk has all records of {}", names(&at_risk))).next(format!(
-            "Nothing was changed. Restore a failed disk, or accept the loss with `kafka-lab disk-replace {id} --force`."
-        )))
     }
 
     /// Returns the entry of node `id`. Fails if there is no such node, or if it has the controller role.

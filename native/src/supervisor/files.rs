@@ -20,6 +20,14 @@ pub(super) fn replace_private_file(path: &Path, bytes: &[u8]) -> Outcome {
     if fs::read(path).is_ok_and(|old| old == bytes) { Ok(()) } else { replace(path, bytes, true) }
 }
 
+/// Replaces a file atomically, without waiting for the disk.
+pub(super) fn replace_temporary_file(path: &Path, bytes: &[u8]) -> Outcome {
+    let temporary = path.with_extension("tmp");
+    fs::write(&temporary, bytes)
+        .and_then(|()| fs::rename(&temporary, path))
+        .doing(|| format!("cannot write {}", path.display()))
+}
+
 fn replace(path: &Path, bytes: &[u8], is_private: bool) -> Outcome {
     let mode = if is_private { 0o600 } else { 0o666 };
     let mut temporary = path.as_os_str().to_owned();

@@ -22,7 +22,7 @@ use super::{
     confine, control,
     credentials::{self, Credentials},
     disks,
-    files::{replace_file, replace_private_file},
+    files::{replace_file, replace_private_file, replace_temporary_file},
 };
 use crate::{
     failure::{Failure, Outcome, While},
@@ -204,7 +204,9 @@ pub struct Layout {
     pub file: ClusterFile,
     /// Whether the directory already held a cluster when it was opened, as opposed to a new cluster being created.
     pub existed: bool,
-    _lock: File,
+    /// Whether this is a test cluster, whose nodes run inside the supervisor's process and do not outlive it.
+    pub(super) is_temporary: bool,
+    pub(super) _lock: File,
 }
 
 const HOST: &str = "127.0.0.1";
@@ -257,7 +259,7 @@ impl Layout {
         let there = read(&dir)?;
         let existed = there.is_some();
         let file = there.map_or_else(|| plan(&dir, wish), Ok)?;
-        let mut layout = Self { dir, file, existed, _lock: lock };
+        let mut layout = Self { dir, file, existed, is_temporary: false, _lock: lock };
         layout.check_topology(wish)?;
         if wish.host.is_some() {
             let ClusterFile { bootstrap, nodes, .. } = layout.plan_existing(wish)?;
@@ -334,12 +336,13 @@ impl Layout {
         lock(dir)
     }
 
-    /// Writes `cluster.json` atomically and durably.
+    /// Writes `cluster.json` atomically and, unless the cluster is temporary, durably.
     pub fn save(&self) -> Outcome {
         let mut file = self.file.clone();
         file.nodes.iter_mut().for_each(|node| node.dir = node_dir(Path::new(""), node.id));
         let text = serde_json::to_string_pretty(&file).expect("plain data") + "\n";
-        replace_file(&self.dir.join(CLUSTER_FILE), text.as_bytes())
+        let replace = if self.is_temporary { replace_temporary_file } else { replace_file };
+        replace(&self.dir.join(CLUSTER_FILE), text.as_bytes())
     }
 
     /// Fails if `wish`, the requested cluster specification, has different node IDs, roles, ports or security from the
@@ -504,7 +507,7 @@ fn server_properties(
     text
 }
 
-fn lock(dir: &Path) -> Outcome<File> {
+pub(super) fn lock(dir: &Path) -> Outcome<File> {
     let path = dir.join(".lock");
     confine::reject_link(&path)?;
     let file = File::options().create(true).truncate(false).write(true).open(&path);

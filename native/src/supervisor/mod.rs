@@ -18,9 +18,11 @@ pub mod layout;
 pub(crate) mod practice;
 mod presets;
 mod process;
+mod replacement;
 mod reports;
 mod shutdown;
 pub mod status;
+pub(crate) mod temporary;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -45,15 +47,19 @@ use self::{
 };
 use crate::{
     clock::Clock,
+    driver::LinkTable,
     failure::{Failure, Outcome},
     lesson::clients,
-    node::channel::{CapturedFrame, NodeMessage, Order},
+    node::{
+        Ports,
+        channel::{CapturedFrame, NodeMessage, Order},
+    },
 };
 
 /// The interval at which the cluster's state and new events are sent to connected browsers.
 const PUBLISH: Duration = Duration::from_millis(150);
-/// The time to wait for a node to send a requested status report, after which its previous report is used.
-const REPORT_TIMEOUT: Duration = Duration::from_millis(700);
+/// The time to wait for a node to send a requested frame.
+const FRAME_TIMEOUT: Duration = Duration::from_millis(700);
 /// The time that the supervisor waits for a node to exit or start after a user's request, before it reports a timeout
 /// to that user.
 const ACTION_TIMEOUT: Duration = Duration::from_secs(12);
@@ -161,18 +167,34 @@ impl Supervisor {
     /// Starts all nodes and supervises them until the future `stop` completes, then shuts them down. Calls `on_ready`
     /// once, when every broker is registered and unfenced. Fails if a node does not start.
     pub async fn run(mut self, stop: impl Future<Output = ()>, on_ready: impl FnOnce()) -> Outcome {
+        self.failed = self.start_all().err();
+        self.supervise(stop, on_ready).await
+    }
+
+    /// Hands over the reserved `ports` of node `id`, which is part of a test cluster.
+    pub(crate) fn set_ports(&mut self, id: NodeId, ports: Ports) {
+        self.nodes.get_mut(&id).expect("known").ports = Some(ports);
+    }
+
+    pub(crate) fn start_all(&mut self) -> Outcome {
         self.layout.file.supervisor_pid = Some(std::process::id());
+        let links = self.link_table();
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         // Start the controllers first, so that the brokers find a quorum.
         let (controllers, brokers): (Vec<_>, Vec<_>) = ids.into_iter().partition(|id| !self.nodes[id].is_broker());
         for id in controllers.into_iter().chain(brokers) {
             if disks::has_failed(&self.nodes[&id].entry) {
                 warn!("{}", disks::cannot_start(id));
-            } else if let Err(failure) = self.start(id) {
-                self.failed = Some(failure);
-                break;
+            } else {
+                self.launch(id, links.clone())?;
             }
         }
+        self.save();
+        Ok(())
+    }
+
+    /// Like [`Self::run`], after the nodes have been started.
+    pub(crate) async fn supervise(mut self, stop: impl Future<Output = ()>, on_ready: impl FnOnce()) -> Outcome {
         let mut on_ready = Some(on_ready);
         let mut tick = interval(PUBLISH);
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -238,7 +260,7 @@ impl Supervisor {
                 // The requesting node reports both directions, so the event ID names the node that has the bytes.
                 if let Some(node) = self.nodes.get(&frame.node()).filter(|node| node.runs()) {
                     node.order(Order::Frame { frame });
-                    self.frames.push(PendingFrame { frame, until: Instant::now() + REPORT_TIMEOUT, reply });
+                    self.frames.push(PendingFrame { frame, until: Instant::now() + FRAME_TIMEOUT, reply });
                 }
             }
             Message::Lesson(lesson) => {
@@ -306,11 +328,10 @@ impl Supervisor {
     fn handle_exit(&mut self, id: NodeId, start: u64, how: &str) {
         let Some(node) = self.nodes.get_mut(&id).filter(|node| node.start == start) else { return };
         let expected = node.end_expected;
-        let log = (node.log_path(), node.log_tail());
+        let end = node.log_tail();
         node.ended();
         info!("node {id} exited: {how}");
         if !expected {
-            let end = format!("The end of {}:\n  {}", log.0.display(), log.1);
             warn!("node {id} exited unexpectedly ({how}). {end}");
             if !*self.ready.borrow() && self.failed.is_none() {
                 self.failed = Some(
@@ -321,18 +342,19 @@ impl Supervisor {
         }
         self.record_event(id, EventKind::Stopped);
         self.complete_waiting(id, true, Ok(()));
-        self.complete_waiting(
-            id,
-            false,
-            Err(format!("node {id} exited during startup. The end of {}:\n  {}", log.0.display(), log.1)),
-        );
+        self.complete_waiting(id, false, Err(format!("node {id} exited during startup. {end}")));
         self.mark_reported(id);
         self.save();
     }
 
     fn start(&mut self, id: NodeId) -> Outcome {
+        self.launch(id, self.link_table())?;
+        self.save();
+        Ok(())
+    }
+
+    fn launch(&mut self, id: NodeId, table: LinkTable) -> Outcome {
         let origin = self.clock.origin_us();
-        let table = self.link_table();
         let metrics_port = self.metrics_port.map(|port| metrics_port(port, id)).transpose()?;
         let node = self.nodes.get_mut(&id).expect("known");
         if disks::has_failed(&node.entry) {
@@ -341,13 +363,16 @@ impl Supervisor {
         // The node's files may have been edited since the cluster started.
         self.layout.check_node(&node.entry)?;
         let metrics = metrics_port.map(|port| (self.metrics_host.as_deref(), port));
-        node.spawn(&self.layout.file.cluster_id, origin, &self.messages, self.recording, metrics)?;
+        if self.layout.is_temporary {
+            node.embed(self.clock, &self.messages)?;
+        } else {
+            node.spawn(&self.layout.file.cluster_id, origin, &self.messages, self.recording, metrics)?;
+        }
         if self.watchers > 0 {
             node.order(Order::Watch { on: true });
         }
         node.order(Order::Links { table });
         self.record_event(id, EventKind::Started);
-        self.save();
         Ok(())
     }
 

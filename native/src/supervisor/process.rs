@@ -1,4 +1,5 @@
 //! One node as an operating-system process, started with a socket as its standard input and monitored until it exits.
+//! In a test cluster, an [`EmbeddedNode`] takes the place of the process.
 
 use std::{fs::File, os::fd::OwnedFd, os::unix::net::UnixStream as StdUnixStream, path::PathBuf, process::Stdio};
 
@@ -10,10 +11,19 @@ use lab_core::{
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::{net::UnixStream, process::Command, sync::mpsc};
 
-use super::{Message, layout::NodeEntry};
+use super::{
+    Message,
+    layout::{CONFIG_FILE, NodeEntry},
+};
 use crate::{
+    clock::Clock,
     failure::{Outcome, While},
-    node::channel::{self, Order, Report},
+    node::{
+        self, Ports,
+        channel::{self, Order, Report},
+        embedded::EmbeddedNode,
+    },
+    properties::ServerConfig,
 };
 
 /// The host and port on which a node serves its own metrics. A host of `None` means 127.0.0.1.
@@ -38,6 +48,10 @@ pub(super) struct NodeProcess {
     log_from: usize,
     /// Whether the node was asked to stop or was killed, as opposed to exiting on its own.
     pub(super) end_expected: bool,
+    /// The signal queue of a running embedded node.
+    signals: Option<mpsc::UnboundedSender<Signal>>,
+    /// The sockets that keep an embedded node's ports bound while it is down, so that another test cannot take them.
+    pub(super) ports: Option<Ports>,
 }
 
 impl NodeProcess {
@@ -53,6 +67,8 @@ impl NodeProcess {
             report_at: Time::ZERO,
             log_from: 0,
             end_expected: false,
+            signals: None,
+            ports: None,
         }
     }
 
@@ -65,10 +81,10 @@ impl NodeProcess {
     }
 
     pub(super) fn runs(&self) -> bool {
-        self.pid.is_some()
+        self.orders.is_some()
     }
 
-    pub(super) fn log_path(&self) -> PathBuf {
+    fn log_path(&self) -> PathBuf {
         self.entry.dir.join("node.log")
     }
 
@@ -109,8 +125,7 @@ impl NodeProcess {
         metrics: Option<Metrics<'_>>,
     ) -> Outcome {
         assert!(!self.runs(), "a node is started once");
-        let config = crate::node::read_config(&self.entry.dir.join("server.properties"));
-        self.rack = config.ok().and_then(|config| config.node.rack);
+        self.rack = self.config().ok().and_then(|config| config.node.rack);
         let what = || format!("cannot start node {}", self.entry.id);
         let log = File::options().create(true).append(true).open(self.log_path()).doing(what)?;
         let log_from = log.metadata().doing(what)?.len() as usize;
@@ -119,9 +134,42 @@ impl NodeProcess {
         let mut command = self.command(cluster_id, origin_us, record, metrics);
         command.stdin(Stdio::from(OwnedFd::from(theirs))).stdout(log.try_clone().doing(what)?).stderr(log);
         let mut child = command.spawn().doing(what)?;
-        self.start += 1;
+        let channel = UnixStream::from_std(ours).doing(what)?;
         self.log_from = log_from;
         self.pid = child.id();
+        let exit =
+            async move { child.wait().await.map_or_else(|error| error.to_string(), |status| status.to_string()) };
+        self.monitor(channel, exit, tell);
+        Ok(())
+    }
+
+    /// Like [`Self::spawn`], but starts the node on threads of this process.
+    pub(super) fn embed(&mut self, clock: Clock, tell: &mpsc::UnboundedSender<Message>) -> Outcome {
+        let mut config = self.config()?;
+        self.rack.clone_from(&config.node.rack);
+        let (ours, theirs) = UnixStream::pair().doing(|| format!("cannot start node {}", self.entry.id))?;
+        let ports = self.ports.take().map_or_else(|| Ports::reserve(&mut config), Ok)?;
+        let node = EmbeddedNode::start(config, ports, clock)?;
+        let (signals, queue) = mpsc::unbounded_channel();
+        self.signals = Some(signals);
+        let exit =
+            async { node.run(theirs, queue).await.map_or_else(|why| why.cause().into(), |()| "as requested".into()) };
+        self.monitor(ours, exit, tell);
+        Ok(())
+    }
+
+    fn config(&self) -> Outcome<ServerConfig> {
+        node::read_config(&self.entry.dir.join(CONFIG_FILE))
+    }
+
+    /// Marks the node as running, and sends the messages from its `channel` and the result of `exit` to `tell`.
+    fn monitor(
+        &mut self,
+        channel: UnixStream,
+        exit: impl Future<Output = String> + Send + 'static,
+        tell: &mpsc::UnboundedSender<Message>,
+    ) {
+        self.start += 1;
         self.state = ProcessState::Alive;
         self.report = None;
         self.end_expected = false;
@@ -129,7 +177,7 @@ impl NodeProcess {
         self.orders = Some(orders);
 
         let (id, start) = (self.entry.id, self.start);
-        let (mut lines, mut writer) = channel::split(UnixStream::from_std(ours).doing(what)?);
+        let (mut lines, mut writer) = channel::split(channel);
         let tell_news = tell.clone();
         tokio::spawn(async move {
             while let Some(news) = lines.next_from_node().await {
@@ -147,17 +195,13 @@ impl NodeProcess {
             }
         });
         let tell_end = tell.clone();
-        tokio::spawn(async move {
-            let how = match child.wait().await {
-                Ok(status) => status.to_string(),
-                Err(error) => error.to_string(),
-            };
-            let _ = tell_end.send(Message::Ended(id, start, how));
-        });
-        Ok(())
+        tokio::spawn(async move { drop(tell_end.send(Message::Ended(id, start, exit.await))) });
     }
 
     pub(super) fn signal(&self, signal: Signal) -> bool {
+        if let Some(signals) = &self.signals {
+            return signals.send(signal).is_ok();
+        }
         let pid = self.pid.and_then(|pid| Pid::from_raw(pid as i32));
         // The process is reaped by a task on this thread, which then clears `pid`, so the PID cannot have been reused.
         pid.is_some_and(|pid| kill_process(pid, signal).is_ok())
@@ -187,13 +231,21 @@ impl NodeProcess {
         self.pid = None;
         self.orders = None;
         self.state = ProcessState::Down;
+        if self.signals.take().is_some() {
+            // If a port cannot be held, the next start tries again and reports the cause.
+            self.ports = self.config().and_then(|mut config| Ports::reserve(&mut config)).ok();
+        }
     }
 
     /// Returns the last lines logged since the node started, to show why it exited.
     pub(super) fn log_tail(&self) -> String {
+        if self.signals.is_some() {
+            return "The nodes of a test cluster log through their own process.".into();
+        }
         let text = std::fs::read(self.log_path()).unwrap_or_default();
         let text = String::from_utf8_lossy(text.get(self.log_from..).unwrap_or_default());
         let lines: Vec<&str> = text.lines().collect();
-        lines[lines.len().saturating_sub(5)..].join("\n  ")
+        let tail = lines[lines.len().saturating_sub(5)..].join("\n  ");
+        format!("The end of {}:\n  {tail}", self.log_path().display())
     }
 }

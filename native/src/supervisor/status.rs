@@ -1,10 +1,16 @@
 //! The output of `kafka-lab status`, assembled from the nodes' reports.
 
+use std::time::{Duration, Instant};
+
 use lab_core::{
     id::NodeId,
-    view::{ClusterView, ProcessState},
+    view::{ClusterView, NodeState},
 };
 use serde::{Deserialize, Serialize};
+
+use crate::failure::{Failure, Outcome};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
@@ -15,7 +21,7 @@ pub struct Status {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub page: Option<String>,
     pub quorum: QuorumStatus,
-    /// The number of partitions whose ISR is smaller than their replica list.
+    /// The number of partitions whose ISR is smaller than their replication factor.
     pub under_replicated: usize,
     /// The number of partitions that have no leader.
     pub offline: usize,
@@ -23,6 +29,9 @@ pub struct Status {
     pub nodes: Vec<NodeStatus>,
     /// One description for each network fault (a cut or slowed link between two nodes) that is currently injected.
     pub links: Vec<String>,
+    /// The reasons why this status may be out of date or incomplete. Empty if it is current.
+    #[serde(default)]
+    pub stale: Vec<String>,
 }
 
 impl Status {
@@ -42,10 +51,11 @@ pub struct QuorumStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeStatus {
     pub id: NodeId,
+    /// `None` if the node is down, or is part of a test cluster and has no process of its own.
     pub pid: Option<u32>,
     pub roles: String,
     pub address: String,
-    /// The node's state: `alive`, `fenced`, `down`, `paused` or `stopping`.
+    /// The node's state: the name of a [`NodeState`], such as `alive`.
     pub state: String,
     /// The number of partitions that the node leads, according to the active controller.
     pub leaders: usize,
@@ -58,7 +68,12 @@ pub struct NodeStatus {
 /// addresses, and each node's roles and memory use are left for the caller to fill in.
 pub fn of(view: &ClusterView) -> Status {
     let mut status = Status::default();
-    let active = view.active_controller().filter(|node| node.process == ProcessState::Alive);
+    let active = view.running_controller();
+    if active.is_none() {
+        status
+            .stale
+            .push("there is no active controller, so partitions are not counted and brokers may be fenced".into());
+    }
     let controller = active.and_then(|node| node.controller.as_ref());
     if let (Some(node), Some(controller)) = (active, controller) {
         status.quorum =
@@ -67,19 +82,21 @@ pub fn of(view: &ClusterView) -> Status {
     let truth = controller.and_then(|controller| controller.active.as_ref());
     let partitions = truth.map(|truth| truth.partitions.as_slice()).unwrap_or_default();
     status.partitions = partitions.len();
-    status.under_replicated = partitions.iter().filter(|p| p.isr.len() < p.replicas.len()).count();
+    status.under_replicated = partitions.iter().filter(|p| p.is_under_replicated()).count();
     status.offline = partitions.iter().filter(|p| p.leader < 0).count();
     for node in &view.nodes {
-        let registration = truth.and_then(|truth| truth.brokers.iter().find(|b| b.id == node.id));
-        let state = match node.process {
-            ProcessState::Alive if registration.is_some_and(|r| r.fenced) => "fenced",
-            state => state.name(),
-        };
+        if node.is_stale {
+            status.stale.push(format!(
+                "node {} has not reported for {} s",
+                node.id,
+                view.at.ms_since(node.as_of) / 1000
+            ));
+        }
         status.nodes.push(NodeStatus {
             id: node.id,
             pid: node.pid,
             address: node.address.clone(),
-            state: state.into(),
+            state: view.state_of(node).name().into(),
             leaders: partitions.iter().filter(|p| p.leader == node.id.0).count(),
             replicas: partitions.iter().filter(|p| p.replicas.contains(&node.id)).count(),
             ..NodeStatus::default()
@@ -91,4 +108,33 @@ pub fn of(view: &ClusterView) -> Status {
         status.links.push(format!("{} {arrow} {}: {what}", link.a, link.b));
     }
     status
+}
+
+impl NodeStatus {
+    pub(crate) fn is(&self, state: NodeState) -> bool {
+        self.state == state.name()
+    }
+}
+
+/// Polls `status` until node `id` is alive. Fails after `limit`, or as soon as the node is not running.
+pub(crate) fn wait_until_alive(id: NodeId, limit: Duration, status: impl Fn() -> Outcome<Status>) -> Outcome {
+    let began = Instant::now();
+    loop {
+        let status = status()?;
+        let node = status.nodes.iter().find(|node| node.id == id);
+        let node = node.ok_or_else(|| Failure::usage(format!("there is no node {id}")))?;
+        if node.is(NodeState::Alive) {
+            return Ok(());
+        }
+        if [NodeState::Down, NodeState::Stopping, NodeState::Paused].into_iter().any(|state| node.is(state)) {
+            return Err(Failure::new(format!("node {id} is {}", node.state)).next("Start or resume it."));
+        }
+        if began.elapsed() >= limit {
+            let notes: String = status.stale.iter().flat_map(|note| ["; ", note]).collect();
+            return Err(Failure::new(format!("node {id} is still {} after {limit:?}{notes}", node.state)).next(
+                "It keeps running. A broker needs an active controller, and its old broker session must expire.",
+            ));
+        }
+        std::thread::park_timeout(POLL_INTERVAL);
+    }
 }

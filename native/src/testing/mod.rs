@@ -15,16 +15,25 @@
 mod directory;
 mod ready;
 
-use std::fmt;
+use std::{fmt, path::Path, time::Duration};
 
-use lab_core::{id::Endpoint, metadata::topic_name};
+pub use lab_core::{id::NodeId, view::Action};
+use lab_core::{
+    id::{Endpoint, NodeKind},
+    metadata::topic_name,
+    view::NodeState,
+};
 
 use self::directory::Directory;
 use crate::{
     failure::{Failure, Outcome},
-    node::{self, Ports, embedded::EmbeddedNode},
+    node::Ports,
     properties::{self, ServerConfig},
-    supervisor::layout,
+    supervisor::{
+        Message, layout,
+        status::{self, Status},
+        temporary::{Background, PlannedNode},
+    },
 };
 
 const HOST: &str = "127.0.0.1";
@@ -84,26 +93,26 @@ impl Builder {
         self.check()?;
         let directory = Directory::create()?;
         // The voter's address is known only once its port is bound.
-        let mut controller = self.node_config(&directory, CONTROLLER_ID, 0, 0)?;
-        let controller_ports = Ports::reserve(&mut controller)?;
-        let voter_port = controller.controller_listeners[0].port;
-        let controller = self.node_config(&directory, CONTROLLER_ID, voter_port, voter_port)?;
-        let mut brokers = Vec::new();
+        let (controller, config) = self.plan_node(CONTROLLER_ID, 0, None)?;
+        let voter_port = Some(config.controller_listeners[0].port);
+        let (mut nodes, mut addresses) = (vec![controller], Vec::<Endpoint>::new());
         for id in 1..=self.brokers {
-            let port = if self.port == 0 { 0 } else { self.port + (id - 1) };
-            let mut config = self.node_config(&directory, id, port, voter_port)?;
-            brokers.push(Broker { ports: Some(Ports::reserve(&mut config)?), config, node: None });
+            let (broker, config) =
+                self.plan_node(id, if self.port == 0 { 0 } else { self.port + (id - 1) }, voter_port)?;
+            nodes.push(broker);
+            addresses.push(config.node.advertised);
         }
-        let cluster_id = node::random_uuid().to_string();
-        for config in brokers.iter().map(|broker| &broker.config).chain([&controller]) {
-            node::format(config, &cluster_id)?;
-        }
-        let addresses: Vec<Endpoint> = brokers.iter().map(|broker| broker.config.node.advertised.clone()).collect();
-        let bootstrap = addresses.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-        let controller = EmbeddedNode::start(&controller, controller_ports)?;
-        let mut cluster = TestCluster { bootstrap, brokers, _controller: controller, _directory: directory };
-        cluster.brokers.iter_mut().try_for_each(Broker::start)?;
-        ready::prepare(&cluster_id, &addresses, &self.topics, self.replication_factor(&cluster.brokers[0].config))?;
+        let supervisor = Background::start(directory.path(), nodes, layout::presets(self.brokers, &self.config))?;
+        let start_timeout = ready::TIMEOUT + Duration::from_millis(config.node.broker_session_timeout_ms);
+        let cluster = TestCluster { start_timeout, supervisor, directory };
+        ready::prepare(
+            &cluster.supervisor.handle.cluster_id,
+            &addresses,
+            &self.topics,
+            self.replication_factor(&config),
+        )?;
+        // The fresh reports show the supervisor that the start is complete, so it treats later exits as faults.
+        cluster.status()?;
         Ok(cluster)
     }
 
@@ -137,16 +146,33 @@ impl Builder {
         if is_set { config.node.default_replication_factor } else { self.brokers.min(3) as i16 }
     }
 
-    fn node_config(&self, directory: &Directory, id: u16, port: u16, voter_port: u16) -> Outcome<ServerConfig> {
+    /// Reserves the port of node `id`, which is `port` or else a free one. `voter_port` is `None` for the controller.
+    fn plan_node(&self, id: u16, port: u16, voter_port: Option<u16>) -> Outcome<(PlannedNode, ServerConfig)> {
+        let mut config = self.node_config(&self.node_properties(id, port, voter_port))?;
+        let ports = Ports::reserve(&mut config)?;
+        let (kind, listeners) = match voter_port {
+            Some(_) => (NodeKind::Broker, &config.broker_listeners),
+            None => (NodeKind::Controller, &config.controller_listeners),
+        };
+        let (address, properties) = (listeners[0].to_string(), self.node_properties(id, listeners[0].port, voter_port));
+        Ok((PlannedNode { id: NodeId(id.into()), kind, address, properties, ports }, config))
+    }
+
+    fn node_properties(&self, id: u16, port: u16, voter_port: Option<u16>) -> Vec<(String, String)> {
         let (role, listener) = if id == CONTROLLER_ID { ("controller", "CONTROLLER") } else { ("broker", "PLAINTEXT") };
         let mut pairs = properties::parse(&format!(
             "process.roles={role}\nnode.id={id}\nlisteners={listener}://{HOST}:{port}\n\
-             controller.listener.names=CONTROLLER\ncontroller.quorum.voters={CONTROLLER_ID}@{HOST}:{voter_port}"
+             controller.listener.names=CONTROLLER\ncontroller.quorum.voters={CONTROLLER_ID}@{HOST}:{}",
+            voter_port.unwrap_or(port)
         ));
         let presets = layout::presets(self.brokers, &self.config).into_iter().map(|preset| (preset.key, preset.value));
         pairs.extend(presets.chain(self.config.iter().cloned()));
-        let mut config = properties::read(&pairs).map_err(|error| Failure::usage(error.to_string()))?;
-        let node = &mut config.node;
+        pairs
+    }
+
+    fn node_config(&self, pairs: &[(String, String)]) -> Outcome<ServerConfig> {
+        let config = properties::read(pairs).map_err(|error| Failure::usage(error.to_string()))?;
+        let node = &config.node;
         for (key, factor) in [
             ("offsets.topic.replication.factor", node.offsets_topic_replication_factor),
             ("share.coordinator.state.topic.replication.factor", node.share_coordinator_state_topic_replication_factor),
@@ -156,42 +182,17 @@ impl Builder {
                 return Err(Failure::usage(format!("{key}={factor} needs {factor} brokers, not {}", self.brokers)));
             }
         }
-        config.data_dir = directory.path().join(format!("node-{id}"));
-        node.log_dir = config.data_dir.display().to_string();
         Ok(config)
     }
 }
 
 /// A running cluster of brokers and one controller, for tests. Dropping it stops the nodes and deletes their data.
 pub struct TestCluster {
-    bootstrap: String,
+    /// The time to wait for a node to become alive.
+    start_timeout: Duration,
     // Fields are dropped in this order: the directory must outlast the nodes.
-    brokers: Vec<Broker>,
-    _controller: EmbeddedNode,
-    _directory: Directory,
-}
-
-struct Broker {
-    config: ServerConfig,
-    node: Option<EmbeddedNode>,
-    /// The sockets that keep the broker's ports bound while the broker is not running, so that another test cannot take
-    /// the ports.
-    ports: Option<Ports>,
-}
-
-impl Broker {
-    fn start(&mut self) -> Outcome {
-        let ports = self.ports.take().map_or_else(|| Ports::reserve(&mut self.config), Ok)?;
-        self.node = Some(EmbeddedNode::start(&self.config, ports)?);
-        Ok(())
-    }
-
-    fn kill(&mut self) {
-        if self.node.take().is_some() {
-            // If the port cannot be held, `start` tries again and reports the cause.
-            self.ports = Ports::reserve(&mut self.config).ok();
-        }
-    }
+    supervisor: Background,
+    directory: Directory,
 }
 
 impl TestCluster {
@@ -211,7 +212,37 @@ impl TestCluster {
     /// Returns the `HOST:PORT` of every broker, separated by commas, for a client's `bootstrap.servers`. A broker keeps
     /// its port when it is restarted.
     pub fn bootstrap_servers(&self) -> &str {
-        &self.bootstrap
+        &self.supervisor.handle.bootstrap
+    }
+
+    /// Returns the cluster's directory, which `kafka-lab status` and the fault commands accept as `--dir`.
+    pub fn dir(&self) -> &Path {
+        self.directory.path()
+    }
+
+    /// Performs an action, such as killing or pausing a node or cutting a link, as `kafka-lab up` does. The controller
+    /// is node 101.
+    ///
+    /// # Errors
+    /// Fails if the action does not apply to the node's state, or if only the simulator supports it.
+    pub fn act(&self, action: Action) -> Outcome {
+        self.supervisor.request(|reply| Message::Act(action, reply))?.map_err(Failure::new)
+    }
+
+    /// Returns what `kafka-lab status` prints: the state of each node, and the number of under-replicated partitions.
+    ///
+    /// # Errors
+    /// Fails if the cluster has stopped.
+    pub fn status(&self) -> Outcome<Status> {
+        self.supervisor.request(Message::Status)
+    }
+
+    /// Waits until node `id` serves. A broker is then registered and unfenced, but may still be catching up.
+    ///
+    /// # Errors
+    /// Fails if the node is not running, or is not alive after a minute and a broker session.
+    pub fn wait_until_alive(&self, id: i32) -> Outcome {
+        status::wait_until_alive(NodeId(id), self.start_timeout, || self.status())
     }
 
     /// Stops the broker with this `id` as a crash would. The controller elects new leaders after
@@ -220,7 +251,12 @@ impl TestCluster {
     /// # Errors
     /// Fails if there is no such broker.
     pub fn kill_broker(&mut self, id: i32) -> Outcome {
-        self.broker(id).map(Broker::kill)
+        let brokers: Vec<_> = self.status()?.nodes.into_iter().filter(|node| node.roles == "broker").collect();
+        match brokers.iter().find(|broker| broker.id.0 == id) {
+            Some(broker) if broker.is(NodeState::Down) => Ok(()),
+            Some(broker) => self.act(Action::Kill { node: broker.id }),
+            None => Err(Failure::usage(format!("there is no broker {id}; the ids are 1 to {}", brokers.len()))),
+        }
     }
 
     /// Restarts a broker with its data, killing it first if it is running. Waits until the broker serves clients, which
@@ -229,21 +265,14 @@ impl TestCluster {
     /// # Errors
     /// Fails if there is no such broker, or if it does not start.
     pub fn restart_broker(&mut self, id: i32) -> Outcome {
-        let broker = self.broker(id)?;
-        broker.kill();
-        broker.start()?;
-        ready::wait_for_broker(&broker.config.node)
-    }
-
-    fn broker(&mut self, id: i32) -> Outcome<&mut Broker> {
-        let count = self.brokers.len();
-        let found = self.brokers.iter_mut().find(|broker| broker.config.node.node_id.0 == id);
-        found.ok_or_else(|| Failure::usage(format!("there is no broker {id}; the ids are 1 to {count}")))
+        self.kill_broker(id)?;
+        self.act(Action::Start { node: NodeId(id) })?;
+        self.wait_until_alive(id)
     }
 }
 
 impl fmt::Debug for TestCluster {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("TestCluster").field("bootstrap_servers", &self.bootstrap).finish_non_exhaustive()
+        f.debug_struct("TestCluster").field("bootstrap_servers", &self.bootstrap_servers()).finish_non_exhaustive()
     }
 }

@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use lab_core::{
-    config::NodeConfig,
     id::Endpoint,
     wire::{
         create_topics::{CreatableTopic, CreateTopicsRequest},
@@ -19,7 +18,7 @@ use crate::{
     failure::{Failure, Outcome},
 };
 
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(2);
 
 /// Waits for a new test cluster's brokers, creates `topics`, and waits until every partition has a leader and the
@@ -62,15 +61,6 @@ pub(super) fn prepare(
         })?;
     }
     Ok(())
-}
-
-/// Waits until a restarted broker is unfenced.
-pub(super) fn wait_for_broker(config: &NodeConfig) -> Outcome {
-    let limit = TIMEOUT + Duration::from_millis(config.broker_session_timeout_ms);
-    let mut client = retry("the broker to start", limit, || Client::connect_to(&config.advertised).map(Some))?;
-    until("the broker to be unfenced", || {
-        Ok(client.metadata(Some(&[]))?.brokers.iter().any(|broker| broker.node_id == config.node_id.0))
-    })
 }
 
 fn has_coordinators(client: &mut Client) -> Outcome<bool> {

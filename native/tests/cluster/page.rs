@@ -34,9 +34,15 @@ fn get(port: u16, path: &str, headers: &str) -> BufReader<TcpStream> {
     BufReader::new(stream)
 }
 
-pub fn body(port: u16, path: &str) -> String {
+/// Returns the whole response to a GET request, whatever its status.
+pub fn response(port: u16, path: &str) -> String {
     let mut text = String::new();
     get(port, path, "Connection: close\r\n").read_to_string(&mut text).unwrap();
+    text
+}
+
+pub fn body(port: u16, path: &str) -> String {
+    let text = response(port, path);
     assert!(text.starts_with("HTTP/1.1 200"), "{text}");
     text.split_once("\r\n\r\n").unwrap().1.to_owned()
 }

@@ -10,6 +10,10 @@ use crate::{
     page::Page,
 };
 
+/// The options of a cluster with one controller, which fences a silent broker after 3 s.
+pub const QUICK_FENCING: [&str; 3] =
+    ["--controllers=1", "--config=broker.session.timeout.ms=3000", "--config=broker.heartbeat.interval.ms=500"];
+
 /// Asserts that `line` fails with `cause`, and changes neither the nodes nor their processes.
 #[track_caller]
 fn rejected(cluster: &Cluster, line: &str, cause: &str) {
@@ -21,15 +25,19 @@ fn rejected(cluster: &Cluster, line: &str, cause: &str) {
 }
 
 #[track_caller]
-fn run(cluster: &Cluster, line: &str) -> String {
+pub fn run(cluster: &Cluster, line: &str) -> String {
     cluster.control(&line.split(' ').collect::<Vec<_>>())
 }
 
-fn create(cluster: &Cluster, topic: &str, replicas: &str) {
-    let mut tool = crate::lab::lab(&["tool", "kafka-topics", "--create", "--topic", topic]);
-    tool.args(["--replica-assignment", replicas, "--bootstrap-server", &cluster.bootstrap()]);
-    let output = tool.output().unwrap();
-    assert!(output.status.success(), "{}", stderr(&output));
+#[track_caller]
+pub fn tool(cluster: &Cluster, line: &str) {
+    let mut tool = crate::lab::lab(&["tool", "--dir"]);
+    let output = tool.arg(cluster.dir.path()).args(line.split(' ')).output().unwrap();
+    assert!(output.status.success(), "{line}: {}", stderr(&output));
+}
+
+pub fn create(cluster: &Cluster, topic: &str, replicas: &str) {
+    tool(cluster, &format!("kafka-topics --create --topic {topic} --replica-assignment {replicas}"));
     run(cluster, &format!("produce {topic} --value coffee"));
 }
 
@@ -44,7 +52,7 @@ fn restart(cluster: &mut Cluster) {
     cluster.restart();
 }
 
-fn node(cluster: &Cluster, id: i32) -> Option<Value> {
+pub fn node(cluster: &Cluster, id: i32) -> Option<Value> {
     cluster.status()["nodes"].as_array()?.iter().find(|node| node["id"] == id).cloned()
 }
 
@@ -122,7 +130,7 @@ fn a_secured_combined_node_gets_a_broker_that_survives_a_restart() {
 
 #[test]
 fn a_replica_on_another_failed_disk_does_not_count_as_a_copy_of_the_records() {
-    let cluster = Cluster::up(&["--brokers", "2", "--controllers", "1"]);
+    let cluster = Cluster::up(&[&QUICK_FENCING[..], &["--brokers=2"]].concat());
     create(&cluster, "orders", "1:2");
     run(&cluster, "disk-fail 1");
     run(&cluster, "disk-fail 2");
@@ -162,4 +170,50 @@ fn a_failed_disk_halts_its_broker_and_a_new_one_is_refilled() {
     until("broker 2 to halt", || (node(&cluster, 2)?["state"] == "down").then_some(()));
     await_records(&cluster, "orders", "coffee\ntea\n");
     run(&cluster, "disk-replace 2");
+}
+
+#[test]
+fn partitions_without_records_do_not_prevent_a_replacement() {
+    let cluster = Cluster::up(&[&QUICK_FENCING[..], &["--brokers=2"]].concat());
+    create(&cluster, "orders", "1:2");
+    run(&cluster, "topics create replicated --partitions 2 --replication-factor 2");
+    run(&cluster, "topics create single --partitions 2 --replication-factor 1");
+    run(&cluster, "disk-fail 2");
+    run(&cluster, "disk-replace 2");
+    assert_eq!(node(&cluster, 2).unwrap()["leaders"], 0, "the command waits until the broker is fenced");
+}
+
+#[test]
+fn a_replacement_is_rejected_until_an_intact_replica_would_be_elected() {
+    let cluster = Cluster::up(&[&QUICK_FENCING[..], &["--brokers=2", "--config=min.insync.replicas=2"]].concat());
+    create(&cluster, "orders", "1:2");
+    run(&cluster, "kill 2");
+    until("broker 2 to leave the ISR", || (cluster.partition("orders")? == (1, 1)).then_some(()));
+    run(&cluster, "disk-fail 1");
+    until("broker 1 to be fenced", || (cluster.status()["offline"] == 1).then_some(()));
+    // Broker 2 leaves the ELR when it restarts, and broker 1 is the last known leader.
+    let cause = "the emptied broker 1 could be elected leader of orders-0";
+    rejected(&cluster, "disk-replace 1", cause);
+    run(&cluster, "start 2 --wait");
+    rejected(&cluster, "disk-replace 1", cause);
+
+    // The error's advice leads to a replacement that loses nothing.
+    tool(&cluster, "kafka-leader-election --election-type unclean --topic orders --partition 0");
+    run(&cluster, "disk-replace 1");
+    run(&cluster, "start 1 --wait");
+    until("broker 1 to rejoin the ISR", || (cluster.partition("orders")?.1 == 2).then_some(()));
+    await_records(&cluster, "orders", "coffee\n");
+}
+
+#[test]
+fn a_cleanly_stopped_member_of_the_elr_allows_a_replacement() {
+    let cluster = Cluster::up(&[&QUICK_FENCING[..], &["--brokers=2", "--config=min.insync.replicas=2"]].concat());
+    create(&cluster, "orders", "1:2");
+    run(&cluster, "stop 2");
+    run(&cluster, "disk-fail 1");
+    until("broker 1 to be fenced", || (cluster.status()["offline"] == 1).then_some(()));
+    run(&cluster, "disk-replace 1");
+    run(&cluster, "start 1 --wait");
+    run(&cluster, "start 2 --wait");
+    await_records(&cluster, "orders", "coffee\n");
 }

@@ -1,4 +1,4 @@
-//! Tests of operations on real clusters: resizing, failed disks, and the guide for three hosts.
+//! Tests of operations on real clusters: resizing, failed disks, reported states, and the guide for three hosts.
 
 mod brokers;
 mod hosts;
@@ -13,3 +13,4 @@ mod lab;
 mod page;
 #[path = "../cluster/skip.rs"]
 mod skip;
+mod states;
