@@ -6,8 +6,9 @@ use super::{Content, MemDisk, is_under};
 use crate::disk::{DiskError, DiskResult};
 
 impl MemDisk {
-    /// Simulates a process crash: closes all open files and keeps all written data.
+    /// Simulates a process crash: closes all open files and keeps all written data, unless its sync has failed.
     pub fn process_crash(&mut self) {
+        self.evict_unwritten();
         self.handles.clear();
         self.recount();
     }
@@ -18,6 +19,7 @@ impl MemDisk {
     /// As on a journaling file system, unsynced creations, truncations, renames and removals are kept in order up to a
     /// random point, and the rest are lost.
     pub fn power_loss(&mut self, rng: &mut fastrand::Rng) {
+        self.evict_unwritten();
         self.handles.clear();
         let kept = random::index(rng, self.journal.len() + 1);
         self.sync_names(kept);

@@ -5,6 +5,7 @@
 //! changes, the last two in order. Cloning is cheap, because contents are copy-on-write.
 
 mod content;
+mod failed_sync;
 mod faults;
 #[cfg(test)]
 mod tests;
@@ -43,6 +44,10 @@ pub struct MemDisk {
     capacity: Option<u64>,
     full: bool,
     broken: BTreeMap<String, String>,
+    /// A part of the path of the file whose next sync fails.
+    failing_sync: Option<String>,
+    /// The paths of the files whose sync has failed since the process started.
+    failed_syncs: Vec<String>,
     /// The current time in Unix milliseconds, which each write stores as its file's modification time. `None` until
     /// `set_clock` is called.
     clock_ms: Option<i64>,
@@ -73,6 +78,8 @@ struct MemFile {
     /// The number of leading bytes of `content` that are certain to survive a power loss. This is the length at the
     /// last fsync, or less if the file was truncated since.
     safe: usize,
+    /// The bytes that a failed sync left in the page cache. No later sync writes them, even if `safe` passes them.
+    unwritten: Option<Range<usize>>,
     generation: u32,
     modified_ms: Option<i64>,
     /// The number of current paths and open handles that refer to this file. At zero the file is dropped, unless a
@@ -142,6 +149,7 @@ impl MemDisk {
             SyncTarget::File(id) => {
                 let file = self.handle(*id)?;
                 self.check_broken_file(file)?;
+                self.check_sync(file)?;
                 self.sync_file(file);
             }
             SyncTarget::Path(path) => {
@@ -151,6 +159,7 @@ impl MemDisk {
                     self.sync_names(usize::MAX);
                     return Ok(());
                 };
+                self.check_sync(file)?;
                 self.sync_file(file);
                 self.sync_names(usize::MAX);
             }
@@ -173,7 +182,7 @@ impl MemDisk {
     /// earlier reads are still valid.
     pub fn synced(&self, path: &str, position: usize) -> Option<(u32, Bytes)> {
         let file = &self.files[self.names.get(path)?];
-        Some((file.generation, file.content.read(position, file.safe.saturating_sub(position))))
+        Some((file.generation, file.content.read(position, file.durable_len().saturating_sub(position))))
     }
 
     fn handle(&self, id: FileId) -> DiskResult<u64> {
@@ -360,6 +369,8 @@ impl Disk for MemDisk {
         let before = file.content.len();
         file.content.truncate(len as usize);
         file.safe = file.safe.min(len as usize);
+        let kept = |bytes: Range<usize>| bytes.start..bytes.end.min(len as usize);
+        file.unwritten = file.unwritten.take().map(kept).filter(|bytes| !bytes.is_empty());
         file.generation = generation;
         file.modified_ms = self.clock_ms;
         self.used -= (before - file.content.len()) as u64;

@@ -93,6 +93,43 @@ fn a_power_loss_takes_what_was_not_synced() {
 }
 
 #[test]
+fn a_later_sync_does_not_write_the_bytes_of_a_failed_one() {
+    let mut disk = MemDisk::new();
+    let (file, other) = (written(&mut disk, "d/a.log", b"one "), written(&mut disk, "d/a.index", b"x"));
+    disk.sync(&SyncTarget::Path("d/a.log".into())).unwrap();
+    disk.append(file, &[b"two"]).unwrap();
+    disk.fail_next_sync(".log");
+    assert_eq!(disk.sync(&SyncTarget::File(other)), Ok(()));
+    assert!(matches!(disk.sync(&SyncTarget::File(file)), Err(DiskError::Broken(_))));
+    disk.append(file, &[b" three"]).unwrap();
+    assert_eq!(disk.sync(&SyncTarget::File(file)), Ok(()));
+    assert_eq!(disk.failed_syncs(), ["d/a.log"]);
+    assert_eq!(disk.read("d/a.log").unwrap(), "one two three");
+    assert_eq!(disk.durable("d/a.log").unwrap(), "one ");
+    assert_eq!(disk.synced("d/a.log", 0).unwrap().1, "one ");
+
+    let mut powered_off = disk.clone();
+    powered_off.power_loss(&mut fastrand::Rng::with_seed(1));
+    disk.process_crash();
+    for disk in [disk, powered_off] {
+        assert_eq!(disk.read("d/a.log").unwrap(), "one \0\0\0 three");
+        assert!(!disk.has_sync_fault());
+    }
+}
+
+#[test]
+fn a_failed_sync_leaves_a_replacement_undecided() {
+    let mut disk = MemDisk::with_files([("vote".to_owned(), "old".into())]);
+    let vote = SyncTarget::Path("vote".into());
+    disk.fail_next_sync("vote");
+    disk.replace("vote", b"new", true).unwrap();
+    assert!(disk.sync(&vote).is_err());
+    assert_eq!(disk.durable("vote").unwrap(), "old");
+    disk.replace("vote", b"new", true).unwrap();
+    assert_eq!((disk.sync(&vote), disk.durable("vote")), (Ok(()), Some("new".into())));
+}
+
+#[test]
 fn clones_part_ways() {
     let mut disk = MemDisk::new();
     let file = written(&mut disk, "a", &[1; 40_000]);
