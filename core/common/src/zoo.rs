@@ -191,6 +191,26 @@ bugs! {
         /// Injected bug: A cleaning pass marks the whole dirty range as clean although its key map filled up.
         FullKeyMapIgnored,
     }
+    "failed syncs" {
+        /// Injected bug: A log's recovery point advances although its flush has failed.
+        RecoveryPointAfterFailedSync,
+        /// Injected bug: A partition stays online after a failed flush (`ReplicaManager.handleLogDirFailure`).
+        OnlineAfterFailedSync,
+        /// Injected bug: A broker records a clean shutdown although a partition is offline.
+        CleanShutdownAfterFailedSync,
+        /// Injected bug: The cleaner replaces the old segments with one that it could not sync.
+        SwapAfterFailedSync,
+        /// Injected bug: A failed sync of the metadata log counts as a successful one.
+        FailedMetadataSyncCounts,
+        /// Injected bug: A failed sync of the `quorum-state` file counts as a successful one.
+        FailedVoteSyncCounts,
+        /// Injected bug: A broker keeps running with stale metadata after its metadata log has failed
+        /// (`KafkaRaftClientDriver`).
+        BrokerOutlivesMetadataLog,
+        /// Injected bug: The checkpointed recovery point stays beyond the end of a truncated log
+        /// (`LogManager.truncateTo`).
+        RecoveryPointOutlivesTruncation,
+    }
     "compaction" {
         /// Injected bug: Compaction removes the newest value of a key along with the older ones.
         NewestValueGoes,
@@ -304,6 +324,20 @@ bugs! {
         AbortedOfOneSegment,
         /// Injected bug: A producer state snapshot omits open transactions.
         SnapshotWithoutTransactions,
+    }
+    "security" {
+        /// Injected bug: A server serves a connection whose SASL session has expired (KIP-368).
+        ExpiredSessionServed,
+        /// Injected bug: A SASL session outlives its OAUTHBEARER token (KIP-368).
+        SessionOutlivesToken,
+        /// Injected bug: A connection may re-authenticate as another user (KIP-368).
+        ReauthenticationChangesUser,
+        /// Injected bug: A leader appends the records of a producer that may not write to the topic.
+        DeniedProduceAppended,
+        /// Injected bug: An open fetch session keeps its permissions after the ACLs have changed.
+        RevokedFetchServed,
+        /// Injected bug: The controller creates a topic for a principal that may not create it.
+        DeniedTopicCreated,
     }
     "clients" {
         /// Injected bug: A retried batch is queued behind newer ones, so only sequence numbers protect the order.

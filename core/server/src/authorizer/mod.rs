@@ -9,7 +9,7 @@ mod tests;
 
 use std::{cell::RefCell, net::IpAddr, sync::Arc};
 
-use lab_common::id::EventId;
+use lab_common::{bug, id::EventId};
 use lab_protocol::{
     acl::{AclOperation, AuthorizerSettings, CLUSTER_NAME, ResourceKind},
     authorize::{self, Acl, Operation, Resource},
@@ -90,6 +90,9 @@ impl Authorizer {
     }
 
     pub(crate) fn acls_changed(&mut self) {
+        if bug!(RevokedFetchServed) {
+            return;
+        }
         self.acls_version += 1;
     }
 

@@ -4,7 +4,10 @@
 //! Appending, and delaying an acks=all response until the ISR has the records, are in `replica/produce.rs`.
 
 use bytes::Bytes;
-use lab_common::id::{TopicPartition, Uuid};
+use lab_common::{
+    bug,
+    id::{TopicPartition, Uuid},
+};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -68,6 +71,7 @@ impl Api for ProduceRequest {
             let name = known.map_or(topic.name.as_str(), |topic| &topic.name).to_owned();
             // An unknown topic ID has no name to authorize.
             let allowed = (version >= BY_ID_SINCE && known.is_none()) || broker.may(&reply, Resource::Topic(&name));
+            bug!(DeniedProduceAppended => allowed = true);
             for data in topic.partition_data {
                 let key = id.map(|topic_id| PartitionKey { topic_id, partition: data.index });
                 let checked = match &refuse_all {

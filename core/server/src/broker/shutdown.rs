@@ -3,6 +3,7 @@
 //! Every wait is bounded. Kafka's broker waits for the controller indefinitely, and hangs if the quorum stopped first.
 //! This one exits after a few seconds, and its partitions get new leaders when its broker session expires.
 
+use lab_common::bug;
 use lab_runtime::seam::{Ctx, Output, Time};
 use lab_storage::log::checkpoint;
 
@@ -54,6 +55,12 @@ impl Broker {
 
     fn drive_shutdown(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
+        // A broker that can no longer follow the metadata would still be elected, and never learn of it. Kafka's halts
+        // too, without a controlled shutdown (`KafkaRaftClientDriver.doWork`).
+        if self.raft.failure().is_some() && self.shutdown != Some(Shutdown::Done) && !bug!(BrokerOutlivesMetadataLog) {
+            self.shutdown = Some(Shutdown::Done);
+            return ctx.out.push(Output::Exit);
+        }
         if let Some(Shutdown::HandingOver { since }) = self.shutdown {
             let pointless = !self.config.controlled_shutdown_enable || !self.lifecycle.is_registered();
             let given_up = now >= self.handover_deadline(since);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::Uuid;
+use lab_common::{bug, id::Uuid};
 use lab_protocol::{
     authorize::{Operation, Resource},
     config::table::{self, ConfigKey, Scope},
@@ -131,7 +131,8 @@ fn create_topic(topic: &CreatableTopic, state: &mut State<'_>) -> Result<(Batch,
         let message = format!("Creation of internal topic {METADATA_TOPIC} is prohibited.");
         return error(ErrorCode::InvalidRequest, message);
     }
-    if !state.allows_quietly(Operation::Create, Resource::Cluster) && !state.may(Resource::Topic(&topic.name)) {
+    let may_create_any = state.allows_quietly(Operation::Create, Resource::Cluster) || bug!(DeniedTopicCreated);
+    if !may_create_any && !state.may(Resource::Topic(&topic.name)) {
         return error(ErrorCode::TopicAuthorizationFailed, "Authorization failed.");
     }
     check_name(&topic.name, state)?;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
-use lab_common::id::Token;
+use lab_common::{bug, id::Token};
 use lab_protocol::{
     config::NodeConfig,
     wire::{
@@ -246,6 +246,7 @@ impl MetadataLog {
             return Ok(());
         }
         let Some((flush, tokens)) = &mut self.flush else { return Ok(()) };
+        bug!(FailedMetadataSyncCounts => result = &Ok(()));
         if tokens.remove(&token) {
             result
                 .clone()

@@ -48,15 +48,16 @@ use bytes::Bytes;
 pub use event::{NotLeader, RaftEvent};
 use fetch::ParkedFetch;
 use follower::SnapshotDownload;
-use lab_common::id::{ConnId, Endpoint, NodeId, Token};
+use lab_common::id::{ConnId, Endpoint, NodeId, Token, TopicPartition};
 use lab_protocol::{
     config::NodeConfig,
-    wire::{api::ApiKey, batch::Batch, frame::decode_body, message::Message},
+    wire::{api::ApiKey, batch::Batch, error::ErrorCode, frame::decode_body, message::Message},
 };
 use lab_runtime::{
     net::NetworkClient,
     reply::Reply,
     seam::{Ctx, Input, Time},
+    trace::EventKind,
 };
 use lab_storage::disk::Disk;
 use metadata_log::MetadataLog;
@@ -209,6 +210,9 @@ impl Raft {
             Input::Synced { token, result } if self.owns_token(*token) => {
                 self.store.synced(*token, result, ctx.now.mono);
                 if let Err(why) = self.log.synced(*token, result) {
+                    let (partition, error) =
+                        (TopicPartition::new(respond::TOPIC, 0), ErrorCode::KafkaStorageError.code());
+                    ctx.out.note(|| EventKind::AppendRefused { partition, error, why: why.clone() });
                     self.fail(ctx, why);
                 }
             }

@@ -186,6 +186,7 @@ impl Store {
     /// failure, schedules a retry, which is safe because every attempt rewrites the whole file.
     pub(super) fn synced(&mut self, token: Token, result: &DiskResult<()>, now: Time) {
         let Some(number) = self.in_flight.remove(&token) else { return };
+        bug!(FailedVoteSyncCounts => result = &Ok(()));
         match result {
             Ok(()) => self.durable = self.durable.max(number),
             Err(_) => self.retry_at = Some(now.plus_ms(RETRY_MS)),

@@ -3,7 +3,10 @@
 
 use std::{collections::BTreeSet, ops::Bound};
 
-use lab_common::id::{EventId, Token};
+use lab_common::{
+    bug,
+    id::{EventId, Token},
+};
 use lab_protocol::config::NodeConfig;
 use lab_runtime::{
     job::{Job, JobResult},
@@ -222,6 +225,7 @@ impl ReplicaManager {
     /// compaction continues once all its pending syncs have succeeded, and is aborted if one fails.
     pub(super) fn cleaner_synced(&mut self, ctx: &mut Ctx, token: Token, result: Result<(), DiskError>) {
         let Some(mut running) = self.cleaner.running.take_if(|running| running.syncs.remove(&token)) else { return };
+        bug!(SwapAfterFailedSync => result = Ok(()));
         if let Err(error) = result {
             return self.cleaning_failed(ctx, running, &error);
         }
@@ -290,12 +294,18 @@ impl ReplicaManager {
         checkpoint::write_offsets(disk, checkpoint::CLEANER_OFFSET, kept.chain(live), durable)
     }
 
-    /// Marks partition `key` as changed after its log was truncated. For a log that has been compacted, also rewrites
-    /// `cleaner-offset-checkpoint`, because truncation can lower the cleaned offset (`maybeTruncateCheckpoint`).
+    /// Marks partition `key` as changed after its log was truncated, and rewrites the checkpoints of the offsets that
+    /// the truncation may have lowered (`LogManager.truncateTo`).
     pub(super) fn truncated(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.changed(key);
-        if self.partitions.get(&key).is_some_and(|partition| partition.log.cleaned_to().is_some()) {
+        let Some(log) = self.partitions.get(&key).map(|partition| &partition.log) else { return };
+        let may_be_lowered = log.recovery_point() == log.log_end_offset() && !bug!(RecoveryPointOutlivesTruncation);
+        if log.cleaned_to().is_some() {
             let _ = self.checkpoint_cleaned(ctx.disk, false);
+        }
+        // Recovery would otherwise trust the unsynced records that replace the truncated ones.
+        if may_be_lowered {
+            let _ = self.checkpoint_logs(ctx.disk, false);
         }
     }
 }

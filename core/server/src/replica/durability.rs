@@ -4,7 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use lab_common::id::{Token, TopicPartition};
+use lab_common::{
+    bug,
+    id::{Token, TopicPartition},
+};
 use lab_runtime::seam::Ctx;
 use lab_storage::{
     disk::{Disk, DiskError, DiskResult},
@@ -149,6 +152,11 @@ impl ReplicaManager {
                 self.logs_changed = true;
                 self.cleaner.flushed(key, ctx.now.mono);
             }
+            (Some(_), Some(_)) if bug!(OnlineAfterFailedSync) => {}
+            (Some(error), Some(partition)) if bug!(RecoveryPointAfterFailedSync) => {
+                partition.log.flushed(&open.flush);
+                self.take_offline(ctx, key, &error);
+            }
             // After a failed sync the disk contents are unknown, so the log cannot be trusted until it is recovered.
             (Some(error), Some(_)) => self.take_offline(ctx, key, &error),
             (_, None) => {}
@@ -159,7 +167,8 @@ impl ReplicaManager {
     /// startup may skip recovery.
     pub fn close(&mut self, disk: &mut dyn Disk) -> bool {
         self.stop_cleaner(disk);
-        let mut healthy = self.is_healthy() && !self.deferred.awaits_recovery();
+        let is_healthy = self.is_healthy() || bug!(CleanShutdownAfterFailedSync);
+        let mut healthy = is_healthy && !self.deferred.awaits_recovery();
         for partition in self.partitions.values_mut() {
             match &partition.offline {
                 None => healthy &= partition.log.close(disk).is_ok(),

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use lab_common::bug;
 use lab_protocol::{
     security::{Mechanism, Nonces},
     wire::{
@@ -185,11 +186,14 @@ impl Login {
             }
             Step::Accept { token, user, expires_ms } => (token, user, expires_ms),
         };
-        if let Some(previous) = self.previous.as_ref().filter(|previous| previous.user != user) {
+        if let Some(previous) = self.previous.as_ref().filter(|previous| previous.user != user)
+            && !bug!(ReauthenticationChangesUser)
+        {
             let (from, to) = (quoted(&previous.user), quoted(&user));
             let message = format!("Cannot change principals during re-authentication from User.{from}: User.{to}");
             return Err(self.reject(head, mechanism, Rejection::explained(&message)));
         }
+        bug!(SessionOutlivesToken => expires_ms = None::<i64>);
         let until_expiry_ms = expires_ms.map(|at| at.saturating_sub(now.wall_ms).max(0));
         let lifetime_ms = until_expiry_ms.into_iter().chain(max_session_ms).min();
         let session = Session {

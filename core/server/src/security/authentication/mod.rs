@@ -15,7 +15,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use lab_common::{id::ConnId, printable::printable};
+use lab_common::{bug, id::ConnId, printable::printable};
 use lab_protocol::{
     config::NodeConfig,
     security::{Mechanism, Nonces},
@@ -141,7 +141,7 @@ impl Authenticator {
         match self.phases.get(&conn) {
             None => return Verdict::Serve,
             Some(Phase::LoggedIn(session)) if !is_handshake || now < session.renewable_at => {
-                if now <= session.expires_at {
+                if now <= session.expires_at || bug!(ExpiredSessionServed) {
                     return Verdict::Serve;
                 }
                 let client = parse_request(frame).ok().and_then(|(head, _)| head.client_id).unwrap_or_default();
