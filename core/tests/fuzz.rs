@@ -22,6 +22,16 @@ fn invariants_hold_during_operations() {
     assert_busy_and_correct(0, fuzz::ANY_OPERATIONS);
 }
 
+#[test]
+fn invariants_hold_under_storage_faults() {
+    assert_busy_and_correct(0, fuzz::ANY_STORAGE);
+}
+
+#[test]
+fn invariants_hold_in_a_secured_cluster() {
+    assert_busy_and_correct(0, fuzz::ANY_SECURITY);
+}
+
 fn assert_busy_and_correct(seed: u64, scenario: &str) {
     let outcome = fuzz::run(seed, scenario).expect("the scenario exists");
     assert!(outcome.sim_ms >= 90_000, "the run was too short: {outcome:?}");

@@ -1,6 +1,7 @@
 //! SASL: settings, a server's authentication phase, and `NetworkClient`'s login. The server is a controller that forms a
-//! quorum alone. Brokers share its authentication code.
+//! quorum alone, except in `brokers`.
 
+mod brokers;
 mod client;
 mod logins;
 mod server;

@@ -92,6 +92,15 @@ impl Server {
         }
     }
 
+    /// Advances the clock by `ms` without running the timers on the way, and opens a connection if none has logged in.
+    #[cfg(feature = "jwks")]
+    pub fn skip(&mut self, ms: u64) {
+        self.now = Now { mono: self.now.mono.plus_ms(ms), wall_ms: self.now.wall_ms + ms as i64 };
+        if !self.is_authenticated {
+            self.connect();
+        }
+    }
+
     fn handle(&mut self, input: Input) {
         self.controller.handle(&mut Ctx { now: self.now, disk: &mut self.disk, out: &mut self.out }, input);
         for output in self.out.drain().collect::<Vec<_>>() {

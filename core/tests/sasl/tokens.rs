@@ -37,3 +37,29 @@ fn only_valid_tokens_log_in_and_their_sessions_end_with_them() {
         assert!(!server.is_authenticated && server.logged_cause().contains(&cause));
     }
 }
+
+#[test]
+fn an_expired_token_ends_its_session_and_cannot_renew_it() {
+    let tokens: Vec<(String, Option<String>, String)> = serde_json::from_str(include_str!("tokens.json")).unwrap();
+    let alice = login(Mechanism::OAuthBearer, "", &tokens[0].2);
+    let mut server = server();
+    server.skip(3_590_000);
+    server.log_in(&alice);
+    server.run_for(5000);
+    assert!(server.is_serving());
+    server.run_for(1);
+    let mut renewing = server.clone();
+    assert!(!server.is_serving() && server.is_closed);
+    assert_eq!(server.logged_cause(), "the session of user alice expired without re-authentication");
+
+    // Within `sasl.oauthbearer.clock.skew.seconds`, the token still logs in, but for no time at all.
+    let mut skewed = renewing.clone();
+    assert_eq!(skewed.log_in(&alice), Some(0));
+    skewed.run_for(1);
+    assert!(!skewed.is_serving() && skewed.is_closed);
+
+    renewing.skip(60_000);
+    assert_eq!(renewing.log_in(&alice), None);
+    assert!(renewing.logged_cause().contains("expired"), "{}", renewing.logged_cause());
+    assert!(!renewing.is_serving());
+}

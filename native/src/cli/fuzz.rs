@@ -40,6 +40,7 @@ pub(super) struct FuzzArgs {
     start: u64,
     /// A scenario name, or one of: any (a random scenario per seed), any-consumer-groups and any-share-groups (the same
     /// with those group types), any-operations (the same with racks, throttles and cordons),
+    /// any-storage (failed syncs and disks, added brokers, lost racks), any-security (SASL, ACLs and quotas),
     /// any-quorum (a dynamic quorum whose voters change),
     /// built (clusters like those of the page's builder), all (a random scenario, sandbox and groups in turn)
     #[arg(long, default_value = fuzz::ALL, value_name = "NAME")]

@@ -51,6 +51,8 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
     let scenarios: &[&str] = match BUGS.iter().find(|&&(bug, ..)| lab_core::zoo::has(bug)).map(|&(_, of, _)| of) {
         _ if lab_core::zoo::has(lab_core::zoo::Bug::ReassignmentEndsEarly) => &[fuzz::ANY_OPERATIONS],
         Some("dynamic quorum") => &[fuzz::ANY_QUORUM],
+        Some("failed syncs") => &[fuzz::ANY_STORAGE],
+        Some("security") => &[fuzz::ANY_SECURITY],
         Some("applications") => &[fuzz::PIPELINES],
         Some("consumer groups") => &[fuzz::ANY_CONSUMER_GROUPS],
         Some("share groups") => &[fuzz::ANY_SHARE_GROUPS],

@@ -152,4 +152,17 @@ pub enum Action {
         replication_factor: i16,
         configs: Vec<(String, String)>,
     },
+    /// Fails the node's next fsync of a file whose path contains `pattern`, so that the file's unsynced bytes never
+    /// reach the disk. The fault ends with the process.
+    FailSync {
+        node: NodeId,
+        pattern: String,
+    },
+    /// Opens a connection to the broker `node` that logs in as `user` with SASL/PLAIN, re-authenticates as
+    /// `next_user`, and requests metadata. A client whose credentials were replaced does the same.
+    Reauthenticate {
+        node: NodeId,
+        user: String,
+        next_user: String,
+    },
 }

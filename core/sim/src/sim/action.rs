@@ -38,6 +38,10 @@ pub fn print_action(action: &Action) -> String {
         Action::DiskFull { node, full: false } => format!("disk-free:{node}"),
         Action::DiskFail { node } => format!("disk-fail:{node}"),
         Action::DiskReplace { node } => format!("disk-replace:{node}"),
+        Action::FailSync { node, pattern } => format!("fail-sync:{node}:{}", escape(pattern)),
+        Action::Reauthenticate { node, user, next_user } => {
+            format!("reauthenticate:{node}:{}:{}", escape(user), escape(next_user))
+        }
         Action::SlowDisk { node, ms } => format!("slow-disk:{node}:{ms}"),
         Action::Repeat { node, api_key, back } => format!("repeat:{node}:{api_key}:{back}"),
         Action::AddConsumer { consumer: None } => "add-consumer".into(),
@@ -117,6 +121,8 @@ pub fn parse_action(text: &str) -> Result<Action, String> {
             let (api_key, back) = (words.parse(1, "API key")?, words.parse(2, "number")?);
             (Action::Repeat { node: words.node(0)?, api_key, back }, 3)
         }
+        "fail-sync" => (Action::FailSync { node: words.node(0)?, pattern: words.text(1, "part of a path")? }, 2),
+        "reauthenticate" => (words.reauthenticate()?, 3),
         "disk-full" => (Action::DiskFull { node: words.node(0)?, full: true }, 1),
         "disk-free" => (Action::DiskFull { node: words.node(0)?, full: false }, 1),
         "disk-fail" => (Action::DiskFail { node: words.node(0)? }, 1),
@@ -154,6 +160,11 @@ struct Arguments<'a>(Vec<&'a str>);
 impl<'a> Arguments<'a> {
     fn word(&self, i: usize, what: &str) -> Result<&'a str, String> {
         self.0.get(i).copied().ok_or_else(|| format!("lacks its {what}"))
+    }
+
+    fn reauthenticate(&self) -> Result<Action, String> {
+        let (node, user, next_user) = (self.node(0)?, self.text(1, "user")?, self.text(2, "second user")?);
+        Ok(Action::Reauthenticate { node, user, next_user })
     }
 
     fn parse<T: FromStr>(&self, i: usize, what: &str) -> Result<T, String> {

@@ -12,7 +12,9 @@ mod faults;
 mod groups;
 mod operations;
 mod quorum;
+mod security;
 mod shrink;
+mod storage;
 
 use lab_common::id::NodeId;
 use lab_runtime::{
@@ -90,6 +92,12 @@ pub const ANY_SHARE_GROUPS: &str = "any-share-groups";
 /// Like [`ANY`], with racks, follower fetching, throttled reassignments and cordoned brokers.
 pub const ANY_OPERATIONS: &str = "any-operations";
 
+/// Like [`ANY`], with failed syncs, failed and replaced disks, added brokers and lost racks.
+pub const ANY_STORAGE: &str = "any-storage";
+
+/// Like [`ANY`], with SASL sessions that expire, and with ACLs and client quotas that change.
+pub const ANY_SECURITY: &str = "any-security";
+
 /// The scenario name that makes the fuzzer change the voters of a dynamic quorum (KIP-853) under controller faults.
 pub const ANY_QUORUM: &str = "any-quorum";
 
@@ -139,6 +147,8 @@ pub fn scenario(seed: u64, name: &str) -> Result<Scenario, String> {
         ANY_CONSUMER_GROUPS => Some(any::generate(seed, any::Generator::consumer_groups)),
         ANY_SHARE_GROUPS => Some(any::generate(seed, any::Generator::share_groups)),
         ANY_OPERATIONS => Some(any::generate(seed, any::Generator::operations)),
+        ANY_STORAGE => Some(any::generate(seed, any::Generator::storage)),
+        ANY_SECURITY => Some(any::generate(seed, any::Generator::security)),
         _ => None,
     };
     // Background traffic would keep the logs from ever becoming quiescent.
@@ -221,14 +231,25 @@ struct Fuzz {
     operates: bool,
     /// The tool commands that must still succeed to undo those actions.
     cleanup: Vec<String>,
+    /// The faults that only the scenario's family has.
+    family_fault: Option<Inject>,
 }
+
+/// A function that injects a random fault, and returns the actions that undo it.
+type Inject = fn(&mut Fuzz) -> Vec<Action>;
 
 impl Fuzz {
     fn new(seed: u64, name: &str, until: Time) -> Result<Self, String> {
         let any = [ANY, ANY_CONSUMER_GROUPS, ANY_SHARE_GROUPS, ANY_OPERATIONS].contains(&resolve_name(seed, name));
+        let family_fault: Option<Inject> = match name {
+            ANY_STORAGE => Some(Self::inject_storage_fault),
+            ANY_SECURITY => Some(Self::inject_security_fault),
+            _ => None,
+        };
         Ok(Self {
             until,
-            any,
+            any: any || family_fault.is_some(),
+            family_fault,
             migrates: name == ANY_CONSUMER_GROUPS,
             operates: name == ANY_OPERATIONS,
             ..Self::of(World::new(scenario(seed, name)?, seed))
@@ -247,6 +268,7 @@ impl Fuzz {
             migrates: false,
             operates: false,
             cleanup: Vec::new(),
+            family_fault: None,
         }
     }
 
@@ -320,6 +342,7 @@ impl Fuzz {
             self.act(Action::SlowDisk { node, ms: 0 });
         }
         self.act(Action::Heal);
+        self.repair_disks();
         for node in std::mem::take(&mut self.filled) {
             self.act(Action::DiskFull { node, full: false });
             self.act(Action::Kill { node });
@@ -381,9 +404,12 @@ impl Fuzz {
                     command: ConsumerCommand::Processing { ms: 0 },
                 });
             }
-            if self.clean_up() {
+            if self.clean_up() || self.restore_acls() {
                 if now.ms_since(begun) >= CONVERGENCE_MS {
-                    return Err(format!("everything converges after healing: {:?} keeps failing", self.cleanup.last()));
+                    return Err(format!(
+                        "everything converges after healing: {:?} keeps failing",
+                        self.world.lines.last()
+                    ));
                 }
                 continue;
             }

@@ -66,6 +66,8 @@ impl World {
             Action::DiskFull { node, full } => self.fill_disk(*node, *full),
             Action::DiskFail { node } => self.fail_disk(*node),
             Action::DiskReplace { node } => self.replace_disk(*node),
+            Action::FailSync { node, pattern } => self.fail_sync(*node, pattern),
+            Action::Reauthenticate { node, user, next_user } => self.reauthenticate(*node, [user, next_user]),
             Action::SlowDisk { node, ms } => self.slow_disk(*node, *ms),
             Action::Repeat { node, api_key, back } => self.repeat(*node, *api_key, *back),
             Action::Admin { command } => self.administer(command),
@@ -402,6 +404,15 @@ impl World {
         let ix = self.server(node)?;
         self.nodes[ix].disk.set_full(full);
         self.record_event(ix, None, || EventKind::DiskFull { full });
+        Ok(())
+    }
+
+    fn fail_sync(&mut self, node: NodeId, pattern: &str) -> Result<(), String> {
+        let ix = self.server(node)?;
+        if self.nodes[ix].process.is_none() {
+            return Err(format!("node {node} is down"));
+        }
+        self.nodes[ix].disk.fail_next_sync(pattern);
         Ok(())
     }
 

@@ -176,6 +176,9 @@ mod tests {
             Action::DiskFull { node: a, full: false },
             Action::DiskFail { node: a },
             Action::DiskReplace { node: a },
+            Action::FailSync { node: a, pattern: "orders-0/0".into() },
+            Action::FailSync { node: a, pattern: String::new() },
+            Action::Reauthenticate { node: a, user: "alice".into(), next_user: "a:b".into() },
             Action::Produce { producer: None, topic: topic.clone(), partition: None, key: None, value: "x".into() },
             Action::Produce {
                 producer: Some(NodeId(1002)),

@@ -16,6 +16,7 @@ mod acked;
 mod committed;
 mod compaction;
 mod exactly_once;
+mod failed_syncs;
 mod high_watermark;
 mod log_matching;
 mod losses;
@@ -37,7 +38,9 @@ mod sessions;
 mod shares;
 
 // Server responses.
+mod authorization;
 mod responses;
+mod security;
 
 // The map in which checkers store their history.
 mod shared_map;
@@ -102,6 +105,8 @@ pub struct Checks {
     exactly_once: exactly_once::ExactlyOnce,
     sessions: sessions::Sessions,
     answers: responses::Responses,
+    pub(in crate::sim) failed_syncs: failed_syncs::FailedSyncs,
+    pub(in crate::sim) security: security::Security,
     /// Maps each controller to a hash of its quorum and metadata state at its last check. A controller is checked again
     /// only when that hash changes.
     looked: BTreeMap<NodeId, u64>,
@@ -384,6 +389,8 @@ impl Checks {
         self.rewinds.ended(id);
         self.sessions.ended(id);
         self.answers.ended(id);
+        self.failed_syncs.ended(id);
+        self.security.ended(id);
         self.reads.ended(id);
     }
 
@@ -497,6 +504,7 @@ impl Checks {
     /// Tells the checkers that connection `conn` of server `id` has closed, so that they no longer expect responses to
     /// its pending requests.
     pub fn closed(&mut self, id: NodeId, conn: ConnId) {
+        self.security.closed(id, conn);
         self.answers.closed(id, conn);
         self.deletions.closed(id, conn);
         self.shares.iter_mut().for_each(|shares| shares.closed(id, conn));

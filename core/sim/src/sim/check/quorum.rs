@@ -10,7 +10,7 @@ use lab_protocol::wire::vote::PartitionData;
 use lab_server::{controller::Controller, raft::Raft};
 use lab_storage::disk::MemDisk;
 
-use super::Findings;
+use super::{Findings, failed_syncs::check_vote};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Quorum {
@@ -73,6 +73,9 @@ impl Quorum {
         let (epoch, candidate) = (asked.replica_epoch, asked.replica_id);
         if !asked.pre_vote {
             self.vote_once(voter, epoch, candidate, found);
+            if !disk.failed_syncs().is_empty() {
+                check_vote((voter, disk), epoch, Some(candidate), found);
+            }
         }
         // Before its response was sent, the voter may have fetched from a leader that won without its vote.
         let batches = raft.batches(disk, raft.log_start_offset(), usize::MAX);

@@ -251,10 +251,9 @@ mod tests {
     #[test]
     fn every_seed_draws_a_scenario() {
         for seed in 0..1000 {
-            let text = generate(
-                seed,
-                [|_: &mut Generator| {}, Generator::consumer_groups, Generator::share_groups][seed as usize % 3],
-            );
+            let families: [fn(&mut Generator); 5] =
+                [|_| {}, Generator::consumer_groups, Generator::share_groups, Generator::storage, Generator::security];
+            let text = generate(seed, families[seed as usize % families.len()]);
             let scenario = Scenario::parse(&text).unwrap_or_else(|why| panic!("{text}: {why}"));
             assert_eq!(scenario.name, text);
             assert_eq!(scenario.consumers().filter(|c| c.name == "B").count(), 1);

@@ -28,6 +28,8 @@ enum Fault {
     Errand,
     /// A producer is killed or paused, possibly within a transaction.
     Producer,
+    /// One of the faults that only the scenario's family has.
+    OfFamily,
 }
 
 const FAULTS: [Fault; 9] = [
@@ -68,6 +70,9 @@ impl Fuzz {
         }
         if kinds.is_empty() {
             kinds = vec![Fault::Kill, Fault::Pause];
+        }
+        if self.family_fault.is_some() {
+            kinds.extend(vec![Fault::OfFamily; kinds.len()]);
         }
         let wanted = self.rng.u64(3..12) as usize;
         let pause_ms = (FAULTS_TO.as_ms() - FAULTS_FROM.as_ms()) / wanted as u64;
@@ -164,6 +169,7 @@ impl Fuzz {
                 self.repeat(node);
                 return Vec::new();
             }
+            Fault::OfFamily => return self.family_fault.map(|inject| inject(self)).unwrap_or_default(),
             Fault::Errand => return self.admin_operation(),
             Fault::Producer => {
                 let producers = self.producers();

@@ -63,6 +63,22 @@ impl World {
     /// Panics if `server` is not a server of this world.
     pub fn connect_as(&mut self, principal: &str, server: NodeId) -> Option<ConnId> {
         let ix = self.index(server).expect("a server of this world");
+        self.connect(ix, |world, conn| world.accepted_internally(ix, conn, "outside:1".into(), principal))
+    }
+
+    /// Like [`Self::connect_as`], but to a `listener` for clients, on which the connection may have to log in.
+    ///
+    /// # Panics
+    /// Panics if `broker` is not a server of this world, or if the scenario has no such listener.
+    pub fn connect_to_listener(&mut self, listener: &str, broker: NodeId) -> Option<ConnId> {
+        let ix = self.index(broker).expect("a server of this world");
+        let mut listeners = self.scenario.security.listeners.iter();
+        let port = listeners.find(|it| it.name == listener).expect("a listener of this scenario").port;
+        self.connect(ix, |world, conn| world.accepted(ix, port, conn, "outside:1".into()))
+    }
+
+    /// Opens a connection to server `ix`, which learns of it from the input that `accepted` returns.
+    fn connect(&mut self, ix: NodeIndex, accepted: impl FnOnce(&Self, ConnId) -> Input) -> Option<ConnId> {
         if !self.nodes[ix].listening {
             return None;
         }
@@ -70,7 +86,7 @@ impl World {
         let conn = ConnId(FIRST_CONN + self.asked);
         // The server may close the connection as soon as it opens.
         self.outside = Some(ExternalRequest { conn, answer: ExternalResponse::Nothing });
-        self.dispatch(ix, self.accepted_internally(ix, conn, "outside:1".into(), principal), None);
+        self.dispatch(ix, accepted(self, conn), None);
         Some(conn)
     }
 
@@ -105,10 +121,17 @@ impl World {
     /// Sends a request `frame` directly to server `ix`, like [`Self::request`], but returns at once and discards the
     /// response. `cause` is the event that led to the request. The connection closes after a timeout.
     pub(in crate::sim) fn post(&mut self, ix: NodeIndex, frame: Bytes, cause: Option<EventId>) {
+        self.post_all(ix, self.nodes[ix].endpoint.port, vec![frame], cause);
+    }
+
+    /// Like [`Self::post`], for several `frames` on one connection to the listener at `port`.
+    pub(super) fn post_all(&mut self, ix: NodeIndex, port: u16, frames: Vec<Bytes>, cause: Option<EventId>) {
         self.asked += 1;
         let conn = ConnId(FIRST_CONN + self.asked);
-        self.dispatch_or_queue(ix, self.accepted_internally(ix, conn, "outside:1".into(), self.node_principal()));
-        self.dispatch_or_queue(ix, Input::Frame { conn, bytes: frame, cause });
+        self.dispatch_or_queue(ix, self.accepted(ix, port, conn, "outside:1".into()));
+        for bytes in frames {
+            self.dispatch_or_queue(ix, Input::Frame { conn, bytes, cause });
+        }
         let incarnation = self.nodes[ix].incarnation;
         self.enqueue(self.now.plus_ms(EXTERNAL_TIMEOUT_MS), ScheduledTask::HangUp { node: ix, incarnation, conn });
     }

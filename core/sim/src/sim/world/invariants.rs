@@ -68,7 +68,34 @@ impl World {
             checks.quorum_disks(offset, voters.map(|node| (node.id, &node.disk)), &mut found);
         }
         self.report_findings(ix, None, found);
+        self.check_faults(ix);
         self.check_drained(ix);
+    }
+
+    /// Runs the checkers that apply only after a failed sync or in a secured cluster, after node `ix` has handled an
+    /// input or as it exits.
+    pub(super) fn check_faults(&mut self, ix: NodeIndex) {
+        let node = &self.nodes[ix];
+        let (Some(checks), Some(process)) = (&mut self.checks, &node.process) else { return };
+        let mut found = Findings::default();
+        if !node.disk.failed_syncs().is_empty() {
+            checks.failed_syncs.check((node.id, process, &node.disk), self.now, &mut found);
+        }
+        if self.scenario.security.has_listeners() {
+            checks.security.on_step(process, &mut found);
+        }
+        if !found.broken.is_empty() {
+            self.report_findings(ix, None, found);
+        }
+    }
+
+    /// Tells the checkers of a connection that node `ix` has accepted on the named `listener`.
+    pub(super) fn check_accepted(&mut self, ix: NodeIndex, conn: ConnId, listener: &str) {
+        let uses_sasl =
+            self.scenario.security.listeners.iter().any(|it| it.name == listener && it.protocol.uses_sasl());
+        if let Some(checks) = self.checks.as_mut().filter(|_| uses_sasl) {
+            checks.security.on_accept(self.nodes[ix].id, conn);
+        }
     }
 
     /// Checks that server `ix` left no work undone after its last input: waking a clone of the server must produce no
@@ -109,6 +136,9 @@ impl World {
         }
         if let (Some(checks), Some(process)) = (&mut self.checks, &node.process) {
             checks.on_request(node.id, process, conn, frame, self.now);
+            if self.scenario.security.has_listeners() {
+                checks.security.on_request((node.id, process), conn, frame, self.now);
+            }
         }
     }
 
@@ -124,6 +154,9 @@ impl World {
         }
         let (Some(checks), Some(process)) = (&mut self.checks, &node.process) else { return };
         let mut found = Findings::default();
+        if self.scenario.security.has_listeners() {
+            checks.security.on_response((node.id, process), conn, frame, self.now, &mut found);
+        }
         checks.on_response((node.id, process, &node.disk), conn, frame, &mut found);
         self.report_findings(ix, None, found);
     }

@@ -82,6 +82,7 @@ impl World {
         self.hash_input(ix, &input);
         match &input {
             Input::Frame { conn, bytes, .. } => self.check_request(ix, *conn, bytes),
+            Input::Accepted { conn, listener, .. } => self.check_accepted(ix, *conn, listener),
             Input::Closed { conn } => {
                 let id = self.nodes[ix].id;
                 self.checks.iter_mut().for_each(|checks| checks.closed(id, *conn));
@@ -167,6 +168,7 @@ impl World {
     }
 
     pub(super) fn handle_exit(&mut self, ix: NodeIndex) {
+        self.check_faults(ix);
         if let Some(recorder) = &mut self.nodes[ix].recorder {
             recorder.end();
         }

@@ -4,8 +4,15 @@
 //! connection fails unless both ends use it or neither does, and its frames are marked as encrypted. There are no
 //! handshake messages, certificates or ciphers.
 
-use lab_common::id::{ConnId, Endpoint};
-use lab_protocol::acl::{PatternType, Permission};
+use lab_common::id::{ConnId, Endpoint, NodeId};
+use lab_protocol::{
+    acl::{PatternType, Permission},
+    security::{Mechanism, exchange::ClientExchange},
+    wire::{
+        frame::request_parts, metadata::MetadataRequest, records::Records, sasl_authenticate::SaslAuthenticateRequest,
+        sasl_handshake::SaslHandshakeRequest,
+    },
+};
 use lab_runtime::{
     seam::Input,
     trace::SecurityEvent,
@@ -100,6 +107,27 @@ impl World {
         } else {
             Input::Opened { conn, listener: Some(role.listener()), peer, principal }
         }
+    }
+
+    /// Opens a connection to broker `id` that logs in as each of `users` in turn, and then requests metadata. PLAIN has
+    /// no challenge, so no request depends on a response.
+    #[inline(never)]
+    pub(in crate::sim) fn reauthenticate(&mut self, id: NodeId, users: [&str; 2]) -> Result<(), String> {
+        let security = &self.scenario.security;
+        let ix = self.index(id).filter(|&ix| self.nodes[ix].role == Role::Broker && self.nodes[ix].listening);
+        let ix = ix.ok_or_else(|| format!("node {id} is not a broker that is listening"))?;
+        let listener = security.listeners.iter().find(|it| it.mechanisms.contains(&Mechanism::Plain));
+        let port = listener.ok_or("no listener has PLAIN; write listener CLIENTS mechanisms=PLAIN")?.port;
+        let mut requests = Vec::new();
+        for (correlation_id, user) in (0..).step_by(2).zip(users) {
+            let (_, auth_bytes) = ClientExchange::start(&security.login_with(Mechanism::Plain, user)?, "");
+            let handshake = SaslHandshakeRequest { mechanism: Mechanism::Plain.name().into() };
+            requests.push(request_parts(1, correlation_id, user, &handshake));
+            requests.push(request_parts(2, correlation_id + 1, user, &SaslAuthenticateRequest { auth_bytes }));
+        }
+        requests.push(request_parts(12, 4, users[1], &MetadataRequest::default()));
+        self.post_all(ix, port, requests.into_iter().map(|parts| Records::Parts(parts).bytes()).collect(), None);
+        Ok(())
     }
 
     fn has_node_certificate(&self, ix: NodeIndex) -> bool {

@@ -98,6 +98,21 @@ impl SecuritySpec {
         list.split(';').map(str::trim).filter(|principal| !principal.is_empty())
     }
 
+    /// Returns the ACLs with which the cluster starts.
+    pub(in crate::sim) fn acl_bindings(&self) -> impl Iterator<Item = &AclBinding> {
+        self.acls.iter().flat_map(|acl| &acl.bindings)
+    }
+
+    /// Returns the credentials of the user `name` for `mechanism`.
+    pub(in crate::sim) fn login_with(&self, mechanism: Mechanism, name: &str) -> Result<Login, String> {
+        Ok(self.user(name)?.login(mechanism))
+    }
+
+    fn user(&self, name: &str) -> Result<&UserSpec, String> {
+        let user = self.users.iter().find(|user| user.name == name);
+        user.ok_or_else(|| format!("there is no user {name:?}; write user {name} above"))
+    }
+
     fn listener(&self, name: &str) -> Result<&ListenerSpec, String> {
         let found = self.listeners.iter().find(|listener| listener.name.eq_ignore_ascii_case(name));
         found.ok_or_else(|| format!("there is no listener {name:?}; write listener {name} above"))
@@ -105,8 +120,7 @@ impl SecuritySpec {
 
     /// Returns the settings with which the user `name` logs in on `listener`, using its first mechanism.
     fn login_on(&self, listener: Option<&ListenerSpec>, name: &str) -> Result<ClientSecurity, String> {
-        let user = self.users.iter().find(|user| user.name == name);
-        let user = user.ok_or_else(|| format!("there is no user {name:?}; write user {name} above"))?;
+        let user = self.user(name)?;
         let listener = listener.ok_or("there is no listener; write listener CLIENTS protocol=SASL_SSL above")?;
         let mechanism = listener.mechanisms.first().ok_or_else(|| {
             let (own, protocol) = (&listener.name, listener.protocol.name());

@@ -77,7 +77,7 @@ impl SecuritySpec {
                 records.push(record.expect("the user was validated when the scenario was parsed").into());
             }
         }
-        records.extend(acls::records(&self.acls.iter().flat_map(|acl| acl.bindings.clone()).collect::<Vec<_>>()));
+        records.extend(acls::records(&self.acl_bindings().cloned().collect::<Vec<_>>()));
         for (entity, limits) in &self.quotas {
             records.extend(limits.iter().map(|(key, limit)| MetadataRecord::from(entity.to_record(key, Some(*limit)))));
         }
