@@ -89,7 +89,10 @@ fn several_voters_need_one_cluster_id() {
         command.env("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@a:9093,2@b:9093,3@c:9093");
         command
     };
-    assert!(exits(&mut format(&["--standalone"]), 1).contains("lists others"));
+    for voters in ["1@a:9093,2@b:9093,3@c:9093", "1@a:9093"] {
+        let error = exits(format(&["--standalone"]).env("KAFKA_CONTROLLER_QUORUM_VOTERS", voters), 1);
+        assert!(error.contains("controller.quorum.voters and --standalone") && !dir.path().join("data").exists());
+    }
     assert!(exits(&mut format(&[]), 0).contains("need the same cluster id"));
 }
 

@@ -108,16 +108,6 @@ pub(super) fn is_only_voter(config: &ServerConfig) -> bool {
     config.controller && config.node.voters.len() == 1
 }
 
-pub(super) fn check_standalone(config: &ServerConfig) -> Outcome {
-    if is_only_voter(config) {
-        return Ok(());
-    }
-    let cause =
-        if config.controller { "controller.quorum.voters lists others" } else { "this node is not a controller" };
-    Err(Failure::new(format!("--standalone formats the only controller of a cluster, but {cause}"))
-        .next("Leave out --standalone, and give every node the same --cluster-id."))
-}
-
 pub(super) fn check_cluster_id(id: &str) -> Outcome {
     if lab_core::id::Uuid::parse(id).is_none() {
         return Err(Failure::usage(format!("invalid --cluster-id {id}: expected 22 characters of URL-safe base64")));

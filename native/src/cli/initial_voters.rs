@@ -10,7 +10,7 @@ use lab_core::{
     raft::{ReplicaKey, VoterNode},
 };
 
-use super::format::{check_standalone, is_only_voter};
+use super::format::is_only_voter;
 use crate::{
     failure::{Failure, Outcome},
     node,
@@ -50,12 +50,23 @@ impl QuorumArgs {
                 return Err(Failure::new("You cannot specify controller.quorum.voters and --initial-controllers.")
                     .next("For a dynamic quorum, set controller.quorum.bootstrap.servers instead."));
             }
+            _ if self.standalone && is_static => {
+                return Err(Failure::new("You cannot specify controller.quorum.voters and --standalone.").next(
+                    "For a static quorum, leave out --standalone. For a dynamic one, set \
+                     controller.quorum.bootstrap.servers instead of the voters.",
+                ));
+            }
             (Some(list), _) => parse_list(list, listener)?,
-            (None, Some(endpoint)) if self.standalone && !is_static => {
+            (None, Some(endpoint)) if self.standalone => {
                 let key = ReplicaKey { id: config.node.node_id, directory_id: node::random_uuid() };
                 vec![VoterNode::new(key, listener, endpoint.clone())]
             }
-            _ if self.standalone => check_standalone(config).map(|()| Vec::new())?,
+            (None, None) if self.standalone => {
+                return Err(Failure::new(
+                    "--standalone formats the only controller of a cluster, but this node is not a controller",
+                )
+                .next("Leave out --standalone, and give every node the same --cluster-id."));
+            }
             _ => Vec::new(),
         };
         if self.no_initial_controllers && !is_static && is_only_voter(config) {
