@@ -291,6 +291,12 @@ fn certificates_are_reloaded_and_a_bad_update_keeps_the_old_one() {
 
     node.write("third.pem", &node.authority.issue("node", 2202));
     let alter = "tool kafka-configs --alter --broker 1 --add-config listener.name.out.ssl.keystore.location=third.pem";
+    node.write("renamed.pem", &next.issue("other", 2200));
+    for (file, cause) in [("missing", "No such file"), ("ca", "private key"), ("renamed", "ssl.allow.dn.changes")] {
+        node.fails(0, &old, &alter.replace("third", file), cause);
+    }
+    node.fails(0, &old, &alter.replace("out.ssl.keystore", "in.ssl.truststore"), "would reject");
+    assert!(!node.succeeds(0, &old, "tool kafka-configs --describe --broker 1", "").contains("ssl."));
     node.succeeds(0, &old, alter, "");
     node.logs("valid until 2202-01-01");
     node.succeeds(1, &old, "topics list", "");

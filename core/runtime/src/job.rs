@@ -1,7 +1,10 @@
 //! Background jobs: long-running work as pure functions of owned input, so that `handle` never blocks and heartbeats
 //! are sent on time.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
+use lab_protocol::security::Secret;
 use lab_storage::log::{
     cleaner::work::{Work, WorkResult},
     rejection::Rejection,
@@ -18,6 +21,9 @@ pub enum Job {
     ValidateBatches { batches: Vec<(Bytes, RecordRules)> },
     /// Runs one step of log compaction on a chunk of batches: either hashing their keys or removing obsolete records.
     Clean(Work),
+    /// Checks that the broker's listeners would accept the TLS stores that the proposed `dynamic` configs name. Only the
+    /// native driver has stores to read, so [`Job::run`] accepts all.
+    CheckStores { dynamic: BTreeMap<String, Secret> },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +33,8 @@ pub enum JobResult {
     Validated(Vec<Result<ValidBatch, Rejection>>),
     /// The result of a compaction step, or the reason that a batch could not be read.
     Cleaned(Result<WorkResult, String>),
+    /// The result of `Job::CheckStores`, with the reason that a store is rejected.
+    StoresChecked(Result<(), String>),
 }
 
 impl Job {
@@ -37,6 +45,7 @@ impl Job {
                 batches.iter().map(|(bytes, rules)| validate(bytes, rules).map_err(Rejection::from)).collect(),
             ),
             Self::Clean(work) => JobResult::Cleaned(work.run()),
+            Self::CheckStores { .. } => JobResult::StoresChecked(Ok(())),
         }
     }
 
@@ -45,6 +54,7 @@ impl Job {
         match self {
             Self::ValidateBatches { batches } => batches.iter().map(|(bytes, _)| bytes.len()).sum(),
             Self::Clean(work) => work.size(),
+            Self::CheckStores { .. } => 0,
         }
     }
 }

@@ -21,6 +21,7 @@ use std::{
     cell::{Cell, RefCell},
     collections::HashMap,
     rc::Rc,
+    sync::Arc,
     time::Duration,
 };
 
@@ -177,7 +178,7 @@ struct Shared<M, D> {
     state: RefCell<State<M, D>>,
     clock: Clock,
     limits: Limits,
-    run_job: RunJob,
+    run_job: RefCell<Arc<dyn Fn(Job) -> JobResult + Send + Sync>>,
     me: NodeId,
     timer: Notify,
     /// The time at which the timer task will next wake the state machine, or `None` if no wake-up is scheduled.
@@ -238,7 +239,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
             }),
             clock,
             limits,
-            run_job,
+            run_job: RefCell::new(Arc::new(run_job)),
             me,
             timer: Notify::new(),
             armed: Cell::new(None),
@@ -275,6 +276,11 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     /// has been opened yet.
     pub(crate) fn set_tls(&self, choose: impl Fn(&M, ConnId) -> Option<Connector> + 'static) {
         self.0.state.borrow_mut().choose_tls = Box::new(choose);
+    }
+
+    /// Replaces the function that runs background jobs.
+    pub(crate) fn set_job_runner(&self, run: impl Fn(Job) -> JobResult + Send + Sync + 'static) {
+        self.0.run_job.replace(Arc::new(run));
     }
 
     /// Returns the TLS failure that a client should treat as fatal, like Java's `SslAuthenticationException`.
@@ -454,7 +460,7 @@ impl<M: Machine + 'static, D: Files + 'static> Driver<M, D> {
     }
 
     fn work(&self, token: Token, job: Job) {
-        let (driver, run) = (self.clone(), self.0.run_job);
+        let (driver, run) = (self.clone(), Arc::clone(&self.0.run_job.borrow()));
         self.spawn(async move {
             // A panic in a job is a bug in core, and ends the process like a panic in the state machine.
             let result = spawn_blocking(move || run(job)).await.expect("a job must not panic");

@@ -3,7 +3,13 @@
 use std::{fs, os::unix::fs::PermissionsExt, path::Path, sync::Arc, time::Duration};
 
 use lab_core::{
-    config::NodeConfig, id::NodeId, live::to_hex, metadata::image::ConfigResource, seam::Listener, security::Secret,
+    config::NodeConfig,
+    id::NodeId,
+    job::{Job, JobResult},
+    live::to_hex,
+    metadata::image::ConfigResource,
+    seam::Listener,
+    security::Secret,
 };
 use tokio::{
     task::{spawn_blocking, spawn_local},
@@ -67,13 +73,22 @@ pub(super) fn load_tls(config: &ServerConfig, kind: Listener) -> Outcome<Arc<Nod
     tls.map(Arc::new).map_err(|why| Failure::new(why).escaped().next("Correct the ssl.* settings and start again."))
 }
 
-/// Encrypts the driver's outbound connections, and starts a task that keeps the TLS stores current.
+/// Encrypts the driver's outbound connections, lets it check proposed TLS stores, and starts a task that keeps the
+/// stores current.
 pub(super) fn enable_tls<M: Viewed>(driver: &Driver<Taped<M>, FileDisk>, id: NodeId, tls: Arc<NodeTls>) {
     if !tls.is_used() {
         return;
     }
     let (driver, outbound) = (driver.clone(), Arc::clone(&tls));
     driver.set_tls(move |taped, conn| outbound.connector(taped.machine.is_to_controller(conn)));
+    let current = Arc::clone(&tls);
+    driver.set_job_runner(move |job| match job {
+        Job::CheckStores { dynamic } => {
+            let proposed = dynamic.into_iter().map(|(key, value)| (key, value.expose().to_owned())).collect();
+            JobResult::StoresChecked(current.validate(&proposed))
+        }
+        job => job.run(),
+    });
     spawn_local(async move {
         loop {
             sleep(RELOAD_INTERVAL).await;

@@ -78,6 +78,21 @@ impl NodeTls {
     pub(crate) fn refresh(&self, dynamic: &Properties) {
         self.listeners.iter().for_each(|listener| listener.refresh(dynamic));
     }
+
+    /// Checks that [`Self::refresh`] would accept the stores of each listener whose settings differ with the `proposed`
+    /// dynamic configuration. This blocks too, and changes nothing (Kafka: `SslFactory.validateReconfiguration`).
+    pub(crate) fn validate(&self, proposed: &Properties) -> Result<(), String> {
+        self.listeners.iter().try_for_each(|listener| {
+            let settings = listener.settings(proposed);
+            let old = Arc::clone(&listener.state().loaded);
+            if settings == old.settings {
+                return Ok(());
+            }
+            old.successor(&settings, listener.role)
+                .map(drop)
+                .map_err(|why| format!("listener {}: {why}", listener.name))
+        })
+    }
 }
 
 /// The TLS configuration of one listener.
@@ -107,6 +122,7 @@ struct State {
 }
 
 struct Loaded {
+    settings: Settings,
     stores: Stores,
     server: Option<Arc<ServerConfig>>,
     connector: Option<Connector>,
@@ -148,12 +164,14 @@ impl ListenerTls {
         Ok(Some(format!("User:{}", user?)))
     }
 
-    fn refresh(&self, dynamic: &Properties) {
+    fn settings(&self, dynamic: &Properties) -> Settings {
         let mut properties = self.properties.clone();
-        // Kafka applies only these to a running listener (`SslConfigs.RECONFIGURABLE_CONFIGS`).
-        let is_store = |key: &str| [".ssl.keystore.", ".ssl.truststore.", ".ssl.key."].iter().any(|k| key.contains(k));
-        properties.extend(dynamic.clone().into_iter().filter(|(key, _)| is_store(key)));
-        let settings = Settings::of_listener(&properties, &self.name, self.role.protocol.uses_sasl());
+        properties.extend(dynamic.clone().into_iter().filter(|(key, _)| listener::is_store_key(key)));
+        Settings::of_listener(&properties, &self.name, self.role.protocol.uses_sasl())
+    }
+
+    fn refresh(&self, dynamic: &Properties) {
+        let settings = self.settings(dynamic);
         let files = hash_files(&settings);
         let source = (settings, files);
         let (old, is_unchanged) = {
@@ -164,8 +182,7 @@ impl ListenerTls {
             }
             (Arc::clone(&state.loaded), is_unchanged)
         };
-        let result =
-            Loaded::new(&source.0, self.role).and_then(|new| new.check_replaces(&old, &source.0).map(|()| new));
+        let result = old.successor(&source.0, self.role);
         let mut state = self.state();
         state.source = source;
         let side = if self.role.serves { "listener" } else { "the client of listener" };
@@ -199,7 +216,13 @@ impl Loaded {
         let stores = Stores::load(settings)?;
         let server = role.serves.then(|| config::server(settings, &stores)).transpose()?;
         let connector = role.connects.then(|| config::client(settings, &stores)).transpose()?;
-        Ok(Self { stores, server, connector })
+        Ok(Self { settings: settings.clone(), stores, server, connector })
+    }
+
+    /// Loads the configuration for `settings`, if it may replace this one.
+    fn successor(&self, settings: &Settings, role: Role) -> Result<Self, String> {
+        let new = Self::new(settings, role)?;
+        new.check_replaces(self, settings).map(|()| new)
     }
 
     fn certificate(&self) -> Option<x509_parser::prelude::X509Certificate<'_>> {

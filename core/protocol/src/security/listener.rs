@@ -51,6 +51,12 @@ pub fn mechanism_setting<'a>(
     get(properties, &mechanism_key(listener, mechanism, key)).or_else(|| setting(properties, listener, key))
 }
 
+/// Whether `key` is a per-listener setting of a key store or trust store, which a running listener applies (Kafka:
+/// `SslConfigs.RECONFIGURABLE_CONFIGS`).
+pub fn is_store_key(key: &str) -> bool {
+    [".ssl.keystore.", ".ssl.truststore.", ".ssl.key."].iter().any(|part| key.contains(part))
+}
+
 /// Returns the listener on which nodes connect to controllers: the first of `controller.listener.names`.
 pub fn controller_listener(properties: &Properties) -> String {
     let names = items(get(properties, CONTROLLER_NAMES).unwrap_or_default());

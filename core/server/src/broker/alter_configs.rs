@@ -6,9 +6,13 @@ use std::collections::BTreeMap;
 use lab_protocol::{
     authorize::Resource,
     config::value,
+    security::{Secret, SecurityProtocol, listener},
     wire::{error::ErrorCode, frame, records::Records},
 };
-use lab_runtime::seam::Ctx;
+use lab_runtime::{
+    job::{Job, JobResult},
+    seam::Ctx,
+};
 
 use super::{Broker, api::RawRequest};
 use crate::metadata::{
@@ -27,13 +31,77 @@ const LOGGER: i8 = 8;
 /// if the broker handled the resource itself, or `None` if the controller must handle it.
 pub type LocalResults = Vec<Option<ResourceResult>>;
 
+/// A request that waits for the check of the TLS stores that it names.
+#[derive(Clone, Debug)]
+pub(super) struct PendingChange {
+    request: RawRequest,
+    apply: fn(&mut Broker, &mut Ctx, RawRequest, Option<&str>),
+}
+
+impl PendingChange {
+    pub(super) fn resume(self, broker: &mut Broker, ctx: &mut Ctx, result: JobResult) {
+        let JobResult::StoresChecked(verdict) = result else { unreachable!("the job checks stores") };
+        (self.apply)(broker, ctx, self.request, verdict.err().as_deref());
+    }
+}
+
 impl Broker {
     pub(super) fn alter_configs<R: AlterRequest>(&mut self, ctx: &mut Ctx, asked: RawRequest, request: &R) {
+        let changed = request.changes().iter().find_map(|change| self.changed_stores(change, R::WHOLE));
+        // The controller rejects a client without permission, which must not learn what the broker's files hold.
+        let Some(dynamic) = changed.filter(|_| self.may(&asked.reply, Resource::Cluster)) else {
+            return self.apply_config_changes(ctx, asked, request, None);
+        };
+        let apply = |broker: &mut Self, ctx: &mut Ctx, asked: RawRequest, bad_store: Option<&str>| {
+            let request: R = frame::decode_body(asked.reply.version, &asked.body).expect("it was decoded before");
+            broker.apply_config_changes(ctx, asked, &request, bad_store);
+        };
+        self.checking_stores.insert(ctx.out.job(Job::CheckStores { dynamic }), PendingChange { request: asked, apply });
+    }
+
+    /// Returns this broker's dynamic store settings after `change`, if it is valid and alters those of a TLS listener
+    /// (Kafka: `DynamicBrokerConfig.processListenerReconfigurable`). `whole` is set if it replaces all dynamic configs.
+    fn changed_stores(&self, change: &ResourceChange, whole: bool) -> Option<BTreeMap<String, Secret>> {
+        if !self.is_own_resource(change) {
+            return None;
+        }
+        let uses_tls =
+            |name: &str| listener::protocol(&self.config.properties, name).is_some_and(SecurityProtocol::uses_tls);
+        let is_store = |key: &str| listener::is_store_key(key) && key.split('.').nth(2).is_some_and(uses_tls);
+        let mut proposed = self.check_broker(change).ok()?;
+        proposed.retain(|key, _| is_store(key) && (!whole || change.keys.iter().any(|given| given.name == *key)));
+        let current = self.image.all_configs(&ConfigResource::broker(self.config.node_id));
+        let is_changed = proposed.iter().ne(current.iter().filter(|(key, _)| is_store(key)));
+        is_changed.then(|| proposed.into_iter().map(|(key, value)| (key, Secret::new(value))).collect())
+    }
+
+    fn is_own_resource(&self, change: &ResourceChange) -> bool {
+        ResourceType::from_code(change.kind) == Some(ResourceType::Broker)
+            && change.name == self.config.node_id.to_string()
+    }
+
+    /// Handles the request once its TLS stores, if any, are checked. `bad_store` is the reason that one is rejected.
+    fn apply_config_changes<R: AlterRequest>(
+        &mut self,
+        ctx: &mut Ctx,
+        asked: RawRequest,
+        request: &R,
+        bad_store: Option<&str>,
+    ) {
         let changes = request.changes();
         // The broker authorizes only changes to its loggers, and the controller all others.
         let changes_loggers = !R::WHOLE && changes.iter().any(|change| change.kind == LOGGER);
         let may_cluster = changes_loggers && self.may(&asked.reply, Resource::Cluster);
-        let answered: LocalResults = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
+        let mut answered: LocalResults = self.preprocess(&changes, R::WHOLE, request.validate_only(), may_cluster);
+        if let Some((why, at)) = bad_store.zip(changes.iter().position(|change| self.is_own_resource(change))) {
+            // The reason may quote a path of any length, and a response's strings are limited.
+            let why: String = why.chars().take(1000).collect();
+            let why = format!("Validation of dynamic config update of SSLFactory failed: {why}");
+            answered[at].get_or_insert(ResourceResult::new(
+                &changes[at],
+                invalid_request(&dynamic_config::invalid_change(&why)),
+            ));
+        }
         for event in self.loggers.take_events() {
             ctx.out.note(|| event);
         }
@@ -71,7 +139,7 @@ impl Broker {
                         let id = self.config.node_id;
                         self.loggers.change(id, &change.name, &change.keys, validate_only).map(|()| true)
                     }
-                    (_, Some(ResourceType::Broker)) => self.check_broker(change).map(|()| false),
+                    (_, Some(ResourceType::Broker)) => self.check_broker(change).map(|_| false),
                     (_, Some(_)) => Ok(false),
                     (kind, None) => invalid_request(&format!("Unknown resource type {kind}")),
                 })
@@ -86,7 +154,8 @@ impl Broker {
     }
 
     /// Validates a change to a broker's dynamic configuration (Kafka: `ConfigAdminManager.validateBrokerConfigChange`).
-    fn check_broker(&self, change: &ResourceChange) -> Result<(), Rejection> {
+    /// Returns the resource's configs with the change applied.
+    fn check_broker(&self, change: &ResourceChange) -> Result<BTreeMap<String, String>, Rejection> {
         let per_broker = !change.name.is_empty();
         if per_broker {
             match value::int(&change.name) {
@@ -124,7 +193,8 @@ impl Broker {
             proposed.insert(key.name.clone(), value);
         }
         let layers = Layers::of(&self.image, &self.config);
-        dynamic_config::check(&layers, &proposed, per_broker).or_else(|why| invalid_request(&why))
+        dynamic_config::check(&layers, &proposed, per_broker).or_else(|why| invalid_request(&why))?;
+        Ok(proposed)
     }
 }
 

@@ -93,6 +93,7 @@ pub(super) trait Guarded: Api {
 }
 
 /// A request whose header has been parsed.
+#[derive(Clone, Debug)]
 pub(super) struct RawRequest {
     pub reply: Reply,
     /// The encoded request, including its header. It is kept so that the broker can forward it to the controller.

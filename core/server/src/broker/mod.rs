@@ -136,6 +136,8 @@ pub struct Broker {
     replicas: ReplicaManager,
     /// The Produce requests whose records a background job is validating, keyed by the ID (token) of that job.
     validating: BTreeMap<Token, PendingValidation>,
+    /// The config changes whose TLS stores a background job is checking, keyed by the token of that job.
+    checking_stores: BTreeMap<Token, alter_configs::PendingChange>,
 
     producer_ids: ProducerIds,
     groups: GroupCoordinator,
@@ -179,6 +181,7 @@ impl Broker {
             authorizer: Authorizer::new(&config),
             replicas,
             validating: BTreeMap::new(),
+            checking_stores: BTreeMap::new(),
             producer_ids: ProducerIds::default(),
             groups: GroupCoordinator::new(Arc::clone(&config), now),
             transactions: Transactions::new(&config, now),
@@ -262,6 +265,8 @@ impl Machine for Broker {
             Input::JobDone { token, result } => {
                 if let Some(validating) = self.validating.remove(&token) {
                     self.handle_validation_result(ctx, validating, result);
+                } else if let Some(change) = self.checking_stores.remove(&token) {
+                    change.resume(self, ctx, result);
                 } else {
                     self.replicas.job_done(ctx, token, result);
                 }

@@ -53,10 +53,13 @@ pub fn check(old: &Layers<'_>, proposed: &BTreeMap<String, String>, per_broker: 
     }
     let new = if per_broker { Layers { broker: proposed, ..*old } } else { Layers { cluster: proposed, ..*old } };
     check_together(&new)?;
-    check_changes(old, &new).map_err(|why| {
-        let why = format!("org.apache.kafka.common.config.ConfigException: {why}");
-        format!("Invalid value {why} for configuration Invalid dynamic configuration")
-    })
+    check_changes(old, &new).map_err(|why| invalid_change(&why))
+}
+
+/// Returns Kafka's message for a change that a running broker cannot apply, for the reason `why`.
+pub(crate) fn invalid_change(why: &str) -> String {
+    let why = format!("org.apache.kafka.common.config.ConfigException: {why}");
+    format!("Invalid value {why} for configuration Invalid dynamic configuration")
 }
 
 fn reject_if_any<'a>(names: impl Iterator<Item = &'a str>, why: &str) -> Result<(), String> {

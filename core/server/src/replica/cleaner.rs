@@ -213,7 +213,9 @@ impl ReplicaManager {
         let done = match result {
             JobResult::Cleaned(Ok(worked)) => running.cleaning.handle_work_result(&partition.log, ctx.disk, &worked),
             JobResult::Cleaned(Err(error)) => Err(unreadable(&error)),
-            JobResult::Validated(_) => unreachable!("the cleaner submits only cleaning jobs"),
+            JobResult::Validated(_) | JobResult::StoresChecked(_) => {
+                unreachable!("the cleaner submits only cleaning jobs")
+            }
         };
         match done {
             Ok(()) => self.continue_cleaning(ctx, running),
