@@ -13,7 +13,7 @@ use lab_protocol::wire::api::Request;
 pub use self::throttling::Throttling;
 use super::{
     Session,
-    limits::{Admission, Limits, Quotas},
+    limits::{Admission, Limits, ListenerName, Quotas},
 };
 use crate::{
     reply::Reply,
@@ -35,9 +35,9 @@ pub struct Connections<C> {
     /// reading from those whose response has not been sent yet.
     begun: Vec<ConnId>,
     quotas: Quotas,
-    /// New connections that the connection limits have not admitted yet, oldest first. Nothing is read from them while
-    /// they wait.
-    backlog: VecDeque<ConnId>,
+    /// New connections that the connection limits have not admitted yet, by listener and oldest first. Nothing is read
+    /// from them while they wait. No queue is empty.
+    backlog: BTreeMap<ListenerName, VecDeque<ConnId>>,
     throttling: Throttling,
 }
 
@@ -74,14 +74,15 @@ impl<C> std::ops::Deref for Connection<C> {
 impl<C: Default> Connections<C> {
     /// Registers a connection regardless of the connection limits.
     pub fn opened(&mut self, conn: ConnId, peer: String, principal: String, now: Time) {
-        self.quotas.add(&peer);
+        self.quotas.add(&None, &peer);
         self.insert(conn, peer, Session::new(None, principal), now).admitted = true;
     }
 
     /// Registers a new connection. Depending on the connection limits, it is admitted, left waiting or closed.
     pub fn accept(&mut self, ctx: &mut Ctx, conn: ConnId, peer: String, session: Session) {
+        let listener = session.listener.clone();
         self.insert(conn, peer, session, ctx.now.mono).busy = true;
-        self.backlog.push_back(conn);
+        self.backlog.entry(listener).or_default().push_back(conn);
         self.admit(ctx);
         if let Some(waiting) = self.conns.get_mut(&conn).filter(|c| !c.admitted) {
             waiting.muted = true;
@@ -92,13 +93,14 @@ impl<C: Default> Connections<C> {
     /// Admits waiting connections as far as the limits allow, and unmutes those whose throttle time has ended.
     pub fn admit(&mut self, ctx: &mut Ctx) {
         self.end_throttles(ctx);
-        while let Some(&conn) = self.backlog.front() {
+        while let Some(conn) = self.admissions().filter(|(at, _)| *at <= ctx.now.mono).map(|(_, conn)| conn).min() {
             let c = self.conns.get_mut(&conn).expect("a closed connection leaves the backlog");
-            match self.quotas.admit(&c.peer, ctx.now.mono) {
+            match self.quotas.admit(&c.session.listener, &c.peer, ctx.now.mono) {
                 Admission::Wait => return,
                 Admission::Admitted => {
                     c.admitted = true;
-                    self.backlog.pop_front();
+                    let listener = c.session.listener.clone();
+                    self.leave_backlog(&listener, conn);
                     self.done(ctx, conn);
                 }
                 Admission::TooManyFromHost { limit } => {
@@ -116,15 +118,40 @@ impl<C: Default> Connections<C> {
     /// Returns the time at which [`Self::admit`] can next admit a waiting connection or unmute a throttled one.
     pub fn admission_deadline(&self) -> Option<Time> {
         let unmute_at = self.throttling.muted.first().map(|(until, _)| *until);
-        self.backlog.front().and_then(|_| self.quotas.next_admission()).into_iter().chain(unmute_at).min()
+        self.admissions().map(|(at, _)| at).chain(unmute_at).min()
     }
 
-    /// Replaces the connection limits, and returns the connections that the caller must close to stay within
-    /// `max.connections`. The least recently used are chosen.
+    /// Returns the oldest waiting connection of each listener that has a free slot, with the time of its admission.
+    fn admissions(&self) -> impl Iterator<Item = (Time, ConnId)> {
+        self.backlog.iter().filter_map(|(name, queue)| Some((self.quotas.next_admission(name)?, *queue.front()?)))
+    }
+
+    fn leave_backlog(&mut self, listener: &ListenerName, conn: ConnId) {
+        let Some(queue) = self.backlog.get_mut(listener) else { return };
+        if let Some(at) = queue.iter().position(|&waiting| waiting == conn) {
+            queue.remove(at);
+        }
+        if queue.is_empty() {
+            self.backlog.remove(listener);
+        }
+    }
+
+    /// Replaces the connection limits, and returns the connections that are now in [`Self::excess`].
     #[must_use]
     pub fn set_limits(&mut self, limits: Limits) -> Vec<ConnId> {
         self.quotas.limits = limits;
-        let mut admitted: Vec<_> = self.conns.iter().filter(|(_, c)| c.admitted).collect();
+        self.excess()
+    }
+
+    /// Returns the connections that the caller must close to stay within `max.connections`, after the limit was lowered
+    /// or the inter-broker listener exceeded it. The least recently used of the other listeners are chosen.
+    #[must_use]
+    pub fn excess(&self) -> Vec<ConnId> {
+        if self.quotas.excess() == 0 {
+            return Vec::new();
+        }
+        let may_close = |c: &Connection<C>| c.admitted && !self.quotas.limits.is_protected(&c.session.listener);
+        let mut admitted: Vec<_> = self.conns.iter().filter(|(_, c)| may_close(c)).collect();
         admitted.sort_by_key(|(_, c)| c.last_active);
         admitted.into_iter().take(self.quotas.excess()).map(|(&conn, _)| conn).collect()
     }
@@ -150,10 +177,10 @@ impl<C: Default> Connections<C> {
     pub fn closed(&mut self, conn: ConnId) {
         match self.conns.remove(&conn) {
             Some(c) if c.admitted => {
-                self.quotas.remove(&c.peer);
+                self.quotas.remove(&c.session.listener, &c.peer);
                 self.throttling.muted.remove(&(c.throttled_until, conn));
             }
-            Some(_) => self.backlog.retain(|&waiting| waiting != conn),
+            Some(c) => self.leave_backlog(&c.session.listener, conn),
             None => {}
         }
     }

@@ -1,6 +1,6 @@
 //! Limits on accepted connections (KIP-308, KIP-402, KIP-612; Kafka: `ConnectionQuotas`).
 
-use std::{collections::BTreeMap, net::IpAddr};
+use std::{collections::BTreeMap, net::IpAddr, sync::Arc};
 
 use lab_protocol::config::value::items;
 
@@ -15,12 +15,24 @@ const RATE_WINDOW_US: u64 = 10_000_000;
 pub struct Limits {
     /// The server-wide `max.connections`. When it is lowered, the excess connections are closed.
     server: Option<u64>,
-    /// The maximum number of connections on this listener, from `listener.name.NAME.max.connections`. `None` means no
-    /// limit.
-    listener: Option<u64>,
+    per_second: Option<u64>,
     per_host: Option<u64>,
     overrides: BTreeMap<String, u64>,
+    /// The server's listeners, in the order of `listeners`.
+    listeners: Vec<ListenerLimits>,
+}
+
+/// The limits of one listener: those with the prefix `listener.name.NAME.`, or else the server-wide values (Kafka:
+/// `ListenerConnectionQuota.configure`).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct ListenerLimits {
+    /// The listener's name, in lower case.
+    name: String,
+    max: Option<u64>,
     per_second: Option<u64>,
+    /// Whether the server-wide limits do not apply, so that clients cannot lock out replication. This holds for the
+    /// inter-broker listener of a broker that has other listeners too (Kafka: `ConnectionQuotas.protectedListener`).
+    is_protected: bool,
 }
 
 impl Limits {
@@ -28,23 +40,43 @@ impl Limits {
     /// of a broker config key.
     pub fn read(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Self {
         let number = |key: &str| value(key)?.trim().parse::<u64>().ok().filter(|&n| n < i32::MAX as u64);
-        let listener = only_listener(kind, &value);
-        let of_listener = |key: &str| number(&format!("listener.name.{}.{key}", listener.as_ref()?));
-        let rate = "max.connection.creation.rate";
+        let names = listener_names(kind, &value);
+        let inter_broker = value("inter.broker.listener.name").or_else(|| value("security.inter.broker.protocol"));
+        let protected = inter_broker.filter(|_| kind == Listener::Broker && names.len() > 1);
+        let own = |name: &str, key: &str| {
+            let prefixed = format!("listener.name.{name}.{key}");
+            number(if value(&prefixed).is_some() { &prefixed } else { key })
+        };
+        let of_listener = |name: String| ListenerLimits {
+            max: own(&name, "max.connections"),
+            per_second: own(&name, "max.connection.creation.rate"),
+            is_protected: protected.as_ref().is_some_and(|protected| protected.eq_ignore_ascii_case(&name)),
+            name,
+        };
         Self {
             server: number("max.connections"),
-            listener: of_listener("max.connections"),
+            per_second: number("max.connection.creation.rate"),
             per_host: number("max.connections.per.ip"),
             overrides: overrides(&value("max.connections.per.ip.overrides").unwrap_or_default()),
-            per_second: number(rate).into_iter().chain(of_listener(rate)).min(),
+            listeners: names.into_iter().map(of_listener).collect(),
         }
+    }
+
+    /// Returns the limits of the listener `name`, or of the first listener if a connection names none.
+    fn of(&self, name: &ListenerName) -> Option<&ListenerLimits> {
+        self.listeners.iter().find(|one| name.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(&one.name)))
+    }
+
+    pub(super) fn is_protected(&self, name: &ListenerName) -> bool {
+        self.of(name).is_some_and(|listener| listener.is_protected)
     }
 }
 
-/// Returns the lower-case name of the node's only listener of this `kind`, or `None` if there is not exactly one.
-/// Connections are counted per kind, so a per-listener limit works only in that case. `value` looks up a broker config
-/// key.
-fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Option<String> {
+/// The listener that accepted a connection, as in [`super::Session::listener`].
+pub(super) type ListenerName = Option<Arc<str>>;
+
+/// Returns the lower-case names of the node's listeners of this `kind`. `value` looks up a broker config key.
+fn listener_names(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Vec<String> {
     let names = |key: &str| -> Vec<String> {
         let name = |item: &str| item.split_once("://").map_or(item, |(name, _)| name).to_lowercase();
         items(&value(key).unwrap_or_default()).into_iter().map(name).collect()
@@ -52,7 +84,7 @@ fn only_listener(kind: Listener, value: impl Fn(&str) -> Option<String>) -> Opti
     let of_controller = names("controller.listener.names");
     let mut own = names("listeners");
     own.retain(|name| of_controller.contains(name) == (kind == Listener::Controller));
-    own.pop().filter(|_| own.is_empty())
+    own
 }
 
 /// Parses `HOST:COUNT,...` into a limit per address. The core crates have no DNS resolver, so `localhost` is the only
@@ -94,53 +126,79 @@ pub(super) enum Admission {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Quotas {
     pub(super) limits: Limits,
-    total: u64,
+    server: Usage,
+    by_listener: BTreeMap<ListenerName, Usage>,
     by_host: BTreeMap<String, u64>,
+}
+
+/// What a server or one listener has used of its limits.
+#[derive(Clone, Copy, Debug, Default)]
+struct Usage {
+    open: u64,
     /// Enforces `max.connection.creation.rate`. Each new connection adds `1 / rate` seconds to this time. New
     /// connections wait while it is more than `RATE_WINDOW_US` in the future.
     rate_spent_until: Time,
 }
 
-impl Quotas {
-    /// Decides whether to admit a connection from `peer` (`HOST:PORT`). An admitted connection is counted against the
-    /// limits.
-    pub(super) fn admit(&mut self, peer: &str, now: Time) -> Admission {
-        if self.next_admission().is_none_or(|at| at > now) {
-            return Admission::Wait;
-        }
-        if let Some(per_second) = self.limits.per_second {
+impl Usage {
+    fn spend_rate(&mut self, per_second: Option<u64>, now: Time) {
+        if let Some(per_second) = per_second {
             self.rate_spent_until = Time(self.rate_spent_until.max(now).0 + 1_000_000 / per_second.max(1));
         }
+    }
+
+    fn next_admission(self, max: Option<u64>, per_second: Option<u64>) -> Option<Time> {
+        let by_rate = per_second.map_or(0, |_| self.rate_spent_until.0.saturating_sub(RATE_WINDOW_US));
+        max.is_none_or(|max| self.open < max).then_some(Time(by_rate))
+    }
+}
+
+impl Quotas {
+    /// Decides whether to admit a connection from `peer` (`HOST:PORT`) to `listener`. An admitted connection is counted
+    /// against the limits.
+    pub(super) fn admit(&mut self, listener: &ListenerName, peer: &str, now: Time) -> Admission {
+        if self.next_admission(listener).is_none_or(|at| at > now) {
+            return Admission::Wait;
+        }
+        if !self.limits.is_protected(listener) {
+            self.server.spend_rate(self.limits.per_second, now);
+        }
+        let per_second = self.limits.of(listener).and_then(|limits| limits.per_second);
+        self.by_listener.entry(listener.clone()).or_default().spend_rate(per_second, now);
         let host = host_of(peer);
         match self.limits.overrides.get(&host).copied().or(self.limits.per_host) {
             Some(limit) if self.by_host.get(&host).copied().unwrap_or(0) >= limit => {
                 Admission::TooManyFromHost { limit }
             }
             _ => {
-                self.add(peer);
+                self.add(listener, peer);
                 Admission::Admitted
             }
         }
     }
 
-    /// Returns the earliest time at which a connection can be admitted, or `None` if another connection must close
+    /// Returns the earliest time at which `listener` can admit a connection, or `None` if another connection must close
     /// first.
-    pub(super) fn next_admission(&self) -> Option<Time> {
-        let is_full = [self.limits.server, self.limits.listener].into_iter().flatten().any(|max| self.total >= max);
-        let by_rate = self.limits.per_second.map_or(0, |_| self.rate_spent_until.0.saturating_sub(RATE_WINDOW_US));
-        (!is_full).then_some(Time(by_rate))
+    pub(super) fn next_admission(&self, listener: &ListenerName) -> Option<Time> {
+        let of_server = self.server.next_admission(self.limits.server, self.limits.per_second);
+        let Some(limits) = self.limits.of(listener) else { return of_server };
+        let used = self.by_listener.get(listener).copied().unwrap_or_default();
+        let own = used.next_admission(limits.max, limits.per_second)?;
+        if limits.is_protected { Some(own) } else { Some(own.max(of_server?)) }
     }
 
-    pub(super) fn add(&mut self, peer: &str) {
-        self.total += 1;
+    pub(super) fn add(&mut self, listener: &ListenerName, peer: &str) {
+        self.server.open += 1;
+        self.by_listener.entry(listener.clone()).or_default().open += 1;
         *self.by_host.entry(host_of(peer)).or_default() += 1;
     }
 
-    pub(super) fn remove(&mut self, peer: &str) {
+    pub(super) fn remove(&mut self, listener: &ListenerName, peer: &str) {
         let host = host_of(peer);
         let count = self.by_host.get_mut(&host).expect("an admitted connection is counted");
         *count -= 1;
-        self.total -= 1;
+        self.server.open -= 1;
+        self.by_listener.entry(listener.clone()).or_default().open -= 1;
         if *count == 0 {
             self.by_host.remove(&host);
         }
@@ -149,7 +207,7 @@ impl Quotas {
     /// Returns the number of connections that must be closed to comply with `max.connections`, or 0 if the limit is not
     /// exceeded (Kafka: `Processor.closeExcessConnections`).
     pub(super) fn excess(&self) -> usize {
-        self.limits.server.map_or(0, |max| self.total.saturating_sub(max) as usize)
+        self.limits.server.map_or(0, |max| self.server.open.saturating_sub(max) as usize)
     }
 }
 
@@ -166,15 +224,35 @@ mod tests {
     fn an_override_applies_to_every_spelling_of_its_address() {
         let settings = [("max.connections.per.ip", "1"), ("max.connections.per.ip.overrides", "localhost:2, 0::2:0")];
         let mut quotas = quotas(Listener::Broker, &settings);
-        let mut admit = |peer| quotas.admit(peer, Time::ZERO);
+        let mut admit = |peer| quotas.admit(&None, peer, Time::ZERO);
         assert_eq!(admit("127.0.0.1:1"), Admission::Admitted);
         assert_eq!(admit("[::ffff:127.0.0.1]:2"), Admission::Admitted);
         assert_eq!(admit("127.0.0.1:3"), Admission::TooManyFromHost { limit: 2 });
         assert_eq!(admit("[::2]:1"), Admission::TooManyFromHost { limit: 0 });
         assert_eq!(admit("10.0.0.1:1"), Admission::Admitted);
         assert_eq!(admit("10.0.0.1:2"), Admission::TooManyFromHost { limit: 1 });
-        quotas.remove("10.0.0.1:1");
-        assert_eq!(quotas.admit("10.0.0.1:2", Time::ZERO), Admission::Admitted);
+        quotas.remove(&None, "10.0.0.1:1");
+        assert_eq!(quotas.admit(&None, "10.0.0.1:2", Time::ZERO), Admission::Admitted);
+    }
+
+    #[test]
+    fn the_inter_broker_listener_has_only_its_own_limits() {
+        let (max, rate) = (("max.connections", "10"), ("max.connection.creation.rate", "1"));
+        for (limits, expected) in [
+            (vec![max], (10, 10)),
+            (vec![max, ("listener.name.in.max.connections", "20")], (10, 20)),
+            (vec![("listener.name.out.max.connections", "3")], (3, 30)),
+            (vec![rate], (11, 11)),
+        ] {
+            let listeners = vec![("listeners", "OUT://:1,IN://:2"), ("inter.broker.listener.name", "IN")];
+            let mut quotas = quotas(Listener::Broker, &[listeners, limits].concat());
+            let mut admitted = |name: &str| {
+                (0..30).filter(|_| quotas.admit(&Some(name.into()), "h:1", Time::ZERO) == Admission::Admitted).count()
+            };
+            assert_eq!((admitted("OUT"), admitted("IN")), expected);
+        }
+        let only = [("listeners", "IN://:2"), ("inter.broker.listener.name", "IN")];
+        assert!(!quotas(Listener::Broker, &only).limits.is_protected(&Some("IN".into())));
     }
 
     #[test]
@@ -184,7 +262,7 @@ mod tests {
             ("controller.listener.names", "CONTROLLER"),
             ("listener.name.external.max.connections", "3"),
         ];
-        assert_eq!(quotas(Listener::Broker, &settings).limits.listener, Some(3));
-        assert_eq!(quotas(Listener::Controller, &settings).limits.listener, None);
+        assert_eq!(quotas(Listener::Broker, &settings).limits.listeners[0].max, Some(3));
+        assert_eq!(quotas(Listener::Controller, &settings).limits.listeners[0].max, None);
     }
 }

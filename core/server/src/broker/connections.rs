@@ -81,6 +81,9 @@ impl Broker {
             return ctx.out.push(Output::Close { conn });
         }
         self.conns.accept(ctx, conn, peer, Session::new(listener.map(Into::into), principal));
+        for conn in self.conns.excess() {
+            self.close(ctx, conn);
+        }
     }
 
     pub(super) fn close(&mut self, ctx: &mut Ctx, conn: ConnId) {
