@@ -3,7 +3,7 @@
 use lab_core::{
     client::SECURITY_SETTINGS,
     config::table::{Scope, key},
-    sim::{Choice, Scenario, scenarios},
+    sim::{Choice, Scenario, scenarios, write},
 };
 
 use crate::markdown::{code, code_list, escape, examples, table};
@@ -47,6 +47,23 @@ fn the_examples_parse() {
     for example in examples(&crate::template("scenarios.md"), "scenario") {
         let scenario = Scenario::parse(&example).unwrap_or_else(|error| panic!("{error}\n{example}"));
         assert_eq!(scenario.warnings(), Vec::<String>::new(), "{example}");
+    }
+}
+
+#[test]
+fn every_default_can_be_written() {
+    for text in [MINIMAL, SECURED] {
+        let lines = Scenario::parse(text).unwrap().lines();
+        for (at, line) in lines.iter().enumerate() {
+            for (index, choice) in line.choices.iter().enumerate().filter(|(_, choice)| !choice.value.is_empty()) {
+                let mut explicit = lines.clone();
+                explicit[at].choices[index].said = true;
+                let setting = format!("{} {}={}", line.kind, choice.key, choice.value);
+                let scenario = Scenario::parse(&write(&explicit)).unwrap_or_else(|error| panic!("{setting}: {error}"));
+                assert_eq!(scenario.lines()[at].get(choice.key), choice.value, "{setting}");
+                assert_eq!(scenario.warnings(), Vec::<String>::new(), "{setting}");
+            }
+        }
     }
 }
 

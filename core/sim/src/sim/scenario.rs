@@ -19,6 +19,7 @@
 //! cluster. Later statements override earlier ones. Spaces may surround `=`, and `#` after a space starts a comment.
 //! Numbers are milliseconds and bytes, as in Kafka. `options.rs`, `parts.rs` and `security` define all statements.
 
+mod adjustments;
 mod conflicts;
 mod diff;
 mod draft;
@@ -190,12 +191,13 @@ impl Scenario {
     /// Parses a scenario like [`Self::parse`], but its error holds the line number in a separate field. A caller that
     /// embeds the scenario in a larger file can then adjust that number.
     pub fn read(text: &str) -> Result<Self, ScenarioError> {
-        let scenario = Self::read_statements(text)?;
+        let scenario = Self::read_statements(text, &mut |_, _| {})?;
         scenario.topology_error(text).map_or(Ok(scenario), Err)
     }
 
-    /// Builds a scenario from the statements in `text`, without checking the applications' topologies.
-    fn read_statements(text: &str) -> Result<Self, ScenarioError> {
+    /// Builds a scenario from the statements in `text`, without checking the applications' topologies. Calls `applied`
+    /// with each statement and the scenario as it is after that statement.
+    fn read_statements(text: &str, applied: &mut dyn FnMut(&Self, &Statement)) -> Result<Self, ScenarioError> {
         if text.len() > MAX_SCENARIO_BYTES {
             let why = format!("the scenario is too long: {} bytes; write at most {MAX_SCENARIO_BYTES}", text.len());
             return Err(ScenarioError { line: 1, why });
@@ -222,6 +224,7 @@ impl Scenario {
                 continue;
             }
             scenario.apply_statement(&statement.text).map_err(|why| statement.error(why))?;
+            applied(&scenario, statement);
             scenario.name.push_str(if scenario.name.is_empty() { "" } else { "," });
             scenario.name.push_str(&statement.text);
             let line = excess.as_ref().map_or(statement.line, |excess: &ScenarioError| excess.line);

@@ -46,11 +46,12 @@ impl Draft {
     /// its earlier content and the error is stored.
     pub fn write(&mut self, text: String) {
         self.behind = false;
-        match Scenario::read_statements(&text) {
-            Ok(scenario) => {
+        match Scenario::read_with_adjustments(&text) {
+            Ok((scenario, adjustments)) => {
                 self.lines = scenario.lines();
                 let in_topology = scenario.topology_error(&text).map(|error| error.to_string());
                 self.wrong = in_topology
+                    .or_else(|| adjustments.first().map(ToString::to_string))
                     .or_else(|| scenario.missing_topic_error())
                     .or_else(|| scenario.conflicting_settings(&text));
             }

@@ -4,7 +4,7 @@ use lab_client::client::client_settings;
 use lab_common::id::NodeId;
 use lab_protocol::config::{
     fields::{FIELDS, TOPIC_ACTED_ON, field},
-    table::{self, Scope},
+    table::{self, ConfigKey, Scope},
 };
 use lab_protocol::security::Mechanism;
 
@@ -97,7 +97,11 @@ impl Scenario {
             number if number <= most => Ok(number),
             _ => Err(format!("{key}={value} is too large; write at most {most}")),
         };
-        let us = || Ok::<_, String>(at_most("milliseconds", 10_000)? * 1000);
+        let us = || match microseconds(value) {
+            Some(us) if us <= 10_000_000 => Ok(us),
+            Some(_) => Err(format!("{key}={value} is too large; write at most 10000")),
+            None => Err(format!("{key}={value} is not a number of milliseconds with at most three decimals")),
+        };
         match (key, value.to_ascii_lowercase().as_str()) {
             _ if Self::is_security_option(key) => return self.set_security_option(key, value),
             ("linger", _) => return self.set_of_all("linger.ms", value),
@@ -186,6 +190,24 @@ impl Scenario {
     }
 }
 
+/// Converts milliseconds with up to three decimals, such as `0.5`, to microseconds.
+fn microseconds(ms: &str) -> Option<u64> {
+    let (whole, decimals) = ms.split_once('.').unwrap_or((ms, ""));
+    let is_valid = decimals.len() <= 3 && ms.contains(|c: char| c.is_ascii_digit());
+    format!("{whole}{decimals:0<3}").parse().ok().filter(|_| is_valid)
+}
+
+/// Explains why a scenario cannot set the broker config `key`.
+fn unavailable(key: &ConfigKey) -> String {
+    let name = key.name;
+    let inherits = |topic: &&ConfigKey| topic.synonyms.iter().any(|synonym| synonym.name == name);
+    match table::keys(Scope::Topic).iter().find(inherits) {
+        _ if !key.is_acted_on() => format!("{name}: the lab does not implement this setting yet; remove it"),
+        Some(topic) => format!("{name} is not available in a scenario; set the topic config {}", topic.name),
+        None => format!("{name} is not available in a scenario, only in a real node's server.properties; remove it"),
+    }
+}
+
 /// Validates `value` for the Kafka broker config `key`. Returns (the value in Kafka's canonical form, the `NodeConfig`
 /// field that stores it). Fails if the value is invalid, or if the config is unknown or not implemented.
 pub(super) fn node_setting(
@@ -193,7 +215,7 @@ pub(super) fn node_setting(
     value: &str,
 ) -> Result<(String, &'static lab_protocol::config::fields::Field), String> {
     let known = table::key(Scope::Broker, key).ok_or_else(|| unknown(key))?;
-    let field = field(key).ok_or_else(|| format!("{key}: the lab does not implement this setting yet; remove it"))?;
+    let field = field(key).ok_or_else(|| unavailable(known))?;
     let value = known.parse(value)?;
     if key == "replica.selector.class" {
         lab_protocol::config::check_replica_selector(&value)?;

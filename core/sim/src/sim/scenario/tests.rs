@@ -95,6 +95,12 @@ fn a_mistake_names_line_and_cure() {
         ("brokers=3\ntraffic orders", 2, "write a line such as producer P1 above"),
         ("sandbox,without=Q", 1, "there is no such client"),
         ("sandbox\nnum.io.threads=5", 2, "does not implement this setting yet"),
+        ("sandbox\nlog.cleanup.policy=compact", 2, "not available in a scenario; set the topic config cleanup.policy"),
+        ("sandbox\nbroker 1 log.retention.hours=1", 2, "set the topic config retention.ms"),
+        ("sandbox\nmax.connections=5", 2, "not available in a scenario, only in a real node"),
+        ("sandbox\njitter=0.0005", 2, "at most three decimals"),
+        ("sandbox\njitter=.", 2, "not a number of milliseconds"),
+        ("sandbox\nlatency=10000.001", 2, "write at most 10000"),
     ] {
         let mistake = Scenario::read(text).expect_err(text);
         assert!(mistake.line == line && mistake.why.contains(cure), "{text:?}: {mistake}");
