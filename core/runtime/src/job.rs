@@ -21,8 +21,8 @@ pub enum Job {
     ValidateBatches { batches: Vec<(Bytes, RecordRules)> },
     /// Runs one step of log compaction on a chunk of batches: either hashing their keys or removing obsolete records.
     Clean(Work),
-    /// Checks that the broker's listeners would accept the TLS stores that the proposed `dynamic` configs name. Only the
-    /// native driver has stores to read, so [`Job::run`] accepts all.
+    /// Checks that the broker's listeners would accept the TLS stores that the proposed `dynamic` configs name. Only
+    /// the native driver has stores to read, so [`Job::run`] accepts all.
     CheckStores { dynamic: BTreeMap<String, Secret> },
 }
 

@@ -60,9 +60,10 @@ impl Security {
     pub fn from_file(path: &Path) -> Outcome<Self> {
         let loaded = read_file(path).and_then(|bytes| properties::load(&bytes).map_err(|error| error.to_string()));
         let security = loaded.and_then(|pairs| {
-            let properties = pairs.into_iter().collect();
+            let resolved = properties::providers::resolve(&pairs).map_err(|error| error.to_string())?;
+            let properties = resolved.pairs.iter().cloned().collect();
             reject_librdkafka_ca(path, &properties)?;
-            Self::from_properties(&properties)
+            Self::from_properties(&properties).map_err(|why| resolved.hide(&why))
         });
         security.map_err(|why| Failure::new(format!("{}: {why}", path.display())))
     }

@@ -22,7 +22,8 @@ const IMAGE_CLUSTER_ID: &str = "5L6g3nShT-eMCtK--X86sw";
 
 #[derive(Debug, Args)]
 pub(super) struct NodeArgs {
-    /// Kafka's server.properties. Variables such as KAFKA_NODE_ID override it, or replace it if it is left out
+    /// Kafka's server.properties. Variables such as KAFKA_NODE_ID override it, or replace it if there is none [default:
+    /// /mnt/shared/config/server.properties, if it exists]
     #[arg(short, long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Format the data directory if it is empty. This is the default without --config
@@ -41,17 +42,22 @@ pub(super) struct NodeArgs {
     supervised: bool,
     #[arg(long, hide = true)]
     origin_us: Option<u64>,
+    /// The directory that tests use in place of a container's root, when the node looks for a mounted file
+    #[arg(long, hide = true, default_value = "/")]
+    mount_root: PathBuf,
     /// Record the node's input for `kafka-lab replay`. Restarts write to FILE.2, FILE.3, ...
     #[arg(long, value_name = "FILE")]
     record: Option<PathBuf>,
 }
 
 pub(super) fn run(args: NodeArgs) -> Outcome {
-    let NodeArgs { config: file, format, cluster_id, metrics_port, metrics_host, supervised, origin_us, record } = args;
+    let NodeArgs { config: given, cluster_id, metrics_port, metrics_host, supervised, origin_us, record, .. } = args;
+    let format = args.format || given.is_none();
+    let file = if given.is_some() { given } else { environment::mounted_file(&args.mount_root)? };
     let variables = if supervised { Vec::new() } else { environment::settings(std::env::vars_os())? };
     let config = node::config::read_with_variables(file.as_deref(), &variables)?;
     let mut options = node::Options { supervised, origin_us, cluster_id, record, metrics_port, metrics_host };
-    if format || file.is_none() {
+    if format {
         options.cluster_id =
             options.cluster_id.or_else(|| std::env::var("CLUSTER_ID").ok().filter(|id| !id.is_empty()));
         if format::stored_identity(&config.data_dir)?.is_none() {

@@ -12,7 +12,10 @@ use std::{
 use super::preflight;
 use crate::{
     failure::{Failure, Outcome, While},
-    properties::{self, ServerConfig, environment},
+    properties::{
+        self, ServerConfig,
+        environment::{self, Variable},
+    },
 };
 
 /// The marker that identifies a `server.properties` written by `kafka-lab up`. It appears in the comment on the file's
@@ -29,21 +32,25 @@ pub fn read_config(path: &Path) -> Outcome<ServerConfig> {
 /// Builds a node's configuration from the `server.properties` at `path`, if one is given, and from `variables`, the
 /// settings taken from `KAFKA_*` environment variables. The variables override the file, but are ignored for a node
 /// created by `kafka-lab up`.
-pub(crate) fn read_with_variables(path: Option<&Path>, variables: &[(String, String)]) -> Outcome<ServerConfig> {
-    let Some(path) = path else {
-        return properties::read(&environment::merge(None, variables)).map_err(|error| {
-            if error.key.is_empty() {
-                return Failure::new(error.to_string())
-                    .next("Correct the KAFKA_* variables, or give a file with --config.");
-            }
-            let variable = error.key.replace('_', "__").replace('-', "___").replace('.', "_").to_uppercase();
-            Failure::new(error.to_string()).next(format!("Set KAFKA_{variable}, or give a file with --config."))
-        });
-    };
-    read_with(path, variables)
+pub(crate) fn read_with_variables(path: Option<&Path>, variables: &[Variable]) -> Outcome<ServerConfig> {
+    if let Some(path) = path {
+        return read_with(path, variables);
+    }
+    environment::check_default_node(variables)?;
+    let mut config = properties::read(&environment::merge(None, variables)).map_err(|error| {
+        let failure = Failure::new(error.to_string());
+        if error.key.is_empty() {
+            return failure.next("Correct the KAFKA_* variables, or give a file with --config.");
+        }
+        let usual = || format!("KAFKA_{}", error.key.replace('_', "__").replace('-', "___").replace('.', "_"));
+        let given = variables.iter().find(|one| one.key == error.key).map(|one| one.name.clone());
+        failure.next(format!("Set {}, or give a file with --config.", given.unwrap_or_else(|| usual().to_uppercase())))
+    })?;
+    config.warnings.extend(variables.iter().filter_map(|one| one.warning.clone()));
+    Ok(config)
 }
 
-fn read_with(path: &Path, variables: &[(String, String)]) -> Outcome<ServerConfig> {
+fn read_with(path: &Path, variables: &[Variable]) -> Outcome<ServerConfig> {
     let mut bytes = fs::read(path).doing(|| format!("cannot read {}", path.display()))?;
     let node_dir = containing_node_dir(path);
     let recorded = node_dir.as_deref().and_then(recorded_dir);
@@ -63,16 +70,16 @@ pub(crate) fn parse_config(path: &Path, bytes: &[u8], node_dir: Option<&Path>) -
     parse_with(path, bytes, node_dir, &[])
 }
 
-fn parse_with(
-    path: &Path,
-    bytes: &[u8],
-    node_dir: Option<&Path>,
-    variables: &[(String, String)],
-) -> Outcome<ServerConfig> {
+fn parse_with(path: &Path, bytes: &[u8], node_dir: Option<&Path>, variables: &[Variable]) -> Outcome<ServerConfig> {
     let pairs = environment::merge(Some(properties::load(bytes).doing(|| path.display().to_string())?), variables);
     let mut config = properties::read(&pairs).map_err(|error| {
-        let is_variable = variables.iter().any(|(key, _)| *key == error.key);
-        let source = if is_variable { "a KAFKA_* variable".to_owned() } else { path.display().to_string() };
+        let source = match variables.iter().find(|one| one.key == error.key) {
+            Some(variable) => variable.name.clone(),
+            None if error.key.is_empty() && !variables.is_empty() => {
+                format!("{} with KAFKA_* variables", path.display())
+            }
+            None => path.display().to_string(),
+        };
         let failure = Failure::new(format!("{source}: {error}"));
         // A file with this key is likely to be Kafka's, and so is its directory.
         let data_dir = properties::data_dir(&pairs).ok().filter(|_| error.key == "controller.quorum.bootstrap.servers");
@@ -82,6 +89,7 @@ fn parse_with(
         }
     })?;
     config.warnings.extend(properties::encoding_warnings(bytes));
+    config.warnings.extend(variables.iter().filter_map(|one| one.warning.clone()));
     if let Some(node_dir) = node_dir.filter(|_| config.data_dir.is_relative()) {
         config.data_dir = node_dir.join(&config.data_dir);
         config.node.log_dir = config.data_dir.display().to_string();

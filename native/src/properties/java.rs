@@ -48,6 +48,37 @@ pub(crate) fn load(bytes: &[u8]) -> Result<Vec<(String, String)>, SyntaxError> {
     }
 }
 
+/// Decodes `text` as the value of an entry, or returns `None` if it has a malformed Unicode escape. Unlike in a file, a
+/// line break without a backslash is part of the value.
+pub(super) fn value(text: &str) -> Option<String> {
+    let (mut logical, mut is_continued) = (Vec::new(), false);
+    for line in text.split_inclusive('\n') {
+        let line = if is_continued { skip_blanks(line.as_bytes()) } else { line.as_bytes() };
+        let content = line.strip_suffix(b"\n").unwrap_or(line);
+        let content = content.strip_suffix(b"\r").unwrap_or(content);
+        is_continued = continues(content);
+        logical.extend_from_slice(if is_continued { &content[..content.len() - 1] } else { line });
+    }
+    let (value, is_well_formed) = unescape(&logical);
+    is_well_formed.then_some(value)
+}
+
+/// Whether decoding `text` drops a backslash that is not part of a usual escape, as in the regular expression `\w`.
+pub(super) fn drops_backslash(text: &str) -> bool {
+    let mut chars = text.chars();
+    while chars.any(|c| c == '\\') {
+        if chars.next().is_none_or(|c| !"tnrfu\\\"' =:#!\r\n".contains(c)) {
+            return true;
+        }
+    }
+    false
+}
+
+/// Whether `line` ends in a backslash that is not itself escaped.
+fn continues(line: &[u8]) -> bool {
+    line.iter().rev().take_while(|byte| **byte == b'\\').count() % 2 == 1
+}
+
 /// Converts entries into key-value pairs, keeping only the last entry of each key.
 pub(super) fn pairs(entries: Vec<Entry>) -> Vec<(String, String)> {
     let mut seen = std::collections::BTreeSet::new();
@@ -108,7 +139,7 @@ pub(super) fn entries(bytes: &[u8]) -> Vec<Entry> {
             }
             (start, first_line) = (begin, number);
         }
-        let continues = text.iter().rev().take_while(|byte| **byte == b'\\').count() % 2 == 1;
+        let continues = continues(text);
         logical.extend_from_slice(&text[..text.len() - usize::from(continues)]);
         if (!continues || length.is_none()) && !logical.is_empty() {
             entries.push(entry(&std::mem::take(&mut logical), first_line, start..end));

@@ -1,8 +1,10 @@
 //! Parses Kafka's `server.properties` into a [`ServerConfig`], using the table of Kafka's config keys.
 
+mod bitnami;
 pub(crate) mod environment;
 mod java;
 mod listeners;
+pub(crate) mod providers;
 mod security;
 
 use std::{
@@ -96,10 +98,18 @@ pub(crate) fn data_dir(pairs: &[(String, String)]) -> Result<PathBuf, BadValue> 
 }
 
 /// Builds and validates a node's configuration from the key-value `pairs` of its `server.properties`. As in Kafka, an
-/// unknown key only causes a warning, and an invalid value is an error.
+/// unknown key only causes a warning, and an invalid value is an error. Config providers are resolved first.
 pub fn read(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
+    let resolved = providers::resolve(pairs)?;
+    let mut config = read_resolved(&resolved.pairs).map_err(|error| resolved.hide_in(&error, pairs))?;
+    config.warnings.iter_mut().for_each(|warning| *warning = resolved.hide(warning));
+    Ok(config)
+}
+
+fn read_resolved(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
     let mut reader = Reader { pairs, node: NodeConfig::default(), warnings: Vec::new() };
     reader.apply()?;
+    security::check_spelling(pairs)?;
     let mut config = reader.finish()?;
     security::finish(&mut config)?;
     Ok(config)
@@ -107,6 +117,9 @@ pub fn read(pairs: &[(String, String)]) -> Result<ServerConfig, BadValue> {
 
 /// Validates one `KEY=VALUE` from the command line. Returns a warning if the key is unknown or has no effect.
 pub fn check(key: &str, value: &str) -> Result<Option<String>, BadValue> {
+    if providers::is_involved(key, value) {
+        return Ok(None);
+    }
     let pairs = [(key.to_owned(), value.to_owned())];
     let mut reader = Reader { pairs: &pairs, node: NodeConfig::default(), warnings: Vec::new() };
     reader.apply()?;
@@ -477,6 +490,12 @@ mod tests {
             ("", "listeners=SSL://h:1,CONTROLLER://h:2", "CONTROLLER has no security protocol"),
             ("", "MAP=PLAINTEXT:SSL,plaintext:PLAINTEXT,CONTROLLER:PLAINTEXT", "has two"),
             ("", "security.inter.broker.protocol=SSL", "an advertised listener (PLAINTEXT); the default is SSL"),
+            ("", "authoriser.class.name=a.B", "did you mean authorizer.class.name"),
+            (
+                ssl,
+                "listener.name.plaintext.ssl.client_auth=required",
+                "did you mean listener.name.plaintext.ssl.client.auth",
+            ),
             ("", "authorizer.class.name = a.B", "authorizer.class.name"),
             ("", "create.topic.policy.class.name=a.B", "topic creation policies"),
             ("", "listener.name.plaintext.principal.builder.class=a.B", "principal builders"),
@@ -488,6 +507,17 @@ mod tests {
         assert_eq!(warnings, ["ssl.keystore.location has no effect, because no listener of this node uses TLS"]);
         let open = combined("authorizer.class.name= ;super.users=User:a").unwrap();
         assert!(open.warnings.last().unwrap().starts_with("super.users has no effect without an authorizer"));
+    }
+
+    #[test]
+    fn a_security_key_that_no_listener_reads_is_a_warning() {
+        for (name, cause) in [("external", "no listener named"), ("PLAINTEXT", "lower case"), ("controller", "use TLS")]
+        {
+            let key = format!("listener.name.{name}.ssl.client.auth");
+            let warnings =
+                combined(&format!("MAP=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT;{key}=required")).unwrap().warnings;
+            assert!(matches!(&warnings[..], [one] if one.starts_with(&key) && one.contains(cause)), "{warnings:?}");
+        }
     }
 
     /// Checks that each invalid listener configuration is rejected with a message that names the cause. `KafkaConfig`

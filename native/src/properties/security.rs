@@ -12,7 +12,7 @@ use lab_core::{
     security::{Mechanism, SecurityProtocol, file_path, listener},
 };
 
-use super::{BadValue, LISTENERS, ServerConfig, bad};
+use super::{BadValue, LISTENERS, PROTOCOL_MAP, ServerConfig, bad, providers::PROVIDERS};
 use crate::tls::{self, Properties, Settings};
 
 /// What an error message shows in place of a secret.
@@ -64,6 +64,39 @@ pub(super) fn may_be_part_of_secret(key: &str) -> bool {
     key.len() >= 16 && !key.contains('.')
 }
 
+/// Returns the broker setting that `line` sets, if it has the form `KEY=VALUE`.
+pub(super) fn key_of_line(line: &str) -> Option<&str> {
+    Some(line.split_once('=')?.0.trim()).filter(|key| is_known(key))
+}
+
+fn is_known(key: &str) -> bool {
+    table::key(Scope::Broker, plain_key(key)).is_some() || AUTHORIZER_KEYS.contains(&key)
+}
+
+/// Whether `key` is not a broker setting, but has a word that concerns listeners or security.
+pub(super) fn is_unknown_security_key(key: &str) -> bool {
+    const WORDS: [&str; 9] = ["listener", "listeners", "security", "ssl", "tls", "sasl", "jaas", "authorizer", "acl"];
+    !is_known(key) && key.split(['.', '_', '-']).any(|word| WORDS.contains(&word))
+}
+
+/// Rejects a misspelling of a key whose default is open to all, unless that key is set too.
+pub(super) fn check_spelling(pairs: &[(String, String)]) -> Result<(), BadValue> {
+    for (key, _) in pairs.iter().filter(|(key, _)| !is_known(key)) {
+        let name = plain_key(key).to_lowercase();
+        let is_near = |known: &&str| name.len() <= known.len() + 2 && strsim::damerau_levenshtein(known, &name) <= 2;
+        let Some(known) = [LISTENERS, PROTOCOL_MAP, AUTHORIZER, "ssl.client.auth"].into_iter().find(is_near) else {
+            continue;
+        };
+        let meant = format!("{}{known}", &key[..key.len() - plain_key(key).len()]);
+        if pairs.iter().all(|(key, _)| *key != meant) {
+            return Err(BadValue::of_settings(format!(
+                "unknown key {key} may leave the node less secure than intended: did you mean {meant}?"
+            )));
+        }
+    }
+    Ok(())
+}
+
 /// Checks the settings of TLS, SASL and the authorizer, and reads the JWKS files into `config`. The TLS stores are read
 /// when the node starts.
 pub(super) fn finish(config: &mut ServerConfig) -> Result<(), BadValue> {
@@ -96,17 +129,31 @@ pub(super) fn finish(config: &mut ServerConfig) -> Result<(), BadValue> {
     Ok(())
 }
 
-/// Returns a warning if a key with `prefix` is set and no listener `uses` its `feature`, because the node only looks
-/// secured.
-fn unused(config: &ServerConfig, prefix: &str, feature: &str, uses: fn(SecurityProtocol) -> bool) -> Option<String> {
-    let key = config.node.properties.keys().find(|key| plain_key(key).starts_with(prefix))?;
-    let is_used = config.protocols().into_iter().any(|(_, protocol)| uses(protocol));
-    (!is_used).then(|| format!("{key} has no effect, because no listener of this node uses {feature}"))
+/// Returns warnings about keys with `prefix` that apply to no listener that `uses` their `feature`, because the node
+/// only looks secured.
+fn unused(config: &ServerConfig, prefix: &str, feature: &str, uses: fn(SecurityProtocol) -> bool) -> Vec<String> {
+    let keys = config.node.properties.keys().filter(|key| plain_key(key).starts_with(prefix));
+    let warning = |key: &String, why: String| format!("{key} has no effect, because {why}");
+    let protocols = config.protocols();
+    if !protocols.iter().any(|(_, protocol)| uses(*protocol)) {
+        return keys.take(1).map(|key| warning(key, format!("no listener of this node uses {feature}"))).collect();
+    }
+    let of_listener = |key: &String| {
+        let (written, _) = key.strip_prefix("listener.name.")?.split_once('.')?;
+        let why = match protocols.iter().find(|(name, _)| name.eq_ignore_ascii_case(written)) {
+            None => format!("this node has no listener named {}", written.to_uppercase()),
+            Some(_) if written != written.to_lowercase() => "the listener's name must be in lower case".into(),
+            Some((name, protocol)) if !uses(*protocol) => format!("listener {name} does not use {feature}"),
+            Some(_) => return None,
+        };
+        Some(warning(key, why))
+    };
+    keys.filter_map(of_listener).collect()
 }
 
 impl BadValue {
     /// Returns an error about several settings together. `why` names their keys.
-    fn of_settings(why: String) -> Self {
+    pub(super) fn of_settings(why: String) -> Self {
         Self { key: String::new(), value: String::new(), allowed: why }
     }
 }
@@ -120,7 +167,9 @@ impl ServerConfig {
     /// Describes the first secured listener or secret setting, or returns `None` if the node has neither.
     pub(crate) fn secret_source(&self) -> Option<String> {
         let mut secured = self.protocols().into_iter().filter(|(_, protocol)| *protocol != SecurityProtocol::Plaintext);
-        let mut secrets = self.node.properties.iter().filter(|(key, text)| is_secret(key) && !text.is_empty());
+        // Any value from a provider may be a secret.
+        let is_source = |key: &str| is_secret(key) || key == PROVIDERS;
+        let mut secrets = self.node.properties.iter().filter(|(key, text)| is_source(key) && !text.is_empty());
         let listener = secured.next().map(|(name, protocol)| format!("listener {name} uses {}", protocol.name()));
         listener.or_else(|| secrets.next().map(|(key, _)| format!("{key} is set")))
     }

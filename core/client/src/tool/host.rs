@@ -18,6 +18,14 @@ pub trait Host {
     /// tool's command line, and is empty if the user gave none.
     fn bootstrap(&self, named: &[&str]) -> Result<Vec<Endpoint>, String>;
 
+    /// Returns the `client` properties with their placeholders replaced by config providers (KIP-421).
+    fn resolve(&self, client: Vec<(String, String)>) -> Result<Vec<(String, String)>, String> {
+        if client.iter().any(|(key, _)| key.starts_with(super::properties::PROVIDERS)) {
+            return Err("This console has no config providers. Run `kafka-lab tool` in a shell.".into());
+        }
+        Ok(client)
+    }
+
     /// Prepares the driver for connections with the client's `security.protocol` and `ssl.*` properties. It is called
     /// once, before the tool connects.
     fn secure(&self, _protocol: SecurityProtocol, _ssl: &[(&str, &str)]) -> Result<(), String> {

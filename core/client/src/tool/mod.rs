@@ -412,7 +412,7 @@ impl Tool {
         if let Some(word) = self.flags.words.first().filter(|_| self.spec.subcommands().is_none()) {
             return misused(format!("Unexpected argument '{}'", security::redacted(word)));
         }
-        self.flags.load_files(host).or_else(failed)?;
+        self.flags.load_files(host).and_then(|()| properties::resolve(&mut self.flags, host)).or_else(failed)?;
         if self.spec.name == quorum::METADATA_QUORUM.name {
             quorum_voters::load_controller(&mut self.flags, host)?;
         }

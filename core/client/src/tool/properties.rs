@@ -6,6 +6,7 @@ use lab_common::printable::printable;
 use lab_protocol::assign::Assignor;
 
 use super::{
+    Host,
     cluster::{AdminSettings, Stop, failed},
     flags::Flags,
     streams::Out,
@@ -13,8 +14,8 @@ use super::{
 use crate::client::{ConsumerConfig, ProducerConfig};
 
 /// The flags that supply client properties, from lowest to highest precedence. The first five name a properties file,
-/// and the others take `KEY=VALUE` arguments.
-const SOURCES: [&str; 8] = [
+/// and the next three take `KEY=VALUE` arguments.
+const SOURCES: [&str; 9] = [
     "admin.config",
     "producer.config",
     "consumer.config",
@@ -23,7 +24,12 @@ const SOURCES: [&str; 8] = [
     "producer-property",
     "consumer-property",
     "command-property",
+    RESOLVED,
 ];
+/// The source of the values in which config providers have replaced placeholders.
+const RESOLVED: &str = "resolved";
+/// The start of the keys that declare config providers.
+pub(super) const PROVIDERS: &str = "config.providers";
 
 const COMMON: &str = "bootstrap.servers client.id request.timeout.ms retry.backoff.ms \
                       reconnect.backoff.ms reconnect.backoff.max.ms socket.connection.setup.timeout.ms";
@@ -56,6 +62,17 @@ pub(super) trait Configurable {
     fn apply(&mut self, key: &str, value: &str) -> Result<(), Stop>;
 }
 
+/// Replaces the placeholders in the client properties. Other properties, such as those of `--add-config-file`, keep
+/// theirs, so that no secret from a provider is stored in the cluster.
+pub(super) fn resolve(flags: &mut Flags, host: &dyn Host) -> Result<(), String> {
+    let written: Vec<(String, String)> =
+        merged(flags).into_iter().map(|(key, value)| (key.into(), value.into())).collect();
+    for (key, value) in host.resolve(written.clone())?.into_iter().filter(|pair| !written.contains(pair)) {
+        flags.add_property(RESOLVED, key, value);
+    }
+    Ok(())
+}
+
 /// The value of a client property, if the command sets it.
 pub(super) fn get<'a>(flags: &'a Flags, key: &str) -> Option<&'a str> {
     flags.properties(&SOURCES).into_iter().find(|(name, _)| *name == key).map(|(_, value)| value.trim())
@@ -65,7 +82,9 @@ pub(super) fn get<'a>(flags: &'a Flags, key: &str) -> Option<&'a str> {
 /// precedence.
 pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
     let given = SOURCES.iter().flat_map(|source| flags.properties(&[*source]));
-    given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim()).collect()
+    let is_resolved = flags.properties(&[RESOLVED]).iter().any(|(name, _)| *name == key);
+    let values = given.filter(|(name, _)| *name == key).map(|(_, value)| value.trim());
+    values.filter(|value| !(is_resolved && value.contains("${"))).collect()
 }
 
 /// Applies client properties from the command line and from files to `config`. Fails on an invalid value or an
@@ -73,8 +92,9 @@ pub(super) fn all<'a>(flags: &'a Flags, key: &str) -> Vec<&'a str> {
 /// file.
 pub(super) fn configure<C: Configurable>(config: &mut C, flags: &Flags, out: &mut Out) -> Result<(), Stop> {
     // Checked first, because this error also explains any `ssl.` and `sasl.` keys.
-    let arguments = flags.properties(&SOURCES[5..]);
-    for (key, value) in merged(flags).into_iter().filter(|(key, _)| !super::security::is_key(key)) {
+    let arguments = flags.properties(&SOURCES[5..8]);
+    let is_handled = |key: &str| super::security::is_key(key) || key.starts_with(PROVIDERS);
+    for (key, value) in merged(flags).into_iter().filter(|(key, _)| !is_handled(key)) {
         if value.len() > i16::MAX as usize {
             return failed(format!("The value of {key} is longer than the 32767 bytes that Kafka allows"));
         }

@@ -60,6 +60,7 @@ pub const NODE_ACTED_ON: &[&str] = &[
     "advertised.listeners",
     "authorizer.class.name",
     "broker.id",
+    "config.providers",
     "controller.listener.names",
     "controller.quorum.auto.join.enable",
     "controller.quorum.bootstrap.servers",

@@ -31,6 +31,10 @@ impl Host for System<'_> {
         properties::load(&self.read(path)?).map_err(|error| format!("Cannot read {path}: {error}"))
     }
 
+    fn resolve(&self, client: Vec<(String, String)>) -> Result<Vec<(String, String)>, String> {
+        properties::providers::resolve(&client).map(|resolved| resolved.pairs).map_err(|error| error.to_string())
+    }
+
     fn secure(&self, protocol: SecurityProtocol, ssl: &[(&str, &str)]) -> Result<(), String> {
         let mut tls = self.tls.borrow_mut();
         if !protocol.uses_tls() || !ssl.is_empty() || tls.is_none() {
