@@ -105,7 +105,7 @@ bugs! {
         ProducerIdsTwice,
         /// Injected bug: The preferred replica becomes leader although it is not in the ISR.
         PreferredOutOfSync,
-        /// Injected bug: A reassignment completes as soon as one of the new replicas is in sync (KIP-455).
+        /// Injected bug: A reassignment completes as soon as one of the target replicas is in sync (KIP-455).
         ReassignmentEndsEarly,
     }
     "replication" {

@@ -1,6 +1,6 @@
 //! AlterPartitionReassignments (key 45): starts, changes and cancels partition reassignments (KIP-455; Kafka:
 //! `ReplicationControlManager.alterPartitionReassignments`). A reassignment completes automatically: on each partition
-//! change, the controller checks whether all target replicas are in sync (`election`).
+//! change, the controller checks whether the replicas that it waits for are in sync (`reassignment`).
 
 use lab_common::id::NodeId;
 use lab_protocol::wire::{

@@ -182,8 +182,8 @@ impl<'a> PartitionChange<'a> {
         (!is_no_op(&record)).then_some((record, ElectionReason { text, claim }))
     }
 
-    /// Completes the partition's reassignment if all target replicas are in sync, by dropping the outgoing replicas
-    /// from the target assignment and target ISR. Returns whether the reassignment was completed
+    /// Completes the partition's reassignment if [`Reassignment::complete`] allows it, by dropping the outgoing
+    /// replicas from the target assignment and target ISR. Returns whether the reassignment was completed
     /// (`completeReassignmentIfNeeded`).
     fn complete_reassignment(&mut self) -> bool {
         let Some((replicas, isr)) = self.target.complete(&self.target_isr) else { return false };

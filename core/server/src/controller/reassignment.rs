@@ -38,14 +38,20 @@ impl Reassignment {
     }
 
     /// Returns the (replicas, ISR) that result from completing the reassignment, given the current `isr`. Returns
-    /// `None` if no reassignment is in progress or a target replica is not yet in sync.
+    /// `None` if no reassignment is in progress or it must still wait (`maybeCompleteReassignment`).
+    ///
+    /// It waits until the added replicas are in sync. It waits for the replicas that stay only if the replication
+    /// factor decreases, because completing could then shrink the ISR (KAFKA-19975).
     pub(super) fn complete(&self, isr: &[NodeId]) -> Option<(Vec<NodeId>, Vec<NodeId>)> {
         if self.adding.is_empty() && self.removing.is_empty() {
             return None;
         }
         let staying = |ids: &[NodeId]| ids.iter().filter(|id| !self.removing.contains(id)).copied().collect();
         let (replicas, isr): (Vec<NodeId>, Vec<NodeId>) = (staying(&self.replicas), staying(isr));
-        let all_in_sync = replicas.iter().all(|id| isr.contains(id));
+        // A later reassignment may remove a replica that is still being added. Kafka then waits for it forever.
+        let added: Vec<NodeId> = staying(&self.adding);
+        let awaited = if added.len() < self.removing.len() { &replicas } else { &added };
+        let all_in_sync = awaited.iter().all(|id| isr.contains(id));
         bug!(ReassignmentEndsEarly => all_in_sync = true);
         let done = !replicas.is_empty() && !isr.is_empty() && all_in_sync;
         done.then_some((replicas, isr))

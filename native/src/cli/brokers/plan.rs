@@ -50,11 +50,9 @@ pub(super) fn drain(id: NodeId, partitions: &[PartitionView], brokers: &Brokers)
         if !brokers.live.keys().any(|live| p.isr.contains(live)) {
             return Err(fail("it has no running in-sync replica to copy the records from".into()));
         }
-        let staying = || p.replicas.iter().filter(|replica| **replica != id);
-        if let Some(down) = staying().find(|replica| !brokers.live.contains_key(*replica)) {
-            return Err(fail(format!("its replica on broker {down} is offline")));
-        }
-        let in_same_rack = |broker: &NodeId| staying().filter(|r| brokers.live[*r] == brokers.live[broker]).count();
+        // The move does not wait for a replica that stays, so that one may be offline, in an unknown rack.
+        let racks = || p.replicas.iter().filter(|replica| **replica != id).filter_map(|r| brokers.live.get(r));
+        let in_same_rack = |broker: &NodeId| racks().filter(|rack| **rack == brokers.live[broker]).count();
         let candidates = open.iter().filter(|broker| !p.replicas.contains(broker));
         let Some(&target) = candidates.min_by_key(|broker| (in_same_rack(broker), load.get(*broker).copied())) else {
             return Err(fail(format!(
@@ -104,10 +102,14 @@ mod tests {
     }
 
     #[test]
+    fn an_offline_replica_that_stays_does_not_prevent_a_drain() {
+        assert_eq!(targets(&[partition(&[1, 4])], &brokers("aaa")), [[2, 4]]);
+    }
+
+    #[test]
     fn a_drain_that_cannot_complete_is_rejected() {
         for (partition, why) in [
             (partition(&[1, 2, 3]), "replication factor is 3"),
-            (partition(&[1, 4]), "broker 4 is offline"),
             (PartitionView { isr: Vec::new(), ..partition(&[1]) }, "no running in-sync replica"),
             (PartitionView { adding: vec![NodeId(2)], ..partition(&[1, 2]) }, "in progress"),
         ] {

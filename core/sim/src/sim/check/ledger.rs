@@ -84,7 +84,8 @@ impl Ledger {
             let is_removed = |replica: &i32| !after.replicas.contains(replica) && !before.adding.contains(replica);
             if before.replicas.iter().any(is_removed) && after.recovery != RECOVERING {
                 let (replicas, isr) = (after.replicas.clone(), after.isr.clone());
-                self.completed.push(Completed { key, name: self.name(key), replicas, isr });
+                let added = before.adding.iter().copied().filter(|id| replicas.contains(id)).collect();
+                self.completed.push(Completed { key, name: self.name(key), replicas, isr, added });
             }
             let in_sync = |replica: &&i32| !before.isr.contains(replica);
             if after.leader_epoch == before.leader_epoch {
