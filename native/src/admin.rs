@@ -13,7 +13,7 @@ use std::{
 use bytes::Bytes;
 use lab_core::{
     command::{AdminCommand, AdminOutcome, AdminSender},
-    id::{Endpoint, TopicPartition},
+    id::Endpoint,
     seam::Part,
     security::SecurityProtocol,
     tool::admin::{self, OFFSETS_BY_NAME},
@@ -59,6 +59,8 @@ pub struct Client {
     security: Security,
     /// When the SASL session is about to expire, if it ever does.
     log_in_again_at: Option<Instant>,
+    /// Whether a request was left without a complete response, so that the connection is unusable.
+    is_broken: bool,
 }
 
 /// Parses a bootstrap list: `HOST:PORT,HOST:PORT`.
@@ -122,6 +124,7 @@ impl Client {
             to: to.clone(),
             security: security.clone(),
             log_in_again_at: None,
+            is_broken: false,
         };
         let answer = client.api_versions()?;
         if answer.error_code != 0 {
@@ -258,6 +261,7 @@ impl Client {
                 Part::File(_) => unreachable!("CLI requests have no file parts"),
             }
         }
+        self.is_broken = true;
         let stream = &mut self.stream;
         stream.send(&bytes).map_err(read_error).doing(what)?;
         let mut prefix = [0; 4];
@@ -272,6 +276,7 @@ impl Client {
         // Grow the buffer as data arrives instead of trusting the size prefix.
         let mut answer = Vec::new();
         stream.take(len as u64).read_to_end(&mut answer).map_err(read_error).doing(what)?;
+        self.is_broken = answer.len() < len;
         Ok(answer.into())
     }
 
@@ -286,10 +291,7 @@ impl Client {
 
     /// Fetches the metadata of `topics`, or of all topics if `None`.
     pub fn metadata(&mut self, topics: Option<&[String]>) -> Outcome<MetadataResponse> {
-        let topics = topics.map(|names| {
-            names.iter().map(|name| MetadataRequestTopic { name: Some(name.clone()), ..Default::default() }).collect()
-        });
-        self.call(&MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() })
+        self.call(&metadata_request(topics))
     }
 
     /// Fetches all committed offsets of `groups`, which this broker must coordinate. Brokers older than Kafka 3.0 need
@@ -308,15 +310,12 @@ impl Client {
         };
         groups.iter().map(fetch).collect()
     }
+}
 
-    /// Connects to the leader of `partition`.
-    fn leader_of(&mut self, partition: &TopicPartition) -> Outcome<Self> {
-        let metadata = self.metadata(Some(std::slice::from_ref(&partition.topic)))?;
-        let all = metadata.topics.iter().flat_map(|topic| &topic.partitions);
-        let leader = all.into_iter().find(|p| p.partition_index == partition.partition).map(|p| p.leader_id);
-        let broker = metadata.brokers.iter().find(|broker| Some(broker.node_id) == leader);
-        self.connect_to_peer(broker.ok_or_else(|| Failure::new(format!("partition {partition} has no leader")))?)
-    }
+fn metadata_request(topics: Option<&[impl AsRef<str>]>) -> MetadataRequest {
+    let topic = |name: &str| MetadataRequestTopic { name: Some(name.into()), ..Default::default() };
+    let topics = topics.map(|names| names.iter().map(|name| topic(name.as_ref())).collect());
+    MetadataRequest { topics, allow_auto_topic_creation: false, ..Default::default() }
 }
 
 pub(crate) fn open_socket(to: &Endpoint) -> Outcome<TcpStream> {
@@ -392,13 +391,10 @@ pub fn perform(bootstrap: impl Into<Target>, action: Action) -> Outcome {
         Action::Produce { producer: _, topic, partition, key, value } => {
             crate::clients::produce_one(bootstrap, &topic, partition, key, value)
         }
-        Action::Admin { command } => {
-            let mut client = match &command {
-                AdminCommand::DeleteRecords { partition, .. } => Client::connect(bootstrap)?.leader_of(partition)?,
-                _ => Client::connect_to_controller(bootstrap)?,
-            };
-            command.send_with(&mut client)
+        Action::Admin { command: AdminCommand::DeleteRecords { partition, before } } => {
+            Ok(admin::delete_records(&mut Connections::new(bootstrap), &partition, before).map(drop)?)
         }
+        Action::Admin { command } => command.send_with(&mut Client::connect_to_controller(bootstrap)?),
         _ => Err(Failure::new("a Kafka client cannot perform this action")),
     }
 }

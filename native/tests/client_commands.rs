@@ -298,3 +298,30 @@ fn run_every_command(cli: &Cli, quorum_leader: Option<i32>) {
     cli.text("topics delete t");
     until("the topic to go", || cli.text("topics list").lines().all(|name| name != "t").then_some(()));
 }
+
+#[test]
+fn group_commands_follow_a_failover() {
+    let settings = "--controllers 1 --config broker.session.timeout.ms=4000 --config broker.heartbeat.interval.ms=500 \
+                    --config offsets.topic.num.partitions=1";
+    let cluster = Cluster::up(&settings.split(' ').collect::<Vec<_>>());
+    let cli = Cli(cluster.bootstrap());
+    cli.text("topics create t --partitions 1 --replication-factor 3");
+    cli.ok("produce t", b"a\nb\n");
+    for group in ["read", "reset", "deleted"] {
+        cli.text(&format!("groups reset-offsets {group} --topic t --to 1"));
+    }
+    let coordinator = cli.json("groups describe read")["coordinator"].as_u64().unwrap();
+    // This command is running when its coordinator, which is also its only bootstrap server, is killed.
+    let only = Cli(format!("127.0.0.1:{}", u64::from(cluster.port) + coordinator - 1));
+    let mut running = only.start("groups describe read --trend 6");
+    cli.json("groups describe read --trend 1");
+    cluster.control(&["kill", &coordinator.to_string()]);
+    let lines =
+        ["groups list", "groups describe read", "groups reset-offsets reset --to latest", "groups delete deleted"];
+    for (line, mut command) in lines.map(|line| (line, cli.start(line))) {
+        assert_eq!(command.exit_code(), Some(0), "{line}");
+    }
+    assert_eq!(running.exit_code(), Some(0));
+    assert_eq!((cli.committed("read"), cli.committed("reset")), (1, 2));
+    cli.fails("groups describe deleted", b"", &["GROUP_ID_NOT_FOUND"]);
+}

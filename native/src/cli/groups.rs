@@ -11,11 +11,11 @@ use lab_core::{
     id::TopicPartition,
     metrics::LagStatus,
     tool::admin::{
-        self, AdminError, CommittedOffset, CommittedOffsets, GroupDescription, LATEST, Leaders, Member,
-        OnPartitionError, PartitionOffsets, ResetTarget, Transport,
+        self, AdminError, CommittedOffset, CommittedOffsets, Destination, GroupDescription, LATEST, Leaders, Member,
+        OnPartitionError, PartitionOffsets, ResetTarget, Transport, with_group_coordinator,
     },
     view::GroupType,
-    wire::{error::ErrorCode, find_coordinator::GROUP, list_groups::ListGroupsRequest},
+    wire::{error::ErrorCode, list_groups::ListGroupsRequest},
 };
 use serde_json::{Value, json};
 
@@ -26,10 +26,6 @@ use crate::{
     clock::Clock,
     failure::{Failure, Outcome},
 };
-
-/// The maximum number of attempts, 200 ms apart, to reach a group's coordinator. On a new cluster, the coordinator
-/// takes a moment to become available.
-const ATTEMPTS: u32 = 50;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum GroupsCommand {
@@ -98,9 +94,13 @@ pub(super) fn run(command: GroupsCommand) -> Outcome {
     }
 }
 
+fn connect(bootstrap: &Target) -> Connections {
+    Connections::new(bootstrap).reporting(print::note)
+}
+
 fn list(bootstrap: &Target, as_json: bool) -> Outcome {
     // While a group moves, two brokers may list it.
-    let groups = admin::list_groups(&mut Connections::new(bootstrap))?.into_iter();
+    let groups = connect(bootstrap).retrying(admin::list_groups)?.into_iter();
     let groups: BTreeMap<_, _> = groups.map(|(g, at)| (g.group_id, (g.group_state, g.group_type, at))).collect();
     if as_json {
         let values = groups
@@ -115,23 +115,37 @@ fn list(bootstrap: &Target, as_json: bool) -> Outcome {
 }
 
 fn describe(bootstrap: &Target, group_id: &str, trend: Option<u32>, as_json: bool) -> Outcome {
-    let cluster = &mut Connections::new(bootstrap);
-    let coordinator = coordinator(cluster, group_id)?;
-    let not_found =
-        || kafka_error(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
-    let group = described(cluster, group_id, coordinator)?.ok_or_else(not_found)?;
-    if group.group_type == GroupType::Share {
-        if trend.is_some() {
-            return Err(Failure::usage(format!("--trend needs committed offsets, and {group_id} is a share group")));
-        }
-        return share::describe(cluster, group_id, coordinator, &group, as_json);
+    let cluster = &mut connect(bootstrap);
+    let existing = |cluster: &mut Connections, coordinator| {
+        let not_found =
+            || kafka_error(&format!("cannot describe group {group_id}"), ErrorCode::GroupIdNotFound as i16, None);
+        described(cluster, group_id, coordinator)?.ok_or_else(not_found)
+    };
+    if trend.is_some() && with_group_coordinator(cluster, group_id, existing)?.group_type == GroupType::Share {
+        return Err(Failure::usage(format!("--trend needs committed offsets, and {group_id} is a share group")));
     }
-    let window = trend.map(|seconds| Window::sample(cluster, group_id, coordinator, seconds)).transpose()?;
-    // The members may have changed during the window.
-    let group =
-        if window.is_some() { described(cluster, group_id, coordinator)?.ok_or_else(not_found)? } else { group };
-    let status = |name: &TopicPartition| window.as_ref()?.status(&group, name).map(LagStatus::name);
-    let worst = window.as_ref().and_then(|window| window.worst(&group)).map(LagStatus::name);
+    let window = trend.map(|seconds| Window::sample(cluster, group_id, seconds)).transpose()?;
+    // Both functions print only after their last request, so a retry prints nothing twice.
+    with_group_coordinator(cluster, group_id, |cluster, coordinator| {
+        let group = existing(cluster, coordinator)?;
+        match group.group_type {
+            GroupType::Share => share::describe(cluster, group_id, coordinator, &group, as_json),
+            _ => describe_offsets(cluster, group_id, coordinator, &group, window.as_ref(), as_json),
+        }
+    })
+}
+
+fn describe_offsets(
+    cluster: &mut Connections,
+    group_id: &str,
+    coordinator: i32,
+    group: &GroupDescription,
+    window: Option<&Window>,
+    as_json: bool,
+) -> Outcome {
+    let trend = window.map(|window| window.seconds);
+    let status = |name: &TopicPartition| window?.status(group, name).map(LagStatus::name);
+    let worst = window.and_then(|window| window.worst(group)).map(LagStatus::name);
     let committed = admin::committed_offsets(cluster, group_id, coordinator)?;
     let offsets: BTreeMap<_, _> = group.offsets(&committed).into_iter().map(|row| (row.partition, row)).collect();
     let leaders = leaders(cluster, &offsets.keys().copied().cloned().collect())?;
@@ -146,12 +160,12 @@ fn describe(bootstrap: &Target, group_id: &str, trend: Option<u32>, as_json: boo
                 "status": status(row.partition),
             })
         });
-        let mut value = to_json(group_id, coordinator, &group, &partitions.collect::<Vec<_>>());
+        let mut value = to_json(group_id, coordinator, group, &partitions.collect::<Vec<_>>());
         value["status"] = worst.into();
         print::json(&value);
         return Ok(());
     }
-    print_heading(group_id, coordinator, &group);
+    print_heading(group_id, coordinator, group);
     if let Some(seconds) = trend {
         print::line(&format!("lag status over {seconds} s: {}", worst.unwrap_or("unknown")));
     }
@@ -199,9 +213,9 @@ fn print_heading(group_id: &str, coordinator: i32, group: &GroupDescription) {
 }
 
 fn delete(bootstrap: &Target, group_id: &str, as_json: bool) -> Outcome {
-    let cluster = &mut Connections::new(bootstrap);
-    let coordinator = coordinator(cluster, group_id)?;
-    admin::delete_group(cluster, group_id, coordinator)?;
+    with_group_coordinator(&mut connect(bootstrap), group_id, |cluster, at| {
+        admin::delete_group(cluster, group_id, at)
+    })?;
     if as_json {
         print::json(&json!({ "deleted": group_id }));
     } else {
@@ -218,21 +232,22 @@ fn reset(
     dry_run: bool,
     as_json: bool,
 ) -> Outcome {
-    let cluster = &mut Connections::new(bootstrap);
-    let coordinator = coordinator(cluster, group_id)?;
-    let group = described(cluster, group_id, coordinator)?;
-    let is_share = group.as_ref().is_some_and(|group| group.group_type == GroupType::Share);
-    let (mut partitions, committed) = current_offsets(cluster, group_id, coordinator, is_share)?;
-    if let Some(topic) = topic {
-        partitions = partitions_of(cluster, topic)?;
-    }
-    if partitions.is_empty() {
-        return Err(
-            Failure::new(format!("group {group_id} has no committed offsets")).next("Name a topic with --topic.")
-        );
-    }
-    let leaders = leaders(cluster, &partitions)?;
-    let offsets = admin::plan_reset(cluster, &partitions, &leaders, &committed, target(to)?, OnPartitionError::Skip)?;
+    let (cluster, target) = (&mut connect(bootstrap), target(to)?);
+    let (group, is_share, committed, offsets) = with_group_coordinator(cluster, group_id, |cluster, coordinator| {
+        let group = described(cluster, group_id, coordinator)?;
+        let is_share = group.as_ref().is_some_and(|group| group.group_type == GroupType::Share);
+        let (mut partitions, committed) = current_offsets(cluster, group_id, coordinator, is_share)?;
+        if let Some(topic) = topic {
+            partitions = partitions_of(cluster, topic)?;
+        }
+        if partitions.is_empty() {
+            let failure = Failure::new(format!("group {group_id} has no committed offsets"));
+            return Err(failure.next("Name a topic with --topic."));
+        }
+        let leaders = leaders(cluster, &partitions)?;
+        let offsets = admin::plan_reset(cluster, &partitions, &leaders, &committed, target, OnPartitionError::Skip)?;
+        Ok((group, is_share, committed, offsets))
+    })?;
     if let Some(active) = group.filter(|group| !group.is_inactive()) {
         return Err(Failure::new(format!(
             "group {group_id} is {}: offsets can be reset only while it has no members",
@@ -242,7 +257,7 @@ fn reset(
     }
     if !dry_run {
         let store = if is_share { admin::alter_share_offsets } else { admin::commit_offsets };
-        store(cluster, group_id, coordinator, &offsets)?;
+        with_group_coordinator(cluster, group_id, |cluster, at| store(cluster, group_id, at, &offsets))?;
     }
     let changes = offsets.iter().map(|(p, to)| (p, committed.get(p).map(|committed| committed.offset), to));
     if as_json {
@@ -291,29 +306,6 @@ fn number(number: Option<i64>) -> String {
     number.map_or("-".into(), |number| number.to_string())
 }
 
-/// Waits until the group's coordinator accepts requests, and returns its node ID.
-fn coordinator(cluster: &mut Connections, group_id: &str) -> Outcome<i32> {
-    let is_retriable = |code| ErrorCode::from_code(code).is_retriable();
-    let mut last = 0;
-    for _ in 0..ATTEMPTS {
-        last = match admin::find_coordinator(cluster, GROUP, group_id) {
-            // A new coordinator rejects requests until it has loaded its partition of __consumer_offsets.
-            Ok(found) => match admin::describe_group(cluster, group_id, found.node_id) {
-                Err(AdminError::Rejected { code, .. }) if is_retriable(code) => code,
-                Err(AdminError::Transport(failure)) => return Err(failure),
-                _ => return Ok(found.node_id),
-            },
-            Err(AdminError::Rejected { code, .. }) => code,
-            Err(AdminError::Transport(failure)) => return Err(failure),
-        };
-        if !is_retriable(last) {
-            break;
-        }
-        std::thread::sleep(std::time::Duration::from_millis(200));
-    }
-    Err(kafka_error(&format!("cannot find the coordinator of group {group_id}"), last, None))
-}
-
 /// Fetches a group's description from its coordinator, whose node ID is `coordinator`. Returns `None` if the group does
 /// not exist. For a streams group, only the state is filled in.
 fn described(cluster: &mut Connections, group_id: &str, coordinator: i32) -> Outcome<Option<GroupDescription>> {
@@ -323,7 +315,8 @@ fn described(cluster: &mut Connections, group_id: &str, coordinator: i32) -> Out
         group => return Ok(Some(group?)),
     }
     // The group is not a consumer group, but ListGroups has groups of every type (KIP-1043).
-    let listed = cluster.broker(coordinator)?.call(&ListGroupsRequest::default())?.groups;
+    let (to, request) = (Destination::Broker(coordinator), ListGroupsRequest::default());
+    let listed = cluster.request("listGroups", to, &request, |response| response.error_code)?.groups;
     let Some(listed) = listed.into_iter().find(|group| group.group_id == group_id) else { return Ok(None) };
     if listed.group_type.eq_ignore_ascii_case("share") {
         return Ok(Some(admin::describe_share_group(cluster, group_id, coordinator)?));

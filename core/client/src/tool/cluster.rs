@@ -3,6 +3,9 @@
 //! A state machine cannot block, so the tool is rerun from the start whenever a response arrives. Earlier requests are
 //! served from a cache, and the first request without a cached response ends the run with [`Stop::Waits`]. A tool must
 //! therefore be deterministic: its requests and output depend only on its flags and these responses.
+//!
+//! If a broker is unreachable or reports a transient error, the responses since the last checkpoint are discarded. The
+//! next run therefore repeats the lookup that led to that broker.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -20,13 +23,10 @@ use lab_runtime::{
 };
 
 use super::{
-    admin::{AdminError, Destination, Transport},
+    admin::{API_TIMEOUT_MS, AdminError, Destination, Transport, is_transient},
     streams::Out,
 };
 use crate::client::{AdminConfig, Links};
-
-/// `default.api.timeout.ms` of Kafka's admin client.
-const API_TIMEOUT_MS: u64 = 60_000;
 
 /// The reason why a command-line tool returned early: it failed, it was used wrongly, or it needs a response. Tools
 /// cannot block, so a waiting tool is rerun from the start when its response arrives.
@@ -134,9 +134,11 @@ pub(super) struct ResponseCache {
     /// The number of responses cached at the last [`Cluster::checkpoint`]. A retriable error discards only the
     /// responses after these, and their requests are sent again.
     kept: usize,
-    /// The time at which the tool began to retry after a transient error. It stops retrying `api_timeout_ms` later.
+    /// The time at which the tool began to retry. It stops retrying `api_timeout_ms` later.
     /// `Cluster::checkpoint` resets this to `None`.
     restarted_ms: Option<u64>,
+    /// The broker to which the pending request must go, and whether the connection to it has failed.
+    target: Option<(i32, bool)>,
     /// Whether a broker has responded with NOT_CONTROLLER, so that the controller must be looked up.
     seeks_controller: bool,
     api_timeout_ms: u64,
@@ -162,6 +164,7 @@ impl ResponseCache {
             under_way: false,
             kept: 0,
             restarted_ms: None,
+            target: None,
             seeks_controller: false,
             api_timeout_ms: settings.api_timeout_ms,
             retry_backoff_ms: settings.retry_backoff_ms,
@@ -178,12 +181,16 @@ impl ResponseCache {
         for event in self.links.take_events(ctx) {
             match event {
                 NetworkEvent::Answer { version, frame, .. } => {
-                    (self.under_way, self.began_ms) = (false, ctx.ms());
+                    (self.under_way, self.target, self.began_ms) = (false, None, ctx.ms());
                     self.answers.push(CachedResponse::Frame { version, frame });
                     self.newest = Some(self.answers.len());
                 }
                 NetworkEvent::Lost { .. } => self.schedule_retry(ctx.ms()),
-                NetworkEvent::Disconnected { .. } => {}
+                NetworkEvent::Disconnected { node, .. } => {
+                    if let Some((id, has_failed)) = &mut self.target {
+                        *has_failed |= *id == node.0;
+                    }
+                }
             }
         }
         self.update_deadline(ctx.ms());
@@ -196,6 +203,18 @@ impl ResponseCache {
         self.not_before_ms = now_ms + self.retry_backoff_ms;
     }
 
+    /// Discards the responses since the last checkpoint, so that their requests are sent again after the backoff.
+    fn restart(&mut self, now_ms: u64) {
+        // The deadline includes the time that the failed request took.
+        self.restarted_ms.get_or_insert(self.began_ms);
+        self.answers.truncate(self.kept);
+        self.schedule_retry(now_ms);
+    }
+
+    fn is_past_retry_deadline(&self, now_ms: u64) -> bool {
+        self.restarted_ms.is_some_and(|at_ms| now_ms >= at_ms + self.api_timeout_ms)
+    }
+
     /// Starts the first request's timeout at `now_ms`, so that it excludes the time spent waiting for the user.
     pub fn restart_timeout(&mut self, now_ms: u64) {
         self.began_ms = now_ms;
@@ -206,6 +225,7 @@ impl ResponseCache {
     }
 
     fn fail_request(&mut self, code: ErrorCode, why: &str) {
+        self.target = None;
         self.answers.push(CachedResponse::Nothing(ToolError { code, text: printable(why).into() }));
     }
 
@@ -228,6 +248,8 @@ pub(super) struct Cluster<'a, 'b> {
     pub ctx: &'a mut Ctx<'b>,
     pub memory: &'a mut ResponseCache,
     next: usize,
+    /// Whether a request of this run has returned [`Stop::Waits`].
+    is_waiting: bool,
 }
 
 impl Transport for Cluster<'_, '_> {
@@ -261,7 +283,7 @@ impl Transport for Cluster<'_, '_> {
             self.memory.fail_request(ErrorCode::UnsupportedVersion, &why);
         }
         let response = match self.memory.answers.get(self.next) {
-            None => return Err(Stop::Waits),
+            None => return self.wait(),
             Some(CachedResponse::Frame { version, frame }) => {
                 frame::parse_response::<R>(*version, frame).map(|(_, response)| response)
             }
@@ -286,6 +308,15 @@ impl Transport for Cluster<'_, '_> {
             Err(Stop::Failed(ToolError { code: ErrorCode::UnsupportedVersion, .. })) => Ok(None),
             response => response.map(Some),
         }
+    }
+
+    fn retrying<T, E>(&mut self, mut call: impl FnMut(&mut Self) -> Result<T, E>) -> Result<T, E> {
+        self.checkpoint();
+        let result = call(self);
+        if !self.is_waiting {
+            self.checkpoint();
+        }
+        result
     }
 
     fn metadata(&mut self, call: &str, topics: Option<&[&str]>) -> Result<MetadataResponse, Stop> {
@@ -315,16 +346,21 @@ impl Transport for Cluster<'_, '_> {
 
 impl<'a, 'b> Cluster<'a, 'b> {
     pub fn new(ctx: &'a mut Ctx<'b>, memory: &'a mut ResponseCache) -> Self {
-        Self { ctx, memory, next: 0 }
+        Self { ctx, memory, next: 0, is_waiting: false }
     }
 
-    /// Marks the requests made so far as final, so that they are never sent again. Without this, a retriable error
-    /// makes the tool resend every request since the previous checkpoint. Call it after a change that must not be
-    /// applied twice, such as shifting a group's offsets.
+    /// Marks the requests made so far as final, so that they are never sent again. Without this, a retry resends
+    /// every request since the previous checkpoint. Call it after a change that must not be applied twice. A broker that
+    /// was looked up earlier must be looked up again afterwards.
     pub fn checkpoint(&mut self) {
         if self.next > self.memory.kept {
             (self.memory.kept, self.memory.restarted_ms) = (self.next, None);
         }
+    }
+
+    fn wait<T>(&mut self) -> Result<T, Stop> {
+        self.is_waiting = true;
+        Err(Stop::Waits)
     }
 
     fn send<R: Request>(&mut self, peer: i32, limit: i16, request: impl FnOnce(i16) -> R) -> Result<(), String> {
@@ -351,22 +387,37 @@ impl<'a, 'b> Cluster<'a, 'b> {
             return None;
         }
         if now_ms >= self.memory.began_ms + self.memory.api_timeout_ms {
-            let cause = self.memory.retry_cause().map(|cause| format!(" ({cause})")).unwrap_or_default();
-            self.memory.fail_request(
-                ErrorCode::None,
-                &format!("Timed out waiting for a node assignment. Call: {call}{cause}"),
-            );
+            self.time_out(call);
             return None;
         }
         match to {
             Destination::Any | Destination::Controller => self.memory.links.any_ready(self.ctx),
-            Destination::Broker(id) if id >= 0 && !self.memory.links.knows(id) => {
-                self.memory
-                    .fail_request(ErrorCode::None, &format!("Broker {id} is not among the live brokers. Call: {call}"));
-                None
-            }
-            Destination::Broker(id) => self.memory.links.ready(self.ctx, id).then_some(id),
+            Destination::Broker(id) => self.is_broker_ready(call, id).then_some(id),
         }
+    }
+
+    /// Whether broker `id` can take a request now. If it is unreachable, restarts from the last checkpoint, because its
+    /// role may move to another broker. If the user named it, the tool returns to it until the deadline.
+    fn is_broker_ready(&mut self, call: &str, id: i32) -> bool {
+        let (now_ms, is_known) = (self.ctx.ms(), id < 0 || self.memory.links.knows(id));
+        if !is_known && self.memory.restarted_ms.is_none() {
+            let why = format!("Broker {id} is not among the live brokers. Call: {call}");
+            self.memory.fail_request(ErrorCode::None, &why);
+        } else if is_known && self.memory.target.take() != Some((id, true)) {
+            self.memory.target = Some((id, false));
+            return self.memory.links.ready(self.ctx, id);
+        } else if self.memory.is_past_retry_deadline(now_ms) {
+            self.time_out(call);
+        } else {
+            self.memory.restart(now_ms);
+        }
+        false
+    }
+
+    fn time_out(&mut self, call: &str) {
+        let cause = self.memory.retry_cause().map(|cause| format!(" ({cause})")).unwrap_or_default();
+        let why = format!("Timed out waiting for a node assignment. Call: {call}{cause}");
+        self.memory.fail_request(ErrorCode::None, &why);
     }
 
     /// Consumes the next cached response, and decides from its error `code` whether to use it (`Ok`) or retry
@@ -375,35 +426,15 @@ impl<'a, 'b> Cluster<'a, 'b> {
     /// Only the newest response can cause a retry, and only with a transient error such as NOT_COORDINATOR. The tool
     /// then resends all requests since the last `checkpoint`, until the API timeout expires.
     fn accept(&mut self, code: i16) -> Result<(), Stop> {
-        use ErrorCode::{
-            ConcurrentTransactions, CoordinatorLoadInProgress, CoordinatorNotAvailable, FencedLeaderEpoch,
-            LeaderNotAvailable, NotController, NotCoordinator, NotLeaderOrFollower, ThrottlingQuotaExceeded,
-        };
         self.next += 1;
-        let moves = matches!(
-            ErrorCode::from_code(code),
-            NotLeaderOrFollower
-                | LeaderNotAvailable
-                | FencedLeaderEpoch
-                | NotCoordinator
-                | CoordinatorLoadInProgress
-                | CoordinatorNotAvailable
-                | NotController
-                | ConcurrentTransactions
-                | ThrottlingQuotaExceeded
-        );
-        if !moves || self.next < self.memory.answers.len() || self.next <= self.memory.kept {
-            return Ok(());
-        }
-        let now_ms = self.ctx.ms();
-        if now_ms >= *self.memory.restarted_ms.get_or_insert(now_ms) + self.memory.api_timeout_ms {
+        let is_newest = self.next == self.memory.answers.len() && self.next > self.memory.kept;
+        if !is_transient(code) || !is_newest || self.memory.is_past_retry_deadline(self.ctx.ms()) {
             return Ok(());
         }
         // Looking up the controller changes the sequence of requests, so it is safe only if no cached responses are
         // kept.
-        self.memory.seeks_controller |= code == NotController.code() && self.memory.kept == 0;
-        self.memory.answers.truncate(self.memory.kept);
-        self.memory.schedule_retry(self.ctx.ms());
-        Err(Stop::Waits)
+        self.memory.seeks_controller |= code == ErrorCode::NotController.code() && self.memory.kept == 0;
+        self.memory.restart(self.ctx.ms());
+        self.wait()
     }
 }

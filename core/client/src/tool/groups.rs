@@ -18,7 +18,6 @@ use super::{
     Run, Spec,
     admin::{self, AdminError, Destination, Transport},
     cluster::{Cluster, Stop, ToolError, check, misused},
-    coordinator::coordinator_of_group,
     errors::exception,
     flags::Flags,
     streams::{MAX_WIDTH, Out},
@@ -135,9 +134,8 @@ pub(super) fn capitalize(word: &str) -> String {
 fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let (mut deleted, mut failed) = (Vec::new(), String::new());
     for group in groups {
-        let coordinator = coordinator_of_group(group, cluster)?.node_id;
         let name = printable(group);
-        match admin::delete_group(cluster, group, coordinator) {
+        match admin::with_group_coordinator(cluster, group, |cluster, at| admin::delete_group(cluster, group, at)) {
             Ok(()) => deleted.push(format!("'{name}'")),
             Err(AdminError::Rejected { code, .. }) => {
                 let why = exception(&ToolError::new(code, None));
@@ -145,7 +143,6 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
             }
             Err(AdminError::Transport(stop)) => return Err(stop),
         }
-        cluster.checkpoint();
     }
     if failed.is_empty() {
         writeln!(out, "Deletion of requested consumer groups ({}) was successful.", deleted.join(", "))?;
@@ -160,18 +157,15 @@ fn delete(groups: &[String], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Re
 
 fn delete_offsets(flags: &Flags, group: &str, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
     let partitions = reset::named_partitions(flags, "consumer", cluster)?;
-    let coordinator = coordinator_of_group(group, cluster)?.node_id;
     let topic = |partition: &TopicPartition| OffsetDeleteRequestTopic {
         name: partition.topic.clone(),
         partitions: vec![OffsetDeleteRequestPartition { partition_index: partition.partition }],
     };
     let request = OffsetDeleteRequest { group_id: group.into(), topics: partitions.iter().map(topic).collect() };
-    let answer =
-        cluster.request("deleteConsumerGroupOffsets", Destination::Broker(coordinator), &request, |answer| {
-            answer.error_code
-        })?;
+    let answer = admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
+        cluster.request("deleteConsumerGroupOffsets", Destination::Broker(coordinator), &request, |r| r.error_code)
+    })?;
     check(answer.error_code, None)?;
-    cluster.checkpoint();
     let results: Vec<_> = answer.topics.iter().flat_map(|t| t.partitions.iter().map(move |p| (&t.name, p))).collect();
     match results.iter().all(|(_, p)| p.error_code == 0) {
         true => writeln!(out, "Request succeeded for deleting offsets from group {}.", printable(group))?,

@@ -107,7 +107,7 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
         _ => verify(&moves, &metadata, cluster, out)?,
     };
     cluster.checkpoint();
-    if is_over && !flags.has("preserve-throttles") { throttles::clear(&moves, &metadata, cluster, out) } else { Ok(()) }
+    if is_over && !flags.has("preserve-throttles") { throttles::clear(&moves, cluster, out) } else { Ok(()) }
 }
 
 /// Queries the controller with ListPartitionReassignments, and returns each partition that is being reassigned, with

@@ -3,13 +3,11 @@
 use std::fmt::Write;
 
 use lab_common::{id::TopicPartition, printable::printable};
-use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::command::admin::delete_records;
 use serde::Deserialize;
 
 use super::{
     Run, Spec,
-    admin::{Destination, Transport, first},
+    admin::{AdminError, delete_records},
     cluster::{Cluster, Stop, ToolError},
     errors::exception,
     flags::Flags,
@@ -45,29 +43,18 @@ fn run(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<()
     flags.require("offset-json-file")?;
     let wanted: Vec<Deletion> = flags.json.partitions()?;
     out.push_str("Executing records delete operation\n");
-    let metadata = cluster.metadata("deleteRecords", None)?;
     let mut results = String::new();
     for deletion in wanted {
         let partition = deletion.partition();
-        let topic = metadata.topics.iter().find(|topic| topic.name.as_deref() == Some(&partition.topic));
-        let mut all = topic.into_iter().flat_map(|topic| &topic.partitions);
-        let (code, low_watermark) = match all.find(|p| p.partition_index == partition.partition).map(|p| p.leader_id) {
-            None => (ErrorCode::UnknownTopicOrPartition.code(), -1),
-            Some(..0) => (ErrorCode::LeaderNotAvailable.code(), -1),
-            Some(leader) => {
-                let request = delete_records(partition.clone(), deletion.offset);
-                let answer = cluster.request("deleteRecords", Destination::Broker(leader), &request, |answer| {
-                    first(&answer.topics, |topic| first(&topic.partitions, |p| p.error_code))
-                })?;
-                first(&answer.topics, |topic| first(&topic.partitions, |p| (p.error_code, p.low_watermark)))
-            }
-        };
         write!(results, "partition: {}\t", printable(&partition.to_string()))?;
-        match code {
-            0 => writeln!(results, "low_watermark: {low_watermark}")?,
-            code => writeln!(results, "error: {}", exception(&ToolError::new(code, None)))?,
+        match delete_records(cluster, &partition, deletion.offset) {
+            Ok(low_watermark) => writeln!(results, "low_watermark: {low_watermark}")?,
+            Err(AdminError::Rejected { code, .. }) => {
+                writeln!(results, "error: {}", exception(&ToolError::new(code, None)))?;
+                out.failed = true;
+            }
+            Err(AdminError::Transport(stop)) => return Err(stop),
         }
-        out.failed |= code != 0;
     }
     write!(out, "Records delete operation completed:\n{results}")?;
     Ok(())

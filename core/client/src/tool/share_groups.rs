@@ -13,7 +13,6 @@ use super::{
     Run, Spec,
     admin::{self, AdminError},
     cluster::{Cluster, Stop, ToolError, misused},
-    coordinator::coordinator_of_group,
     errors::exception,
     flags::Flags,
     format::Table,
@@ -104,15 +103,15 @@ fn delete(groups: &BTreeSet<String>, cluster: &mut Cluster<'_, '_>, out: &mut Ou
                 Some(exception(&ToolError { code: ErrorCode::NonEmptyGroup, text }))
             }
             Some(_) => {
-                let coordinator = coordinator_of_group(group, cluster)?.node_id;
-                match admin::delete_group(cluster, group, coordinator) {
+                match admin::with_group_coordinator(cluster, group, |cluster, at| {
+                    admin::delete_group(cluster, group, at)
+                }) {
                     Ok(()) => None,
                     Err(AdminError::Rejected { code, .. }) => Some(exception(&ToolError::new(code, None))),
                     Err(AdminError::Transport(stop)) => return Err(stop),
                 }
             }
         };
-        cluster.checkpoint();
         match error {
             None => deleted.push(format!("'{name}'")),
             Some(why) => write!(failed, "\n* Group '{name}' could not be deleted due to: {why}")?,

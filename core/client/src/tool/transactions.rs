@@ -288,9 +288,7 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
             (id, epoch, coordinator)
         }
     };
-    let metadata = cluster.metadata("abortTransaction", Some(&[&partition.topic]))?;
-    let leader = leader(&metadata, &partition)?;
-    let topic = WritableTxnMarkerTopic { name: partition.topic, partition_indexes: vec![partition.partition] };
+    let topic = WritableTxnMarkerTopic { name: partition.topic.clone(), partition_indexes: vec![partition.partition] };
     let marker = WritableTxnMarker {
         producer_id,
         producer_epoch,
@@ -305,7 +303,10 @@ fn abort(flags: &Flags, cluster: &mut Cluster<'_, '_>) -> Result<(), Stop> {
     let code = |answer: &<WriteTxnMarkersRequest as lab_protocol::wire::api::Request>::Response| {
         first(&answer.markers, |marker| first(&marker.topics, |t| first(&t.partitions, |p| p.error_code)))
     };
-    let answer = cluster.request("abortTransaction", Destination::Broker(leader), &request, code)?;
+    let answer = cluster.retrying(|cluster| {
+        let leader = leader(&cluster.metadata("abortTransaction", Some(&[&partition.topic]))?, &partition)?;
+        cluster.request("abortTransaction", Destination::Broker(leader), &request, code)
+    })?;
     with_context(check(code(&answer), None), "Failed to abort transaction")
 }
 

@@ -15,21 +15,26 @@ use crate::{admin::Connections, failure::Outcome};
 const INTERVALS: u32 = 10;
 
 /// The samples of each partition that has a committed offset and a leader.
-#[derive(Default)]
-pub(super) struct Window(BTreeMap<TopicPartition, Vec<LagSample>>);
+pub(super) struct Window {
+    pub(super) seconds: u32,
+    samples: BTreeMap<TopicPartition, Vec<LagSample>>,
+}
 
 impl Window {
-    pub(super) fn sample(cluster: &mut Connections, group_id: &str, coordinator: i32, seconds: u32) -> Outcome<Self> {
-        let mut window = Self::default();
+    pub(super) fn sample(cluster: &mut Connections, group_id: &str, seconds: u32) -> Outcome<Self> {
+        let mut window = Self { seconds, samples: BTreeMap::new() };
         for interval in 0..=INTERVALS {
             if interval > 0 {
                 thread::sleep(Duration::from_secs(seconds.into()) / INTERVALS);
             }
-            let committed = admin::committed_offsets(cluster, group_id, coordinator)?;
-            let leaders = leaders(cluster, &committed.keys().cloned().collect())?;
-            for (name, end) in admin::list_offsets(cluster, &leaders, LATEST, OnPartitionError::Skip)? {
+            let (ends, committed) = admin::with_group_coordinator(cluster, group_id, |cluster, coordinator| {
+                let committed = admin::committed_offsets(cluster, group_id, coordinator)?;
+                let leaders = leaders(cluster, &committed.keys().cloned().collect())?;
+                Outcome::Ok((admin::list_offsets(cluster, &leaders, LATEST, OnPartitionError::Skip)?, committed))
+            })?;
+            for (name, end) in ends {
                 if let Some(committed) = committed.get(&name) {
-                    window.0.entry(name).or_default().push(LagSample { committed: committed.offset, end });
+                    window.samples.entry(name).or_default().push(LagSample { committed: committed.offset, end });
                 }
             }
         }
@@ -37,11 +42,11 @@ impl Window {
     }
 
     pub(super) fn status(&self, group: &GroupDescription, name: &TopicPartition) -> Option<LagStatus> {
-        LagStatus::of(self.0.get(name)?, group.members.iter().any(|member| member.partitions.contains(name)))
+        LagStatus::of(self.samples.get(name)?, group.members.iter().any(|member| member.partitions.contains(name)))
     }
 
     /// Returns the worst status of the group's partitions.
     pub(super) fn worst(&self, group: &GroupDescription) -> Option<LagStatus> {
-        self.0.keys().filter_map(|name| self.status(group, name)).max()
+        self.samples.keys().filter_map(|name| self.status(group, name)).max()
     }
 }

@@ -5,6 +5,7 @@
 
 mod configs;
 mod groups;
+mod lookup;
 mod offsets;
 mod quorum;
 mod reset;
@@ -17,7 +18,9 @@ pub use groups::{
     delete_group, describe_group, find_coordinator, list_groups,
 };
 use lab_protocol::wire::{api::Request, metadata::MetadataResponse};
-pub use offsets::{EARLIEST, LATEST, Leaders, Offsets, OnPartitionError, leaders, list_offsets};
+pub(super) use lookup::look_up_coordinator;
+pub use lookup::{API_TIMEOUT_MS, is_transient, with_group_coordinator};
+pub use offsets::{EARLIEST, LATEST, Leaders, Offsets, OnPartitionError, delete_records, leaders, list_offsets};
 pub use quorum::{Quorum, describe_quorum};
 pub use reset::{ResetTarget, commit_offsets, plan_reset};
 pub use share_groups::{
@@ -68,6 +71,16 @@ pub trait Transport {
         error: fn(&R::Response) -> i16,
     ) -> Result<Option<R::Response>, Self::Error> {
         self.request(call, Destination::Broker(broker), request, error).map(Some)
+    }
+
+    /// Runs `call`, which looks up brokers such as a coordinator or a leader, and sends requests to them. Runs it again,
+    /// with its lookups, if one of them is unreachable or responds with a [transient error](is_transient), until the
+    /// call's deadline (Kafka: `AdminApiDriver`). Calls must not be nested.
+    ///
+    /// Nothing before `call` is repeated. So compute a change first, and send it in a call of its own: if its response
+    /// is lost, the same change is sent again. The default implementation makes one attempt.
+    fn retrying<T, E>(&mut self, mut call: impl FnMut(&mut Self) -> Result<T, E>) -> Result<T, E> {
+        call(self)
     }
 
     /// Returns the cluster's metadata for `topics`, or for all topics if `None`, and updates the known broker

@@ -1,4 +1,4 @@
-//! Queries the leaders of partitions for offsets.
+//! Queries the leaders of partitions for offsets, and has them delete records.
 
 use std::collections::BTreeMap;
 
@@ -6,12 +6,14 @@ use lab_common::id::TopicPartition;
 use lab_protocol::{
     assign::by_topic,
     wire::{
+        error::ErrorCode,
         list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
         metadata::MetadataResponse,
     },
 };
+use lab_runtime::command::admin;
 
-use super::{AdminResult, Destination, Transport, check, first};
+use super::{AdminResult, Destination, Transport, check, first, is_transient};
 
 /// The special ListOffsets timestamp that requests a partition's end offset.
 pub const LATEST: i64 = -1;
@@ -63,7 +65,8 @@ pub fn list_offsets<C: Transport>(
             .map(|t| ListOffsetsTopic { name: t.topic, partitions: t.partitions.into_iter().map(partition).collect() });
         let request = ListOffsetsRequest { replica_id: -1, topics: topics.collect(), ..Default::default() };
         let response = cluster.request("listOffsets", Destination::Broker(leader), &request, |response| {
-            first(&response.topics, |topic| first(&topic.partitions, |p| p.error_code))
+            let mut codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
+            codes.find(|code| is_transient(*code)).unwrap_or_default()
         })?;
         for topic in response.topics {
             for p in topic.partitions.iter().filter(|p| p.error_code == 0 || on_error == OnPartitionError::Fail) {
@@ -74,4 +77,28 @@ pub fn list_offsets<C: Transport>(
         }
     }
     Ok(offsets)
+}
+
+/// Deletes the records of `partition` below the offset `before`, or below the high watermark if that is -1. Follows a
+/// failover of the leader. Returns the new low watermark.
+pub fn delete_records<C: Transport>(cluster: &mut C, partition: &TopicPartition, before: i64) -> AdminResult<i64, C> {
+    let request = admin::delete_records(partition.clone(), before);
+    cluster.retrying(|cluster| {
+        let metadata = cluster.metadata("deleteRecords", Some(&[&partition.topic]))?;
+        let mut all = metadata.topics.iter().flat_map(|topic| &topic.partitions);
+        let (code, low_watermark) = match all.find(|p| p.partition_index == partition.partition).map(|p| p.leader_id) {
+            None => match first(&metadata.topics, |topic| topic.error_code) {
+                0 => (ErrorCode::UnknownTopicOrPartition.code(), -1),
+                code => (code, -1),
+            },
+            Some(..0) => (ErrorCode::LeaderNotAvailable.code(), -1),
+            Some(leader) => {
+                let response = cluster.request("deleteRecords", Destination::Broker(leader), &request, |response| {
+                    first(&response.topics, |topic| first(&topic.partitions, |p| p.error_code))
+                })?;
+                first(&response.topics, |topic| first(&topic.partitions, |p| (p.error_code, p.low_watermark)))
+            }
+        };
+        check(code, None, || format!("cannot delete the records of {partition}")).map(|()| low_watermark)
+    })
 }

@@ -103,8 +103,9 @@ pub(super) fn reset(
             offsets.insert(partition, offset);
         }
         if flags.has("execute") {
-            admin::commit_offsets(cluster, group, coordinator, &offsets)?;
-            cluster.checkpoint();
+            admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
+                admin::commit_offsets(cluster, group, coordinator, &offsets)
+            })?;
         }
     }
     Ok(write!(out, "{table}")?)

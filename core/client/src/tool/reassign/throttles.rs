@@ -10,7 +10,7 @@ use lab_protocol::wire::{list_partition_reassignments::OngoingPartitionReassignm
 
 use super::{Move, current_replicas};
 use crate::tool::{
-    admin::{BROKER, TOPIC, alter_configs},
+    admin::{BROKER, TOPIC, Transport, alter_configs},
     cluster::{Cluster, Stop},
     json::Entry,
     streams::Out,
@@ -74,12 +74,8 @@ pub(super) fn set(
 }
 
 /// Removes the throttles from all brokers, and from the topics of `moves` (`clearAllThrottles`).
-pub(super) fn clear(
-    moves: &[Move],
-    metadata: &MetadataResponse,
-    cluster: &mut Cluster<'_, '_>,
-    out: &mut Out,
-) -> Result<(), Stop> {
+pub(super) fn clear(moves: &[Move], cluster: &mut Cluster<'_, '_>, out: &mut Out) -> Result<(), Stop> {
+    let metadata = cluster.metadata("listNodes", Some(&[]))?;
     let plural = |count: usize| if count == 1 { "" } else { "s" };
     let mut brokers: Vec<i32> = metadata.brokers.iter().map(|broker| broker.node_id).collect();
     brokers.sort_unstable();

@@ -40,7 +40,10 @@ pub(super) fn reset(flags: &Flags, cluster: &mut Cluster<'_, '_>, out: &mut Out)
         offsets.insert(partition, offset);
     }
     if flags.has("execute") && !offsets.is_empty() {
-        match admin::alter_share_offsets(cluster, group, coordinator, &offsets) {
+        let altered = admin::with_group_coordinator(cluster, group, |cluster, coordinator| {
+            admin::alter_share_offsets(cluster, group, coordinator, &offsets)
+        });
+        match altered {
             // The ID belongs to a group of another type. Kafka's tool omits this cause.
             Err(AdminError::Rejected { code, message, .. }) if code == ErrorCode::GroupIdNotFound.code() => {
                 let partitions = offsets.keys().map(ToString::to_string).collect::<Vec<_>>().join(", ");
