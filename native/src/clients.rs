@@ -1,6 +1,8 @@
 //! Core's producer and consumer over real sockets: the same state machines that the page simulates, run by the native
 //! driver. Dropping a client stops it immediately, as if its process were killed.
 
+mod tally;
+
 use std::{ops::Deref, time::Duration};
 
 use bytes::Bytes;
@@ -24,6 +26,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
+pub(crate) use self::tally::Tally;
 use crate::{
     admin::{self, Security, Target},
     clock::Clock,
@@ -229,12 +232,17 @@ impl RunningProducer {
         self.0.read(|producer, _, _| producer.fatal_error()).or_else(|| self.0.tls_failure())
     }
 
+    /// Describes the last error after which the producer retried. See [`Producer::retry_cause`].
+    pub(crate) fn retry_cause(&self) -> Option<String> {
+        self.0.read(|producer, _, _| producer.retry_cause())
+    }
+
     /// Returns `failure` with a note about the last error after which the producer retried, if there was one. Without
     /// the note, the user might see only a delivery timeout and not its cause.
     pub(crate) fn explain(&self, failure: Failure) -> Failure {
         let cause = match self.0.tls_failure() {
             Some(tls) => Some(tls).filter(|tls| !failure.cause().contains(tls.as_str())),
-            None => self.0.read(|producer, _, _| producer.retry_cause()),
+            None => self.retry_cause(),
         };
         match cause {
             Some(cause) => failure.next(format!("The last error was: {cause}")),
@@ -467,20 +475,19 @@ impl RunningTool {
     }
 }
 
-/// Checks a producer's send results, and fails with the error of the first one that was not stored.
+/// Checks a producer's send results. If any record was not delivered, fails with their number and the first error.
 pub fn check(deliveries: &[Delivery]) -> Outcome {
-    for delivery in deliveries {
-        if let Err(code) = delivery.result {
-            let count = delivery.handles.len();
-            return Err(Failure::new(format!("{count} record(s) were not stored: {}", delivery_error(delivery, code))));
-        }
-    }
-    Ok(())
+    let mut tally = Tally::default();
+    tally.add(deliveries);
+    tally
+        .first_error
+        .as_ref()
+        .map_or(Ok(()), |(_, error)| Err(Failure::new(format!("{}: {error}", tally.undelivered()))))
 }
 
 /// Formats the message for a failed send: its partition, and the name and description of the error `code`. Names only
 /// the topic if no partition was assigned yet.
-pub(crate) fn delivery_error(delivery: &Delivery, code: i16) -> String {
+fn delivery_error(delivery: &Delivery, code: i16) -> String {
     let (code, to) = (ErrorCode::from_code(code), &delivery.partition);
     let to = if to.partition < 0 { format!("topic {}", to.topic) } else { format!("partition {to}") };
     format!("{to}: {} ({})", code.name(), code.message())

@@ -162,7 +162,9 @@ fn failures_name_their_cause() {
     cli.text("topics create t --partitions 1");
     cli.ok("produce t", b"a\n");
     let full = Cli(proxy::start(cluster.port, proxy::full_disk));
-    full.fails("produce t --timeout 4s", b"a\n", &["line 1", "partition t-0", "last error was: KAFKA_STORAGE_ERROR"]);
+    let expected =
+        ["retrying: KAFKA", "1 unconfirmed", "line 1", "partition t-0", "last error was: KAFKA_STORAGE_ERROR"];
+    full.fails("produce t --timeout 4s", b"a\n", &expected);
     let ancient = Cli(proxy::start(cluster.port, proxy::without_init_producer_id));
     ancient.fails("produce t", b"a\n", &["no usable version of InitProducerId"]);
     cli.fails("produce a/b", b"a\n", &["INVALID_TOPIC_EXCEPTION"]);
@@ -324,4 +326,37 @@ fn group_commands_follow_a_failover() {
     assert_eq!(running.exit_code(), Some(0));
     assert_eq!((cli.committed("read"), cli.committed("reset")), (1, 2));
     cli.fails("groups describe deleted", b"", &["GROUP_ID_NOT_FOUND"]);
+}
+
+#[test]
+fn perf_accounts_for_every_record_and_names_the_cause() {
+    let cluster = cluster();
+    let cli = Cli::of(&cluster);
+    cli.text("topics create t --partitions 1");
+    cli.text("topics create table --partitions 1 --config cleanup.policy=compact");
+    let counts =
+        |summary: &Value| ["stored", "failed", "unconfirmed", "unsent"].map(|it| summary[it].as_u64().unwrap());
+    assert_eq!(counts(&cli.json("perf produce t --records 10")), [10, 0, 0, 0]);
+    assert_eq!(counts(&cli.json("perf produce t --records 10 --acks 0")), [0, 0, 10, 0]);
+
+    // A compacted topic rejects records without keys. These fill several batches.
+    let output = cli.feed("perf produce table --records 1000 --json", b"");
+    let summary: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let [stored, failed, unconfirmed, unsent] = counts(&summary);
+    assert_eq!((output.status.code(), stored, unconfirmed, failed + unsent), (Some(1), 0, 0, 1000));
+    assert_eq!((&summary["records"], &summary["latency_ms"]), (&json!(0), &Value::Null));
+    assert!(stderr(&output).contains(&format!("{failed} record(s) were not stored: ")), "{}", stderr(&output));
+
+    let full = Cli(proxy::start(cluster.port, proxy::full_disk));
+    full.fails("perf produce t --records 5 --timeout 1s", b"", &["(0 failed, 5 unconfirmed)"]);
+    let mut producer = full.start("perf produce t --records 5 --json");
+    let mut messages = BufReader::new(producer.0.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert!(messages.any(|line| line.contains("last error: KAFKA_STORAGE_ERROR")));
+    signal(producer.0.id(), "TERM");
+    assert_eq!(producer.exit_code(), Some(143));
+    assert_eq!(counts(&serde_json::from_reader(producer.0.stdout.take().unwrap()).unwrap()), [0, 0, 5, 0]);
+
+    let output = cli.feed("perf e2e table --json", b"");
+    assert_eq!(output.status.code(), Some(1));
+    assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["records"], 0);
 }

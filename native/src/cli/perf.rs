@@ -1,4 +1,6 @@
 //! `perf produce|consume|e2e`: generates load with core's clients, and reports throughput and latency percentiles.
+//!
+//! A run prints its summary however it ends: completed, failed or interrupted.
 
 use std::{
     collections::VecDeque,
@@ -9,16 +11,16 @@ use bytes::Bytes;
 use clap::{Args, Subcommand};
 use hdrhistogram::Histogram;
 use lab_core::{
-    client::{Acks, ConsumerConfig, Delivery, ProducerConfig, Record},
+    client::{Acks, ConsumerConfig, ProducerConfig, Record},
     command::OffsetReset,
 };
 use serde_json::{Value, json};
-use tokio::time::timeout;
+use tokio::{select, time::timeout};
 
-use super::{Bootstrap, consume, print, produce};
+use super::{Bootstrap, consume, duration_ms, print, produce, signals::Signals};
 use crate::{
     admin::Target,
-    clients::{self, RunningConsumer, RunningProducer},
+    clients::{self, RunningConsumer, RunningProducer, Tally},
     failure::{Failure, Outcome},
 };
 
@@ -77,6 +79,9 @@ pub(super) struct ProduceArgs {
     /// The producer's batch.size
     #[arg(long, default_value_t = 16_384, value_name = "BYTES")]
     batch_size: usize,
+    /// Stop if a record is not acknowledged within this time (delivery.timeout.ms)
+    #[arg(long, default_value = "120s", value_name = "TIME", value_parser = duration_ms)]
+    timeout: u64,
 }
 
 #[derive(Debug, Args)]
@@ -118,12 +123,25 @@ pub(super) fn run(command: PerfCommand) -> Outcome {
     let bootstrap = load.bootstrap.target()?;
     consume::require(&bootstrap, &load.topic, &[])?;
     clients::block_on(async {
-        match &command {
-            PerfCommand::Produce(args) => produce(&bootstrap, args).await,
-            PerfCommand::Consume(args) => consume(&bootstrap, args).await,
-            PerfCommand::E2e(args) => end_to_end(&bootstrap, args).await,
-        }
+        let signals = &mut Signals::install()?;
+        let mut meter = Meter::new(load.json);
+        let (name, outcome) = match &command {
+            PerfCommand::Produce(args) => ("produce", produce(&bootstrap, args, &mut meter, signals).await),
+            PerfCommand::Consume(args) => {
+                ("consume", until_signal(signals, consume(&bootstrap, args, &mut meter)).await)
+            }
+            PerfCommand::E2e(args) => ("e2e", until_signal(signals, end_to_end(&bootstrap, args, &mut meter)).await),
+        };
+        meter.finish(name, load.json);
+        outcome
     })
+}
+
+async fn until_signal(signals: &mut Signals, work: impl Future<Output = Outcome>) -> Outcome {
+    select! {
+        outcome = work => outcome,
+        status = signals.next() => Err(Failure::exit(status)),
+    }
 }
 
 /// The throughput and latency measurements of one `kafka-lab perf` benchmark run.
@@ -138,6 +156,8 @@ struct Meter {
     told_records: u64,
     told_bytes: u64,
     quiet: bool,
+    /// The number of records with each outcome, by its name in JSON. Only `perf produce` has these.
+    outcomes: Vec<(&'static str, u64)>,
 }
 
 impl Meter {
@@ -155,6 +175,7 @@ impl Meter {
             told_records: 0,
             told_bytes: 0,
             quiet,
+            outcomes: Vec::new(),
         }
     }
 
@@ -164,12 +185,20 @@ impl Meter {
         self.recent.saturating_record(micros);
     }
 
-    fn progress(&mut self) {
+    /// Restarts the clock, so that the run's preparation is not measured.
+    fn begin(&mut self) {
+        (self.began, self.told_at) = (Instant::now(), Instant::now());
+    }
+
+    /// Prints a progress line if one is due. `cause` returns the error that is delaying the run, if there is one. It is
+    /// printed even with `--json`.
+    fn progress(&mut self, cause: impl FnOnce() -> Option<String>) {
         let elapsed = self.told_at.elapsed();
         if elapsed < PROGRESS {
             return;
         }
-        if !self.quiet {
+        let cause = cause();
+        if !self.quiet || cause.is_some() {
             let (records, bytes) = (self.records - self.told_records, self.bytes - self.told_bytes);
             let seconds = elapsed.as_secs_f64();
             let mut line = format!(
@@ -180,6 +209,9 @@ impl Meter {
             );
             if !self.recent.is_empty() {
                 line += &format!(", p50 {} ms, max {} ms", ms(&self.recent, 50.0), ms(&self.recent, 100.0));
+            }
+            if let Some(cause) = cause {
+                line += &format!(", last error: {cause}");
             }
             print::note(&line);
         }
@@ -199,13 +231,19 @@ impl Meter {
                 json!({ "mean": self.latency.mean() / 1000.0, "p50": at(50.0), "p95": at(95.0), "p99": at(99.0),
                         "p99_9": at(99.9), "max": self.latency.max() as f64 / 1000.0 })
             };
-            print::json(&json!({
+            let mut summary = json!({
                 "test": what, "records": self.records, "bytes": self.bytes, "seconds": seconds,
                 "records_per_second": records, "mb_per_second": megabytes, "latency_ms": latency,
-            }));
+            });
+            self.outcomes.iter().for_each(|&(name, count)| summary[name] = count.into());
+            print::json(&summary);
             return;
         }
         println!("{} records in {seconds:.2} s: {records:.0} records/s, {megabytes:.2} MB/s", self.records);
+        if !self.outcomes.is_empty() {
+            let counts: Vec<String> = self.outcomes.iter().map(|(name, count)| format!("{count} {name}")).collect();
+            println!("{}", counts.join(", "));
+        }
         if !self.latency.is_empty() {
             let names = ["p50", "p95", "p99", "p99.9", "max"];
             let values = names.iter().zip(shown).map(|(name, p)| format!("{name} {} ms", ms(&self.latency, p)));
@@ -245,63 +283,114 @@ fn records(args: &ProduceArgs) -> impl Fn(u64) -> Record {
     }
 }
 
-async fn produce(bootstrap: &Target, args: &ProduceArgs) -> Outcome {
-    let config = ProducerConfig { linger_ms: args.linger, batch_size: args.batch_size, ..producer_config(args.acks) };
+async fn produce(bootstrap: &Target, args: &ProduceArgs, meter: &mut Meter, signals: &mut Signals) -> Outcome {
+    let defaults = producer_config(args.acks);
+    let config = ProducerConfig {
+        linger_ms: args.linger,
+        batch_size: args.batch_size,
+        delivery_timeout_ms: args.timeout.min(i32::MAX as u64),
+        request_timeout_ms: args.timeout.min(defaults.request_timeout_ms),
+        ..defaults
+    };
     let producer = RunningProducer::start(bootstrap, config)?;
     producer.confirm_writes();
-    let mut meter = Meter::new(args.load.json);
-    // The send time of each record, by handle. Handles count from 0.
-    let mut sent_at: VecDeque<Option<Instant>> = VecDeque::new();
-    let mut first = 0;
-    let mut take = |meter: &mut Meter, sent_at: &mut VecDeque<Option<Instant>>, deliveries: Vec<Delivery>| -> Outcome {
-        let now = Instant::now();
-        for handle in deliveries.iter().flat_map(|delivery| &delivery.handles) {
-            if let Some(at) = sent_at.get_mut((handle - first) as usize).and_then(Option::take) {
-                meter.record_latency(now - at);
-                meter.records += 1;
-                meter.bytes += args.size as u64;
-            }
-        }
-        while sent_at.front().is_some_and(Option::is_none) {
-            sent_at.pop_front();
-            first += 1;
-        }
-        clients::check(&deliveries).map_err(|failure| producer.explain(failure))
-    };
-    let record = records(args);
-    let mut n = 0;
-    while n < args.load.records {
-        if let Some(rate) = args.rate {
-            let due = meter.began + Duration::from_nanos(n.saturating_mul(1_000_000_000) / u64::from(rate.max(1)));
-            if due > Instant::now() {
+    meter.begin();
+    let mut run = ProduceRun { args, producer, meter, tally: Tally::default(), sent_at: VecDeque::new(), first: 0 };
+    let outcome = until_signal(signals, run.send_all()).await;
+    run.conclude(outcome)
+}
+
+/// The state of one run of `perf produce`.
+struct ProduceRun<'a> {
+    args: &'a ProduceArgs,
+    producer: RunningProducer,
+    meter: &'a mut Meter,
+    tally: Tally,
+    /// The send time of each record from the handle `first` on, or `None` once it has a result. Handles count from 0.
+    sent_at: VecDeque<Option<Instant>>,
+    first: u64,
+}
+
+impl ProduceRun<'_> {
+    /// Sends records until all are sent or one is not delivered, and then waits for the result of each that was sent.
+    async fn send_all(&mut self) -> Outcome {
+        let (args, record) = (self.args, records(self.args));
+        let mut n = 0;
+        while n < args.load.records && self.tally.first_error.is_none() {
+            if let Some(rate) = args.rate {
+                let due =
+                    self.meter.began + Duration::from_nanos(n.saturating_mul(1_000_000_000) / u64::from(rate.max(1)));
                 // Process acknowledgements while waiting.
-                while timeout(due.saturating_duration_since(Instant::now()), producer.wait_for_activity()).await.is_ok()
+                while let Some(left) = due.checked_duration_since(Instant::now())
+                    && timeout(left, self.producer.wait_for_activity()).await.is_ok()
                 {
-                    take(&mut meter, &mut sent_at, producer.deliveries())?;
+                    self.collect();
+                }
+            }
+            let (now, most) = (Instant::now(), if args.rate.is_some() { 1 } else { RECORDS_PER_YIELD });
+            let taken = self.producer.send_many((n..args.load.records.min(n + most)).map(&record))?;
+            self.sent_at.extend((0..taken).map(|_| Some(now)));
+            n += taken;
+            if taken == 0 {
+                self.wait().await?;
+            } else if most == RECORDS_PER_YIELD || n % RECORDS_PER_YIELD == 0 {
+                tokio::task::yield_now().await;
+            }
+            self.collect();
+        }
+        self.producer.begin_flush();
+        while self.producer.waiting() > 0 {
+            self.wait().await?;
+            self.collect();
+        }
+        Ok(())
+    }
+
+    async fn wait(&self) -> Outcome {
+        self.producer.wait_for_activity().await;
+        self.producer.fatal_error().map_or(Ok(()), |error| Err(Failure::new(error)))
+    }
+
+    /// Counts the results that have arrived. Only delivered records count towards throughput and latency.
+    fn collect(&mut self) {
+        let (deliveries, now) = (self.producer.deliveries(), Instant::now());
+        self.tally.add(&deliveries);
+        for delivery in &deliveries {
+            for handle in &delivery.handles {
+                let sent_at = self.sent_at.get_mut((handle - self.first) as usize).and_then(Option::take);
+                if let Some(at) = sent_at.filter(|_| delivery.result.is_ok()) {
+                    self.meter.record_latency(now - at);
+                    self.meter.records += 1;
+                    self.meter.bytes += self.args.size as u64;
                 }
             }
         }
-        let (now, most) = (Instant::now(), if args.rate.is_some() { 1 } else { RECORDS_PER_YIELD });
-        let taken = producer.send_many((n..args.load.records.min(n + most)).map(&record))?;
-        sent_at.extend((0..taken).map(|_| Some(now)));
-        n += taken;
-        if taken == 0 {
-            producer.wait_for_activity().await;
-        } else if most == RECORDS_PER_YIELD || n % RECORDS_PER_YIELD == 0 {
-            tokio::task::yield_now().await;
+        while self.sent_at.front().is_some_and(Option::is_none) {
+            self.sent_at.pop_front();
+            self.first += 1;
         }
-        take(&mut meter, &mut sent_at, producer.deliveries())?;
-        meter.progress();
+        // Under load, the producer remembers an error after it has recovered.
+        let is_delayed = || self.sent_at.front().copied().flatten().is_some_and(|at| now - at >= PROGRESS / 2);
+        self.meter.progress(|| self.producer.retry_cause().filter(|_| is_delayed()));
     }
-    producer.begin_flush();
-    while producer.waiting() > 0 {
-        producer.wait_for_activity().await;
-        take(&mut meter, &mut sent_at, producer.deliveries())?;
-        meter.progress();
+
+    /// Gives the meter the outcome of every record, and returns the command's result. `sent` is how sending ended.
+    fn conclude(mut self, sent: Outcome) -> Outcome {
+        self.collect();
+        self.tally.unconfirmed += self.producer.waiting();
+        let Tally { delivered, failed, unconfirmed, .. } = self.tally;
+        // With acks=0, the broker confirms nothing.
+        let stored = if self.args.acks == Acks::None { 0 } else { delivered };
+        self.meter.outcomes = vec![
+            ("stored", stored),
+            ("failed", failed),
+            ("unconfirmed", unconfirmed + delivered - stored),
+            ("unsent", self.args.load.records - delivered - failed - unconfirmed),
+        ];
+        sent?;
+        let Some((_, error)) = &self.tally.first_error else { return Ok(()) };
+        Err(self.producer.explain(Failure::new(format!("{}: {error}", self.tally.undelivered()))))
     }
-    take(&mut meter, &mut sent_at, producer.deliveries())?;
-    meter.finish("produce", args.load.json);
-    Ok(())
 }
 
 fn consumer(bootstrap: &Target, load: &Load, from: OffsetReset) -> Outcome<RunningConsumer> {
@@ -315,9 +404,9 @@ fn consumer(bootstrap: &Target, load: &Load, from: OffsetReset) -> Outcome<Runni
     RunningConsumer::start(bootstrap, config)
 }
 
-async fn consume(bootstrap: &Target, args: &ConsumeArgs) -> Outcome {
+async fn consume(bootstrap: &Target, args: &ConsumeArgs, meter: &mut Meter) -> Outcome {
     let consumer = consumer(bootstrap, &args.load, args.from)?;
-    let mut meter = Meter::new(args.load.json);
+    meter.begin();
     let mut good = Instant::now();
     while meter.records < args.load.records {
         if let Some(error) = consumer.fatal_error().or_else(|| consumer.unreadable()) {
@@ -340,13 +429,12 @@ async fn consume(bootstrap: &Target, args: &ConsumeArgs) -> Outcome {
             let len = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len) as u64;
             meter.bytes += len(&record.key) + len(&record.value);
         }
-        meter.progress();
+        meter.progress(|| consumer.retry_cause());
     }
-    meter.finish("consume", args.load.json);
     Ok(())
 }
 
-async fn end_to_end(bootstrap: &Target, args: &E2eArgs) -> Outcome {
+async fn end_to_end(bootstrap: &Target, args: &E2eArgs, meter: &mut Meter) -> Outcome {
     let config = ProducerConfig { linger_ms: 0, ..producer_config(args.acks) };
     let producer = RunningProducer::start(bootstrap, config)?;
     let consumer = consumer(bootstrap, &args.load, OffsetReset::Latest)?;
@@ -354,34 +442,39 @@ async fn end_to_end(bootstrap: &Target, args: &E2eArgs) -> Outcome {
     let ready = Instant::now();
     while !consumer.at_end() {
         consumer.wait_for_activity().await;
+        meter.progress(|| consumer.retry_cause());
+        if let Some(error) = consumer.fatal_error() {
+            return Err(Failure::new(error));
+        }
         if ready.elapsed() > IDLE_TIMEOUT {
             let why = consumer.last_error().unwrap_or_else(|| "no leader responded".into());
             return Err(Failure::new(format!("cannot find the end offsets of {}: {why}", args.load.topic)));
         }
     }
-    let mut meter = Meter::new(args.load.json);
+    let cause = || producer.retry_cause().or_else(|| consumer.retry_cause());
+    meter.begin();
     for n in 0..args.load.records {
         let value = Bytes::from([&n.to_be_bytes()[..], &value(args.size.saturating_sub(8), n)].concat());
         let at = Instant::now();
         let record = Record { topic: args.load.topic.clone(), value: Some(value.clone()), ..Record::default() };
         clients::check(&producer.send(record).await?)?;
         producer.begin_flush();
-        let read = async {
-            // Skip records from other producers.
-            while !consumer.poll().await.iter().any(|record| record.value.as_ref() == Some(&value)) {
-                clients::check(&producer.deliveries())?;
+        // Skip records from other producers.
+        while !consumer.poll().await.iter().any(|record| record.value.as_ref() == Some(&value)) {
+            clients::check(&producer.deliveries())?;
+            if let Some(error) = producer.fatal_error().or_else(|| consumer.fatal_error()) {
+                return Err(Failure::new(error));
             }
-            Outcome::Ok(())
-        };
-        match timeout(IDLE_TIMEOUT, read).await {
-            Ok(read) => read?,
-            Err(_) => return Err(Failure::new(format!("record {n} was not read within {} s", IDLE_TIMEOUT.as_secs()))),
+            if at.elapsed() > IDLE_TIMEOUT {
+                let why = cause().map(|cause| format!(": {cause}")).unwrap_or_default();
+                return Err(Failure::new(format!("record {n} was not read within {} s{why}", IDLE_TIMEOUT.as_secs())));
+            }
+            meter.progress(cause);
         }
         meter.record_latency(at.elapsed());
         meter.records += 1;
         meter.bytes += value.len() as u64;
-        meter.progress();
+        meter.progress(cause);
     }
-    meter.finish("e2e", args.load.json);
     Ok(())
 }

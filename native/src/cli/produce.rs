@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     admin::Target,
-    clients::{self, RunningProducer},
+    clients::{self, RunningProducer, Tally},
     failure::{Failure, Outcome, While},
 };
 
@@ -32,6 +32,8 @@ const MAX_UNACKNOWLEDGED: u64 = 20_000;
 /// The time for which `kafka-lab produce` keeps reading standard input after a termination signal, so that lines
 /// already in the pipe are still sent.
 const DRAIN: Duration = Duration::from_millis(250);
+/// The time without an acknowledgement after which `produce` prints why it is retrying.
+const REPORT_AFTER: Duration = Duration::from_secs(2);
 const BLANK_LINE: &str = "no key separator in a blank line";
 
 #[derive(Debug, Args)]
@@ -116,11 +118,11 @@ struct Session<'a> {
     /// The number of the first blank input line, which is invalid because it has no key separator. It is reported only
     /// if a non-blank line follows, so trailing blank lines are ignored.
     blank_line: Option<u64>,
-    stored: u64,
-    failed: u64,
-    /// The earliest record that could not be delivered, as (its 0-based position among the records sent, the error
-    /// message).
-    first_failure: Option<(u64, String)>,
+    tally: Tally,
+    /// When the producer last had nothing to send, or completed a batch.
+    progress_at: Instant,
+    /// The last cause of retries that was printed.
+    reported_cause: Option<String>,
     output_error: Option<std::io::Error>,
 }
 
@@ -146,9 +148,9 @@ impl<'a> Session<'a> {
             lines: 0,
             skipped: Vec::new(),
             blank_line: None,
-            stored: 0,
-            failed: 0,
-            first_failure: None,
+            tally: Tally::default(),
+            progress_at: Instant::now(),
+            reported_cause: None,
             output_error: None,
         })
     }
@@ -168,7 +170,7 @@ impl<'a> Session<'a> {
         let (mut chunks, mut splitter) = (lines::read_stdin(), InputLines::new(self.max_line_bytes));
         while interrupt.get().is_none_or(|interrupt| Instant::now() < interrupt.drain_until) {
             self.report(self.producer.deliveries()).await;
-            if self.failed > 0 || self.producer.fatal_error().is_some() {
+            if self.tally.first_error.is_some() || self.producer.fatal_error().is_some() {
                 return Ok(());
             }
             let chunk = select! {
@@ -179,7 +181,7 @@ impl<'a> Session<'a> {
             splitter.push(&chunk.doing(|| "cannot read standard input".into())?);
             while let Some(line) = splitter.next().map_err(|error| self.bad_line(self.lines + 1, error))? {
                 self.send_line(line).await?;
-                if self.failed > 0 {
+                if self.tally.first_error.is_some() {
                     return Ok(());
                 }
             }
@@ -252,18 +254,18 @@ impl<'a> Session<'a> {
     /// Adds the results of finished batches to the counts of stored and failed records, and prints them if `--json` is
     /// set. Producing continues if standard output fails.
     async fn report(&mut self, deliveries: Vec<Delivery>) {
+        self.tally.add(&deliveries);
+        if !deliveries.is_empty() || self.producer.waiting() == 0 {
+            self.progress_at = Instant::now();
+        } else if self.progress_at.elapsed() >= REPORT_AFTER
+            && let Some(cause) = self.producer.retry_cause()
+            && self.reported_cause.as_ref() != Some(&cause)
+        {
+            print::note(&format!("retrying: {}", self.reported_cause.insert(cause)));
+        }
         let mut lines = Lines::default();
         for delivery in &deliveries {
-            let records = delivery.handles.len() as u64;
-            match (delivery.result, delivery.handles.first()) {
-                (Err(code), Some(&handle)) => {
-                    self.failed += records;
-                    if self.first_failure.as_ref().is_none_or(|(first, _)| handle < *first) {
-                        self.first_failure = Some((handle, clients::delivery_error(delivery, code)));
-                    }
-                }
-                _ => self.stored += records,
-            }
+            let records = delivery.handles.len();
             if self.args.json && self.output_error.is_none() {
                 let line = print::to_json(&json!({
                     "topic": delivery.partition.topic, "partition": delivery.partition.partition,
@@ -285,7 +287,7 @@ impl<'a> Session<'a> {
         let sent = self.delivery_outcome(flushed);
         if !self.args.json || read.is_err() || sent.is_err() {
             let verb = if self.args.acks == Acks::None { "sent" } else { "stored" };
-            print::note(&format!("{} record(s) {verb}", self.stored));
+            print::note(&format!("{} record(s) {verb}", self.tally.delivered));
         }
         if let (Err(failure), Err(_)) = (&read, &sent) {
             print::note(&format!("kafka-lab: {}", failure.cause()));
@@ -297,15 +299,16 @@ impl<'a> Session<'a> {
         self.output_error.take().map_or(Ok(()), output::outcome)
     }
 
-    fn delivery_outcome(&self, flushed: Outcome) -> Outcome {
-        let missing = self.failed + self.producer.waiting();
-        let cause = match (&self.first_failure, flushed) {
+    fn delivery_outcome(&mut self, flushed: Outcome) -> Outcome {
+        self.tally.add(&self.producer.deliveries());
+        self.tally.unconfirmed += self.producer.waiting();
+        let cause = match (&self.tally.first_error, flushed) {
             (Some((_, error)), _) if self.args.value.is_some() => format!(": {error}"),
             (Some((handle, error)), _) => format!(", the first on line {}: {error}", self.line_of(*handle)),
             (None, Err(failure)) => format!(": {failure}"),
             (None, Ok(())) => return Ok(()),
         };
-        Err(self.producer.explain(Failure::new(format!("{missing} record(s) were not stored{cause}"))))
+        Err(self.producer.explain(Failure::new(self.tally.undelivered() + &cause)))
     }
 
     /// Returns the 1-based input line that a record came from. `handle` is the record's 0-based position among the
