@@ -1,5 +1,8 @@
 //! Regular expressions supplied by clients and users, matched in linear time as with Kafka's RE2/J.
 
+mod class;
+mod translate;
+
 use regex_lite::{Regex, RegexBuilder};
 
 /// The longest accepted pattern, in bytes.
@@ -12,13 +15,18 @@ const MAX_COMPILED_BYTES: usize = 128 * 1024;
 #[derive(Clone, Debug)]
 pub struct Pattern(Regex);
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Dialect {
+    Re2,
+    Java,
+}
+
 /// The reason why a pattern was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PatternError {
     #[error("the pattern is too large")]
     TooLarge,
-    /// The pattern uses a construct that Java's `java.util.regex` supports but this engine does not, such as
-    /// look-around or a backreference.
+    /// The pattern uses a construct of its dialect that this engine lacks, such as a Unicode class or Java's look-around.
     #[error("{0}")]
     Unsupported(String),
     #[error("{0}")]
@@ -26,49 +34,33 @@ pub enum PatternError {
 }
 
 impl Pattern {
+    /// Compiles a pattern in the syntax of RE2/J, which Kafka's coordinators use.
     pub fn new(pattern: &str) -> Result<Self, PatternError> {
-        if pattern.len() > MAX_PATTERN_BYTES {
-            return Err(PatternError::TooLarge);
-        }
-        let pattern = expand_quotes(pattern);
-        // Compile the bare pattern first, because the anchoring group would make an unbalanced pattern such as `a)|(b`
-        // valid.
-        compile(&pattern)?;
-        compile(&format!(r"\A(?:{pattern})\z")).map(Self)
+        Self::compile(pattern, Dialect::Re2)
+    }
+
+    /// Compiles a pattern in the syntax of `java.util.regex`, which Kafka's tools use. It matches as in Java if the text
+    /// is printable ASCII, as topic names are.
+    pub fn java(pattern: &str) -> Result<Self, PatternError> {
+        Self::compile(pattern, Dialect::Java)
     }
 
     pub fn matches(&self, text: &str) -> bool {
         self.0.is_match(text)
     }
-}
 
-fn compile(pattern: &str) -> Result<Regex, PatternError> {
-    // The library's errors have no kind, only a message.
-    RegexBuilder::new(pattern).size_limit(MAX_COMPILED_BYTES).build().map_err(|error| match error.to_string() {
-        message if message.contains("size limit") => PatternError::TooLarge,
-        message if message.ends_with("not supported") => PatternError::Unsupported(message),
-        message => PatternError::Syntax(message),
-    })
-}
-
-/// Replaces each `\Q...\E`, the output of Java's `Pattern.quote`, with the escaped literal.
-fn expand_quotes(pattern: &str) -> String {
-    let mut expanded = String::with_capacity(pattern.len());
-    let mut rest = pattern;
-    while let Some((before, after)) = rest.split_once('\\') {
-        expanded.push_str(before);
-        if let Some(quoted) = after.strip_prefix('Q') {
-            let (literal, after) = quoted.split_once(r"\E").unwrap_or((quoted, ""));
-            expanded.push_str(&regex_lite::escape(literal));
-            rest = after;
-        } else {
-            let mut chars = after.chars();
-            expanded.push('\\');
-            expanded.extend(chars.next());
-            rest = chars.as_str();
+    fn compile(pattern: &str, dialect: Dialect) -> Result<Self, PatternError> {
+        if pattern.len() > MAX_PATTERN_BYTES {
+            return Err(PatternError::TooLarge);
         }
+        let anchored = format!(r"\A(?:{})\z", translate::translate(pattern, dialect)?);
+        // The translation is valid, so only the limits on size and nesting can reject it.
+        RegexBuilder::new(&anchored)
+            .size_limit(MAX_COMPILED_BYTES)
+            .build()
+            .map(Self)
+            .map_err(|_| PatternError::TooLarge)
     }
-    expanded + rest
 }
 
 #[cfg(test)]
@@ -111,8 +103,11 @@ mod tests {
         for pattern in ["[", "a)|(b", "*a", "a\\"] {
             assert!(matches!(error(pattern), PatternError::Syntax(_)), "{pattern}");
         }
-        for pattern in ["(?!a).*", r"(a)\1", r"\p{L}"] {
-            assert!(matches!(error(pattern), PatternError::Unsupported(_)), "{pattern}");
+        for pattern in ["(?!a).*", r"(a)\1", r"\p{L}", "a++"] {
+            assert!(matches!(Pattern::java(pattern), Err(PatternError::Unsupported(_))), "{pattern}");
+        }
+        for pattern in ["[".repeat(10_000), "(".repeat(5000) + &")".repeat(5000)] {
+            assert_eq!(Pattern::java(&pattern).unwrap_err(), PatternError::TooLarge);
         }
         assert_eq!(error("((a{100}){100}){100}"), PatternError::TooLarge);
         assert_eq!(error(&"a".repeat(MAX_PATTERN_BYTES + 1)), PatternError::TooLarge);

@@ -9,7 +9,7 @@ use super::cluster::{Stop, failed};
 pub(super) fn topic_filter(text: &str) -> Result<Pattern, Stop> {
     let regex = text.trim().replace(',', "|").replace(' ', "");
     let regex = regex.trim_matches(['"', '\'']);
-    Pattern::new(regex).or_else(|error| failed(format!("{regex} is an invalid regex: {error}")))
+    Pattern::java(regex).or_else(|error| failed(format!("{regex} is an invalid regex: {error}")))
 }
 
 #[cfg(test)]

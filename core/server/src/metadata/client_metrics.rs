@@ -71,5 +71,5 @@ fn is_match(pattern: &str) -> bool {
 /// Whether `text` is a syntactically valid regular expression. Java constructs that [`Pattern`] does not support count
 /// as valid, because Kafka Lab never runs the pattern.
 fn is_regular_expression(text: &str) -> bool {
-    !matches!(Pattern::new(text), Err(PatternError::Syntax(_)))
+    !matches!(Pattern::java(text), Err(PatternError::Syntax(_)))
 }
