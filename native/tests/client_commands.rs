@@ -360,3 +360,36 @@ fn perf_accounts_for_every_record_and_names_the_cause() {
     assert_eq!(output.status.code(), Some(1));
     assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["records"], 0);
 }
+
+#[test]
+fn exported_offsets_are_restored_from_the_file() {
+    let cluster = cluster();
+    let cli = Cli::of(&cluster);
+    cli.text("topics create t --partitions 1");
+    cli.ok("produce t", b"a\nb\nc\n");
+    let reset = |options: &str, input: &str| {
+        let file = cluster.dir.path().join("offsets.csv");
+        std::fs::write(&file, input).unwrap();
+        let line = format!("tool kafka-consumer-groups --bootstrap-server {} --reset-offsets {options}", cli.0);
+        let output = lab(&line.split(' ').collect::<Vec<_>>()).current_dir(cluster.dir.path()).output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    assert_eq!(reset("--group g --topic t --to-offset 1 --execute --export", ""), "t,0,1\n\n");
+    let saved = reset("--all-groups --all-topics --to-current --dry-run --export", "");
+    assert_eq!(saved, "g,t,0,1\n\n");
+    for (file, offset) in [("t,0,99\r\n", 3), (&saved, 1)] {
+        reset("--group g --from-file offsets.csv --execute", file);
+        assert_eq!(cli.committed("g"), offset);
+    }
+    for (options, file, error) in [
+        ("", "t,0,2\nt,1,0", "The partition t-1 does not exist"),
+        ("", "other,t,0,2", "No reset plan for group g"),
+        ("", "t,0,2\nt", "line 2 is not"),
+        (" --topic t", "u,0,2", "--topic does not select"),
+        (" --to-latest", "t,0,2", "can't be used with"),
+    ] {
+        let output = reset(&format!("--group g --from-file offsets.csv --execute{options}"), file);
+        assert!(output.contains(error), "{output}");
+    }
+    assert_eq!(cli.committed("g"), 1);
+}

@@ -69,6 +69,8 @@ pub(super) struct Flags {
     /// The JSON document given with a flag such as `--reassignment-json-file`, or an empty one if there is none. No
     /// tool takes more than one.
     pub json: json::Document,
+    /// The text of the file that `--from-file` names.
+    pub offsets_csv: String,
     /// The user's answers to the tool's questions so far, with `true` for yes.
     pub answers: Vec<bool>,
 }
@@ -111,14 +113,16 @@ impl Flags {
         Ok(flags)
     }
 
-    /// Reads the properties files and the JSON document that the command-line flags refer to, through `host`. Stores
-    /// the contents in `entries` and `json`.
+    /// Reads the files that the command-line flags refer to, through `host`.
     pub fn load_files(&mut self, host: &dyn Host) -> Result<(), String> {
         for (flag, value) in &self.given {
             if PROPERTY_FILES.contains(flag) {
                 self.entries.extend(host.properties(value)?.into_iter().map(|(key, value)| (*flag, key, value)));
             } else if JSON_FILES.contains(flag) {
                 self.json = json::Document::load(value, host)?;
+            } else if *flag == "from-file" {
+                let text = json::decode(&host.read(value)?).map_err(|why| format!("Cannot read {value}: {why}"))?;
+                self.offsets_csv = text.trim_start_matches('\u{feff}').into();
             }
         }
         Ok(())

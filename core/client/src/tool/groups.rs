@@ -1,6 +1,7 @@
 //! `kafka-consumer-groups`: shows group assignments and lag, and resets offsets
 //! (`org.apache.kafka.tools.consumer.group.ConsumerGroupCommand`).
 
+mod csv;
 mod date;
 mod describe;
 pub(super) mod reset;
@@ -29,7 +30,7 @@ pub(super) const CONSUMER_GROUPS: Spec = Spec {
     usage: "(--list | --describe | --delete | --reset-offsets | --delete-offsets) [--group GROUP] [OPTIONS]",
     flags: "list describe delete reset-offsets delete-offsets group* all-groups members offsets state? type? verbose topic* \
             all-topics to-earliest to-latest to-current to-offset= shift-by= to-datetime= by-duration= execute dry-run \
-            from-file! export! validate-regex! timeout=",
+            from-file= export validate-regex! timeout=",
     run: Run::Asks(run),
     refused: |refusal, _| match refusal.code {
         ErrorCode::None => format!("\nError: {}", refusal.text),

@@ -50,7 +50,9 @@ const USUAL_PORTS: [&str; 3] = ["9092", "9093", "9094"];
 
 impl Host for Console<'_> {
     fn read(&self, path: &str) -> Result<Vec<u8>, String> {
-        Err(format!("Cannot read {path}: this console has no files. Write the JSON in its place, in single quotes."))
+        Err(format!(
+            "Cannot read {path}: this console has no files. Write JSON in its place, in single quotes, or use `kafka-lab tool`."
+        ))
     }
 
     fn properties(&self, path: &str) -> Result<Vec<(String, String)>, String> {

@@ -100,7 +100,7 @@ pub(super) fn quoted(text: &str) -> String {
 }
 
 /// Decodes a file as UTF-8, or as UTF-16 if it has a UTF-16 byte order mark. Windows PowerShell writes such files.
-fn decode(bytes: &[u8]) -> Result<String, String> {
+pub(super) fn decode(bytes: &[u8]) -> Result<String, String> {
     let unit: fn([u8; 2]) -> u16 = match bytes {
         [0xff, 0xfe, ..] => u16::from_le_bytes,
         [0xfe, 0xff, ..] => u16::from_be_bytes,

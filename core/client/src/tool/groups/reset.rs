@@ -1,15 +1,15 @@
 //! `--reset-offsets`: changes the committed offsets of a group without active members.
 
-use std::fmt::Write;
+use std::{collections::BTreeMap, fmt::Write};
 
 use lab_common::{id::TopicPartition, printable::printable};
 use lab_protocol::wire::error::ErrorCode;
 use lab_runtime::command::OffsetReset;
 
-use super::date::unix_ms;
+use super::{csv, date::unix_ms};
 use crate::tool::{
     admin::{self, AdminError, CommittedOffsets, Offsets, OnPartitionError, ResetTarget, Transport, first},
-    cluster::{Cluster, Stop, failed, misused},
+    cluster::{Cluster, Stop, check, failed, misused},
     coordinator::coordinator_of_group,
     errors::default_message,
     flags::Flags,
@@ -19,7 +19,7 @@ use crate::tool::{
 
 /// The names of the flags that may be combined with `--reset-offsets`, separated by spaces.
 pub(super) const FLAGS: &str = "group all-groups topic all-topics execute dry-run shift-by to-offset to-earliest to-current \
-                                to-latest by-duration to-datetime timeout";
+                                to-latest by-duration to-datetime from-file export timeout";
 
 pub(in crate::tool) const COLUMNS: [(&str, usize); 4] =
     [("GROUP", 15), ("TOPIC", 15), ("PARTITION", 10), ("NEW-OFFSET", 0)];
@@ -57,16 +57,62 @@ pub(in crate::tool) fn target(flags: &Flags, now_ms: i64) -> Result<ResetTarget,
     })
 }
 
+/// The source of the new offsets.
+enum Scenario {
+    Target(ResetTarget),
+    /// The offsets of each group in the file of `--from-file`.
+    File(BTreeMap<String, Offsets>),
+}
+
+impl Scenario {
+    fn of(flags: &Flags, now_ms: i64) -> Result<Self, Stop> {
+        let Some(path) = flags.value("from-file") else { return target(flags, now_ms).map(Self::Target) };
+        flags.exclude("from-file", &TO)?;
+        let groups = csv::parse(&flags.offsets_csv, only_group(flags));
+        groups.map(Self::File).or_else(|why| failed(format!("Invalid offsets in {path}: {why}")))
+    }
+
+    /// Returns the partitions to reset for `group`, each with its target.
+    fn targets(
+        &self,
+        flags: &Flags,
+        group: &str,
+        committed: &CommittedOffsets,
+        cluster: &mut Cluster<'_, '_>,
+    ) -> Result<Vec<(TopicPartition, ResetTarget)>, Stop> {
+        let named = named_partitions(flags, "consumer", cluster)?;
+        let offsets = match self {
+            Self::Target(target) => {
+                let partitions = if flags.has("all-topics") { committed.keys().cloned().collect() } else { named };
+                return Ok(partitions.into_iter().map(|partition| (partition, *target)).collect());
+            }
+            Self::File(groups) => groups.get(group).into_iter().flatten(),
+        };
+        // Kafka ignores `--topic` here, and would reset such a partition too.
+        if let Some((other, _)) =
+            offsets.clone().find(|(partition, _)| flags.has("topic") && !named.contains(partition))
+        {
+            return failed(format!("The file has an offset for {other}, which --topic does not select"));
+        }
+        Ok(offsets.map(|(partition, offset)| (partition.clone(), ResetTarget::Offset(*offset))).collect())
+    }
+}
+
+/// Returns the value of `--group`, if the command names exactly one.
+fn only_group(flags: &Flags) -> Option<&str> {
+    flags.value("group").filter(|_| flags.values("group").count() == 1)
+}
+
 pub(super) fn reset(
     flags: &Flags,
     groups: &[String],
     cluster: &mut Cluster<'_, '_>,
     out: &mut Out,
 ) -> Result<(), Stop> {
-    let target = target(flags, cluster.ctx.now.wall_ms)?;
+    let scenario = Scenario::of(flags, cluster.ctx.now.wall_ms)?;
     flags.at_most_one(&["execute", "dry-run"])?;
     flags.at_most_one(&["topic", "all-topics"])?;
-    if !flags.has("topic") && !flags.has("all-topics") {
+    if !flags.has("topic") && !flags.has("all-topics") && !flags.has("from-file") {
         return misused("One of the reset scopes should be defined: --all-topics, --topic.");
     }
     if !flags.has("execute") && !flags.has("dry-run") {
@@ -76,8 +122,12 @@ pub(super) fn reset(
              scripting this command and want to keep the current default behavior without prompting.",
         );
     }
-    let mut table = Table::new(&COLUMNS);
+    let (mut table, mut exported) = (Table::new(&COLUMNS), String::new());
     for group in groups {
+        if matches!(&scenario, Scenario::File(groups) if !groups.contains_key(group)) {
+            out.error(&format!("\nError: No reset plan for group {} found", printable(group)));
+            continue;
+        }
         let coordinator = coordinator_of_group(group, cluster)?.node_id;
         let description = match admin::describe_group(cluster, group, coordinator) {
             // Offsets can be committed for a group that does not exist yet.
@@ -93,13 +143,10 @@ pub(super) fn reset(
         }
         let committed = admin::committed_offsets(cluster, group, coordinator)?;
         let mut offsets = Offsets::new();
-        let partitions = match flags.has("all-topics") {
-            true => committed.keys().cloned().collect(),
-            false => named_partitions(flags, "consumer", cluster)?,
-        };
-        for partition in partitions {
+        for (partition, target) in scenario.targets(flags, group, &committed, cluster)? {
             let offset = new_offset(target, &partition, &committed, cluster)?;
             table.push(&[group, &partition.topic, &partition.partition.to_string(), &offset.to_string()]);
+            exported += &csv::line(only_group(flags).is_none().then_some(group.as_str()), &partition, offset);
             offsets.insert(partition, offset);
         }
         if flags.has("execute") {
@@ -108,7 +155,7 @@ pub(super) fn reset(
             })?;
         }
     }
-    Ok(write!(out, "{table}")?)
+    Ok(if flags.has("export") { writeln!(out, "{exported}") } else { write!(out, "{table}") }?)
 }
 
 /// Returns the sorted partitions that the flags select. `--topic orders` selects a whole topic, and
@@ -152,7 +199,12 @@ pub(in crate::tool) fn new_offset(
     committed: &CommittedOffsets,
     cluster: &mut Cluster<'_, '_>,
 ) -> Result<i64, Stop> {
-    let leaders = admin::leaders(&cluster.metadata("listOffsets", Some(&[&partition.topic]))?, [partition]);
+    let metadata = cluster.metadata("listOffsets", Some(&[&partition.topic]))?;
+    check(first(&metadata.topics, |topic| topic.error_code), None)?;
+    if !metadata.topics.iter().flat_map(|topic| &topic.partitions).any(|p| p.partition_index == partition.partition) {
+        return failed(format!("The partition {partition} does not exist"));
+    }
+    let leaders = admin::leaders(&metadata, [partition]);
     let mut plan = admin::plan_reset(cluster, [partition], &leaders, committed, target, OnPartitionError::Fail)?;
     match (plan.remove(partition), target, leaders.contains_key(partition)) {
         (Some(offset), _, true) => Ok(offset),
