@@ -40,7 +40,7 @@ impl Pattern {
     }
 
     /// Compiles a pattern in the syntax of `java.util.regex`, which Kafka's tools use. It matches as in Java if the text
-    /// is printable ASCII, as topic names are.
+    /// is printable ASCII and not empty, as topic names are.
     pub fn java(pattern: &str) -> Result<Self, PatternError> {
         Self::compile(pattern, Dialect::Java)
     }

@@ -22,7 +22,7 @@ pub(super) fn translate(pattern: &str, dialect: Dialect) -> Parsed<String> {
     while let Some(c) = parser.next() {
         parser.token(c)?;
     }
-    if parser.outer_flags.is_empty() { Ok(parser.out) } else { syntax("a group lacks its closing )") }
+    if parser.outer_flags.is_empty() { Ok(parser.out) } else { syntax("a group lacks its closing parenthesis") }
 }
 
 #[derive(Clone, Copy, Default)]
@@ -77,7 +77,9 @@ impl<'a> Parser<'a> {
         match c {
             '(' => self.open_group()?,
             ')' => {
-                let Some(flags) = self.outer_flags.pop() else { return syntax("a ) has no opening (") };
+                let Some(flags) = self.outer_flags.pop() else {
+                    return syntax("a closing parenthesis has no opening one");
+                };
                 self.flags = flags;
                 self.operand(")");
             }
@@ -96,7 +98,11 @@ impl<'a> Parser<'a> {
                     }
                     self.repeat(&counts, follows_repetition)?;
                 }
-                None => self.literal(c.into()),
+                None => {
+                    // RE2/J rejects a repetition of such a brace.
+                    self.literal(c.into());
+                    self.follows_repetition = true;
+                }
             },
             '[' => {
                 let class = self.class(0)?;
@@ -354,7 +360,7 @@ impl<'a> Parser<'a> {
         match self.next() {
             Some('\\') => self.character_escape(),
             Some(c) => Ok(c.into()),
-            None => syntax("a character class lacks its closing ]"),
+            None => syntax("a character class lacks its closing bracket"),
         }
     }
 }

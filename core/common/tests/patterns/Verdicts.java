@@ -8,13 +8,13 @@ import java.util.function.Predicate;
  * Prints what RE2/J and java.util.regex make of some chosen patterns and of COUNT generated ones:
  * {@code java -cp re2j-1.8.jar Verdicts.java 400 >verdicts.txt}, with the jar from Kafka's libs.
  *
- * <p>The first line holds the texts, starting with the empty one. Each other line holds RE2/J's verdict, Java's and the
+ * <p>The first line holds the texts. Each other line holds RE2/J's verdict, Java's and the
  * pattern. A verdict is "-" for an invalid pattern, or else a hexadecimal number with a bit for each text that matches.
  */
 public class Verdicts {
     private static final String[] TEXTS =
-        " a b c A z 1 2 - . _ aa ab ba aB a1 a- a. a_ -a 11 aaa a-b a.b & [ ] { } : ^ , a{ a{2} a{,2} a] orders.eu-1".split(" ");
-    private static final String[] CHOSEN = ("orders[\\w-.]+ [\\w-.]+ [\\d-a] [a-\\d] a{ a{,2} a{02} a{2}{3} {2} a{1001} [[] [a[b]] "
+        "a b c A z 1 2 - . _ aa ab ba aB a1 a- a. a_ -a 11 aaa a-b a.b & [ ] { } : ^ , a{ a{2} a{,2} a] orders.eu-1".split(" ");
+    private static final String[] CHOSEN = ("orders[\\w-.]+ [\\w-.]+ [\\d-a] [a-\\d] a{ a{+ a{,2} a{02} a{2}{3} {2} a{1001} [[] [a[b]] "
         + "[a&&b] [a-z&&[^b]] [+--] [a--] []a] [^]a] a++ a** a*?+ (?x)a (?i)a(?-i)b ((?i)a)b (?i)[^a] (?P<n>a) (?<n>a)(?<n>b) "
         + "[[:alpha:]] [[:^digit:]] \\p{Alnum}+ \\pL \\Qa.\\E* [\\Qa-c\\E] \\141 \\0141 \\x61 \\u0061 \\<a \\b{2}a a\\Z (?!b).").split(" ");
     private static final String[] TOKENS = ("a a a b c A z 1 2 - - . . _ , : & ^ $ * * + + ? ? | | ( ) { } [ ] {2} {1,2} {0} {2,} {,2} "
@@ -33,14 +33,10 @@ public class Verdicts {
         StringBuilder out = new StringBuilder(String.join(" ", TEXTS));
         for (String pattern : patterns) {
             String re2 = verdict(pattern, it -> com.google.re2j.Pattern.compile(it)::matches);
-            String java = verdict(pattern, it -> javaPattern(it).asMatchPredicate());
-            out.append('\n').append(String.join(" ", re2, java, pattern));
+            String jdk = verdict(pattern, it -> java.util.regex.Pattern.compile(it).asMatchPredicate());
+            out.append('\n').append(String.join(" ", re2, jdk, pattern));
         }
         System.out.println(out);
-    }
-
-    private static java.util.regex.Pattern javaPattern(String pattern) {
-        return java.util.regex.Pattern.compile(pattern);
     }
 
     private static String sequence(int depth) {
