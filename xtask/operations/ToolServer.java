@@ -8,6 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Exit;
 
 /**
@@ -20,6 +26,18 @@ public class ToolServer {
     /** Unwinds a tool that calls {@code Exit.exit}. */
     private static final class Exited extends Error {
         private static final long serialVersionUID = 1;
+    }
+
+    /** Reassigns partition 0 of a topic through the admin API. The arguments are an address, the topic and the replicas. */
+    public static final class Reassign {
+        private Reassign() {}
+
+        public static void main(String[] args) throws ExecutionException, InterruptedException {
+            var replicas = new NewPartitionReassignment(Arrays.stream(args[2].split(",")).map(Integer::valueOf).toList());
+            try (Admin admin = Admin.create(Map.of("bootstrap.servers", args[0]))) {
+                admin.alterPartitionReassignments(Map.of(new TopicPartition(args[1], 0), Optional.of(replicas))).all().get();
+            }
+        }
     }
 
     /** The running tool's first exit status. A tool may catch {@link Exited} and exit again. */

@@ -13,7 +13,7 @@ use anyhow::{Context, Result, ensure};
 use super::known::{self, Row};
 use crate::tools::print_status;
 
-const SCRIPTS: [&str; 4] = ["format", "quorum", "upgrade", "brokers"];
+const SCRIPTS: [&str; 5] = ["format", "quorum", "upgrade", "brokers", "degraded"];
 /// Three nodes, each with a broker and a controller listener.
 const PORTS: usize = 6;
 
