@@ -75,10 +75,22 @@ fn line_of(text: &str, piece: &str) -> usize {
 }
 
 #[test]
-fn a_lesson_in_the_format_of_0_2_0_still_loads() {
-    let lesson = Lesson::read(&RELEASED).expect("the lesson is valid");
-    assert!(!lesson.has_scenes());
-    assert_eq!(lesson.goals.len(), 4);
+fn the_lessons_of_releases_still_load() {
+    let tests = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests")).unwrap();
+    let mut releases = Vec::new();
+    for path in tests.map(|entry| entry.unwrap().path()) {
+        let name = path.file_name().unwrap().to_str().unwrap();
+        let Some(release) = name.strip_prefix("kill-the-leader-") else { continue };
+        let files = LessonFiles { name: "kill-the-leader", ..LessonFiles::open(&path).unwrap() };
+        let lesson = Lesson::read(&files).unwrap_or_else(|problems| panic!("{release}: {problems:?}"));
+        assert_eq!(lesson.has_scenes(), !matches!(release, "0.1.0" | "0.2.0"), "{release}");
+        assert!(!lesson.goals.is_empty(), "{release}");
+        let exercise = std::fs::read_to_string(path.join("exercise.toml")).ok();
+        let checked = lab_lessons::exercise::check(&lesson, exercise.as_deref());
+        assert_eq!(checked.map(|exercise| exercise.is_some()).ok(), Some(exercise.is_some()), "{release}");
+        releases.push(release.to_owned());
+    }
+    assert!(releases.len() >= 3, "{releases:?}");
 }
 
 #[test]

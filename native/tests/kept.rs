@@ -17,9 +17,17 @@ use lab_core::{
 };
 use serde_json::Value;
 
-const RELEASES: [&str; 2] = ["0.1.0", "0.2.0"];
 /// The broker's port in the test clusters saved by earlier releases. The controller's port is 100 higher.
 const PORT: u16 = 34092;
+
+/// Returns the releases that have an archive. `cargo xtask compat` fails if a release has none.
+fn releases() -> Vec<String> {
+    let files = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/kept")).unwrap();
+    let names = files.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let releases: Vec<String> = names.filter_map(|name| Some(name.strip_suffix(".tar.gz")?.to_owned())).collect();
+    assert!(releases.len() >= 3, "{releases:?}");
+    releases
+}
 
 /// Extracts `entry`, a top-level file or directory, from the test archive of an earlier `release` into `directory`. For
 /// a directory, only its contents are extracted.
@@ -31,11 +39,11 @@ fn extract(release: &str, entry: &str, directory: &Path) {
     assert!(status.expect("tar").success());
 }
 
-/// Starts a cluster on a copy of a cluster directory that an earlier `release` wrote. Only the port numbers in the
+/// Starts a cluster on a copy of the cluster directory `entry` that an earlier `release` wrote. Only the port numbers in the
 /// copied files are updated, so any absolute paths in them still point to the original location.
-fn start(release: &str) -> Cluster {
+fn start(release: &str, entry: &str) -> Cluster {
     Cluster::prepared(&["--brokers", "1", "--combined"], |directory, port| {
-        extract(release, "cluster", directory);
+        extract(release, entry, directory);
         for file in ["cluster.json", "node-1/server.properties"].map(|file| directory.join(file)) {
             let mut text = fs::read_to_string(&file).unwrap();
             for offset in [0, 100] {
@@ -72,7 +80,31 @@ fn assert_data_intact(cluster: &Cluster) -> String {
 
 #[test]
 fn a_directory_of_0_2_0_starts_with_all_its_data() {
-    assert_data_intact(&start("0.2.0"));
+    assert_data_intact(&start("0.2.0", "cluster"));
+}
+
+#[test]
+fn directories_since_0_3_0_also_keep_their_groups_quotas_and_security() {
+    for release in releases().iter().filter(|release| !["0.1.0", "0.2.0"].contains(&release.as_str())) {
+        let cluster = start(release, "cluster");
+        let bootstrap = assert_data_intact(&cluster);
+        let client = |words: &str| {
+            let words: Vec<&str> = words.split(' ').collect();
+            let output = run(&[&words[..1], &["--bootstrap", &bootstrap], &words[1..]].concat());
+            assert!(output.status.success(), "{release}, {words:?}: {}", stderr(&output));
+            String::from_utf8(output.stdout).unwrap()
+        };
+        assert_eq!(client("consume orders --group audit --group-protocol consumer --exit"), "order 21\n");
+        let share = "tool kafka-console-share-consumer --topic orders --group workers --max-messages 1";
+        assert_eq!(client(share), "order 21\n");
+        let quotas = client("tool kafka-configs --describe --entity-type clients --entity-name slow");
+        assert!(quotas.contains("producer_byte_rate=1024"), "{quotas}");
+
+        let secure = start(release, "secure");
+        assert_eq!(secure.control(&["consume", "orders", "--exit"]), "secret\n");
+        let acls = run(&["tool", "--dir", &secure.dir.path().to_string_lossy(), "kafka-acls", "--list"]);
+        assert!(String::from_utf8_lossy(&acls.stdout).contains("User:app"), "{}", stderr(&acls));
+    }
 }
 
 /// Tests that a cluster directory from release 0.1.0 starts with all its data and can be upgraded. That release had no
@@ -80,7 +112,7 @@ fn a_directory_of_0_2_0_starts_with_all_its_data() {
 #[test]
 fn a_directory_of_0_1_0_starts_with_all_its_data_and_can_be_upgraded() {
     const FEATURE: &str = "transaction.version";
-    let cluster = start("0.1.0");
+    let cluster = start("0.1.0", "cluster");
     let bootstrap = assert_data_intact(&cluster);
     let connect = || Client::connect(&bootstrap).expect("it listens");
     let level = || {
@@ -102,7 +134,7 @@ fn last_json(bytes: &[u8]) -> Value {
 
 #[test]
 fn links_open_at_their_place() {
-    for release in RELEASES {
+    for release in &releases() {
         let directory = tempfile::tempdir().unwrap();
         extract(release, "link.txt", directory.path());
         extract(release, "link.json", directory.path());
@@ -123,14 +155,14 @@ fn links_open_at_their_place() {
 
 #[test]
 fn recordings_are_read_whole_and_replayed_up_to_their_first_difference() {
-    for release in RELEASES {
+    for release in &releases() {
         let directory = tempfile::tempdir().unwrap();
         extract(release, "recordings", directory.path());
         let mut programs = Vec::new();
         for file in fs::read_dir(directory.path()).unwrap().map(|entry| entry.unwrap().path()) {
             let recording = Recording::open(fs::read(&file).unwrap()).unwrap_or_else(|e| panic!("{file:?}: {e}"));
             let inputs = recording.count_inputs().unwrap_or_else(|e| panic!("{release} {file:?}: {e}"));
-            assert!(inputs > 10 && recording.header.made_by == release, "{release} {file:?}");
+            assert!(inputs > 10 && recording.header.made_by == *release, "{release} {file:?}");
             programs.push(recording.header.program.name());
 
             let output = run(&["replay", "--json", &file.to_string_lossy()]);

@@ -1,9 +1,11 @@
-//! `cargo xtask compat`: fails when a command, flag or public Rust path of a release has disappeared.
+//! `cargo xtask compat`: fails when a command, flag or public Rust path of a release has disappeared, or when a release
+//! has no fixtures.
 //!
 //! The released names are listed in `xtask/compat/`. Each line is `OWNER: NAME NAME ...`, where the owner is a command, a
 //! module or a type.
 
 mod commands;
+mod fixtures;
 mod rust;
 
 use std::{
@@ -12,6 +14,8 @@ use std::{
 };
 
 use anyhow::{Context, Result, bail, ensure};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Public names grouped by what contains them: the flags and subcommands of a command, or the members of a Rust module
 /// or type.
@@ -39,10 +43,16 @@ pub fn compat(args: &[String]) -> Result<()> {
         }
         std::fs::write(list, print(&all))?;
     }
+    let path = crate::root().join(fixtures::RECORDED);
+    let recorded = std::fs::read_to_string(&path)?;
+    if !recorded.lines().any(|line| line == VERSION) {
+        std::fs::write(path, format!("{recorded}{VERSION}\n"))?;
+    }
     Ok(())
 }
 
 pub fn check(binary: &Path) -> Result<()> {
+    fixtures::check(&crate::root(), VERSION)?;
     let mut gone = Vec::new();
     for (list, names) in current(binary)? {
         gone.extend(missing(&read(&list)?, &names));

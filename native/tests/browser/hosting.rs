@@ -158,21 +158,37 @@ async fn progress_of_releases_opens_whole() {
         assert_eq!(saved["unreadable"], Value::Null);
     };
 
-    open_settings(&page).await;
-    page.choose_file("input[type=file]", &fixtures.join("0.2.0-file.json")).await;
-    until_shown(&page, "document.querySelector('.dialog').innerText", "Added.").await;
-    has_all_of(&read("0.2.0-file.json")).await;
-    for name in ["0.1.0-storage.json", "0.2.0-storage.json"] {
-        store(&page, "learner", &read(name)).await;
+    let named = |ending: &str| {
+        let names =
+            std::fs::read_dir(&fixtures).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
+        names.filter(|name| name.ends_with(ending)).collect::<std::collections::BTreeSet<_>>()
+    };
+    for name in named("-file.json") {
+        store(&page, "learner", "{}").await;
         page.reload().await;
-        has_all_of(&read(name)).await;
+        open_settings(&page).await;
+        page.choose_file("input[type=file]", &fixtures.join(&name)).await;
+        until_shown(&page, "document.querySelector('.dialog').innerText", "Added.").await;
+        has_all_of(&read(&name)).await;
     }
+    for name in named("-storage.json") {
+        page.goto(&server.url("/#sandbox")).await;
+        store(&page, "learner", &read(&name)).await;
+        page.reload().await;
+        has_all_of(&read(&name)).await;
+        if name != "0.1.0-storage.json" {
+            resumes_lesson_and_interview(&page, &server).await;
+        }
+    }
+    page.close().await;
+}
+
+async fn resumes_lesson_and_interview(page: &Page, server: &Server) {
     // In the saved session a broker is down, unlike at the start of the lesson.
     page.goto(&server.url("/#lesson=isr")).await;
     assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 2).process").await, "down");
     page.goto(&server.url("/#interview")).await;
     until_shown(&page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question ").await;
-    page.close().await;
 }
 
 #[tokio::test]

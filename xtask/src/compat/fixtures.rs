@@ -1,0 +1,65 @@
+//! Checks that every release left the files that the compatibility tests open.
+
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+
+/// The releases whose commands and Rust paths are in `xtask/compat`, one per line.
+pub(super) const RECORDED: &str = "xtask/compat/releases.txt";
+
+/// The files that a release needs, with `{}` for its version, and the first release that could write each.
+const FIXTURES: [(&str, &str); 4] = [
+    ("native/tests/kept/{}.tar.gz", "0.1.0"),
+    ("web/testdata/{}-storage.json", "0.1.0"),
+    ("web/testdata/{}-file.json", "0.2.0"),
+    ("lessons/tests/kill-the-leader-{}/lesson.toml", "0.1.0"),
+];
+
+/// Fails if a release has no fixtures. Every version in the changelog is a release, except the one in development.
+pub(super) fn check(root: &Path, in_development: &str) -> Result<()> {
+    let changelog = std::fs::read_to_string(root.join("CHANGELOG.md"))?;
+    let recorded = std::fs::read_to_string(root.join(RECORDED))?;
+    // The changelog lists the newest version first.
+    let mut versions: Vec<&str> = changelog.lines().filter_map(|line| line.strip_prefix("## ")).collect();
+    ensure!(versions.first() == Some(&in_development), "CHANGELOG.md must begin with `## {in_development}`");
+    versions.reverse();
+    let mut missing = Vec::new();
+    for (index, version) in versions[..versions.len() - 1].iter().enumerate() {
+        let needed = FIXTURES.iter().filter(|(_, since)| versions[..=index].contains(since));
+        let paths = needed.map(|(path, _)| path.replace("{}", version));
+        missing.extend(paths.filter(|path| !root.join(path).is_file()));
+        if !recorded.lines().any(|line| line == *version) {
+            missing.push(format!("the names of {version}: run `cargo xtask compat --record` on that release"));
+        }
+    }
+    ensure!(missing.is_empty(), "a release has no fixtures (see docs/testing.md):\n  {}", missing.join("\n  "));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_release_without_fixtures_fails() {
+        let root = tempfile::tempdir().unwrap();
+        let write = |path: &str, text: &str| {
+            std::fs::create_dir_all(root.path().join(path).parent().unwrap()).unwrap();
+            std::fs::write(root.path().join(path), text).unwrap();
+        };
+        write("CHANGELOG.md", "## 0.2.0\n### Added\n## 0.1.0\n");
+        write(RECORDED, "0.1.0\n");
+        for (path, _) in FIXTURES.iter().filter(|(_, since)| *since == "0.1.0") {
+            write(&path.replace("{}", "0.1.0"), "");
+        }
+        check(root.path(), "0.2.0").unwrap();
+        assert!(check(root.path(), "0.3.0").unwrap_err().to_string().contains("must begin with"));
+
+        write("CHANGELOG.md", "## 0.3.0\n## 0.2.0\n## 0.1.0\n");
+        let error = check(root.path(), "0.3.0").unwrap_err().to_string();
+        for part in ["kept/0.2.0.tar.gz", "0.2.0-storage.json", "0.2.0-file.json", "leader-0.2.0", "names of 0.2.0"] {
+            assert!(error.contains(part), "{error}");
+        }
+        assert!(!error.contains("0.1.0"), "{error}");
+    }
+}
