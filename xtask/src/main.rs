@@ -2,6 +2,7 @@
 
 mod bench;
 mod cargo;
+mod commit;
 mod compare;
 mod compat;
 mod dist;
@@ -18,6 +19,7 @@ mod peer;
 mod peers;
 mod recording;
 mod releases;
+mod results;
 mod schemas;
 mod snippets;
 mod swarm;
@@ -48,7 +50,7 @@ cargo xtask monitoring [BINARY]                test the alert rules and the dash
 cargo xtask compare [--seeds N] [--start N] [--groups | --acls]   send the same requests to Apache Kafka and the lab, and print how the responses differ
 cargo xtask compare --operations               perform the same operations on both with Kafka's tools, and print how the outcomes differ
 cargo xtask hammer [KIND] [--inputs N] [--seed N]   fuzz with malformed requests, responses, batches, snapshots, files and logins
-cargo xtask swarm [--scenario NAME] [--seeds N] [--start N]   run the simulation fuzzer on 100,000 seeds, with all assertions
+cargo xtask swarm [--scenario NAME | --record] [--seeds N] [--start N]   run the simulation fuzzer on 100,000 seeds, with all assertions (--record: every family, into docs/results)
 cargo xtask zoo [BUG]...                       mutation testing: inject bugs one at a time and print which check detects each
 cargo xtask bench [NAME]...                    benchmark throughput, CPU, latency, memory, start-up, simulator speed, many partitions
 cargo xtask peers [--kafka] [--only NAME]...   test 13 client libraries separately, then together in a group of each protocol

@@ -1,27 +1,119 @@
-//! `cargo xtask swarm`: a long campaign of the simulation fuzzer, on all cores and with all assertions.
+//! Runs of the simulation fuzzer, on all cores and with all assertions: the test stage, and the long campaign
+//! `cargo xtask swarm`.
+
+use std::path::Path;
 
 use anyhow::{Context, Result, bail};
-use xshell::cmd;
+use serde_json::Value;
+use xshell::{Shell, cmd};
 
 use crate::{
+    commit,
     lab::{self, Build},
+    results::{self, Origin},
     tools,
 };
 
+/// The families of scenarios, each with its number of seeds in `cargo xtask test --full`.
+const FAMILIES: [(&str, u64); 10] = [
+    ("all", 100),
+    ("any", 400),
+    ("built", 1000),
+    ("pipelines,T3.aborts=25", 40),
+    ("any-consumer-groups", 100),
+    ("any-share-groups", 100),
+    ("any-operations", 100),
+    ("any-quorum", 50),
+    ("any-storage", 100),
+    ("any-security", 100),
+];
+
+/// Without `--full`, `cargo xtask test` divides the number of seeds by this value.
+const DIVISOR: u64 = 8;
+
 pub fn swarm(args: &[String]) -> Result<()> {
-    let (mut scenario, mut start, mut seeds) = ("all", 0_u64, 100_000_u64);
-    let mut args = args.iter();
-    while let Some(arg) = args.next() {
-        let mut number = || args.next().and_then(|n| n.parse().ok()).with_context(|| format!("{arg} needs a number"));
+    let (mut scenario, mut start, mut seeds, mut is_recording) = (None, 0_u64, 100_000_u64, false);
+    let mut words = args.iter();
+    while let Some(arg) = words.next() {
+        let mut number = || words.next().and_then(|n| n.parse().ok()).with_context(|| format!("{arg} needs a number"));
         match arg.as_str() {
             "--seeds" => seeds = number()?,
             "--start" => start = number()?,
-            "--scenario" => scenario = args.next().context("--scenario needs a name")?,
-            other => bail!("unknown argument {other}; swarm takes --scenario NAME, --seeds N and --start N"),
+            "--scenario" => scenario = Some(words.next().context("--scenario needs a name")?.as_str()),
+            "--record" => is_recording = true,
+            other => bail!("unknown argument {other}; swarm takes --scenario NAME, --seeds N, --start N and --record"),
         }
+    }
+    if is_recording && scenario.is_some() {
+        bail!("--record runs every family of scenarios, so leave out --scenario");
     }
     let sh = tools::shell()?;
     let binary = lab::build_binary(&sh, Build::Checked)?;
-    let (start, seeds) = (start.to_string(), seeds.to_string());
-    Ok(cmd!(sh, "{binary} fuzz --scenario {scenario} --start {start} --seeds {seeds}").run()?)
+    if !is_recording {
+        return fuzz(&sh, &binary, scenario.unwrap_or("all"), (start, seeds));
+    }
+    let origin = Origin::now()?;
+    let rows = FAMILIES.iter().map(|(family, _)| row(&sh, &binary, family, (start, seeds)));
+    let rows = rows.collect::<Result<Vec<_>>>()?;
+    let header = ["Scenario", "Seeds", "Faults", "Simulated hours", "Violations", "Seeds with an exemption"];
+    origin.record("fuzzer", "Seeds", &format!("swarm {}", args.join(" ")), &results::table(&header, rows))
+}
+
+/// The `fuzz` stage of `cargo xtask test`.
+pub(crate) fn stage(sh: &Shell, is_full: bool) -> Result<()> {
+    let commit = commit::current(sh)?;
+    for (family, seeds) in FAMILIES {
+        for range in ranges(family, if is_full { seeds } else { seeds.div_ceil(DIVISOR) }, &commit) {
+            fuzz(sh, &Build::Checked.binary(), family, range)?;
+        }
+    }
+    Ok(())
+}
+
+/// Divides `seeds` into two ranges, as (first seed, count). A fifth start at 0, so that their results can be compared
+/// between commits. The others depend on the `commit`, so that each commit tries new ones.
+fn ranges(family: &str, seeds: u64, commit: &str) -> [(u64, u64); 2] {
+    let fixed = seeds.div_ceil(5);
+    [(0, fixed), (fixed + commit::rank(family, commit) % 1_000_000_000, seeds - fixed)]
+}
+
+fn fuzz(sh: &Shell, binary: &Path, scenario: &str, (start, seeds): (u64, u64)) -> Result<()> {
+    let args = ["--scenario", scenario, "--start", &start.to_string(), "--seeds", &seeds.to_string()];
+    cmd!(sh, "{binary} fuzz {args...}")
+        .run()
+        .with_context(|| format!("repeat with `cargo xtask swarm {}`", args.join(" ")))
+}
+
+/// Runs the seeds of one `family`, and returns its row of the results. Fails if a seed violates an invariant.
+fn row(sh: &Shell, binary: &Path, family: &str, (start, seeds): (u64, u64)) -> Result<Vec<String>> {
+    let args = ["--scenario", family, "--start", &start.to_string(), "--seeds", &seeds.to_string()];
+    let output = cmd!(sh, "{binary} fuzz {args...} --json").ignore_status().output()?;
+    let printed = String::from_utf8_lossy(&output.stdout);
+    print!("{printed}");
+    if !output.status.success() {
+        bail!("a seed failed; repeat with `cargo xtask swarm {}`", args.join(" "));
+    }
+    let totals: Value = serde_json::from_str(printed.lines().last().unwrap_or_default())?;
+    let exemptions = totals["exemptions"].as_object().into_iter().flatten();
+    Ok(vec![
+        format!("`{family}`"),
+        totals["seeds"].to_string(),
+        totals["faults"].to_string(),
+        format!("{:.1}", totals["sim_ms"].as_f64().context("no simulated time")? / 3.6e6),
+        totals["broken"].to_string(),
+        exemptions.map(|(name, seeds)| format!("{name}: {seeds}")).collect::<Vec<_>>().join(", "),
+    ])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn most_seeds_change_with_the_commit() {
+        let ([fixed, first], [same, second]) = (ranges("any", 50, "a"), ranges("any", 50, "b"));
+        assert_eq!((fixed, same, first.1, second.1), ((0, 10), (0, 10), 40, 40));
+        assert!(first.0.abs_diff(second.0) > 40);
+        assert_eq!(ranges("any", 50, "a")[1], first);
+    }
 }

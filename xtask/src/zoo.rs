@@ -2,7 +2,7 @@
 //! detects it, to show that the checkers work. A run of all bugs rewrites `docs/results/mutations.md`.
 
 use std::{
-    fmt::{self, Write},
+    fmt,
     path::{Path, PathBuf},
     sync::Mutex,
     time::Instant,
@@ -12,8 +12,9 @@ use anyhow::{Context, Result, bail, ensure};
 use xshell::{Shell, cmd};
 
 use crate::{
-    cargo,
+    cargo, commit,
     lab::{self, Build},
+    results::{self, Origin},
 };
 
 /// The number of fuzzer seeds to try for each injected bug. A bug that is still undetected after that is considered out
@@ -23,6 +24,9 @@ const SEEDS: u64 = 300;
 /// The number of fuzzer seeds to run against a deliberately injected bug that has its own test, listed in `BY_TEST`.
 /// The number is small because the fuzzer is not expected to detect such a bug.
 const SEEDS_BESIDE_TEST: u64 = 10;
+
+/// What `kafka-lab zoo` prints in place of an invariant when a seed does not end.
+const HANG: &str = "hang";
 
 /// Number of bugs tested in parallel.
 const WORKERS: usize = 2;
@@ -140,18 +144,8 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ("CommitOfUnread", "stories_end_as_they_are_written", "no invariant covers records that were never delivered"),
 ];
 
-/// The bugs that `cargo xtask test` injects for a quick mutation test, one of each kind. The fuzzer detects each of
-/// them within its first few seeds.
-const SAMPLE: [&str; 8] = [
-    "VoteForgotten",
-    "LeaderEpochStays",
-    "HighWatermarkOfLeader",
-    "IndexOneLate",
-    "AssignmentNotLogged",
-    "CommittedIgnored",
-    "TimeoutIgnored",
-    "AbortedValueCounts",
-];
+/// The number of bugs that `cargo xtask test` injects. The commit chooses them.
+const SAMPLE: usize = 8;
 
 /// A bug that mutation testing can inject, as listed by `kafka-lab zoo`: its name, component and description.
 struct Bug {
@@ -196,17 +190,22 @@ pub fn zoo(names: &[String]) -> Result<()> {
         bail!("unknown bug {unknown}; choose from {}", known.join(", "));
     }
     let chosen: Vec<&Bug> = all.iter().filter(|bug| names.is_empty() || names.contains(&bug.name)).collect();
+    let origin = Origin::now()?;
     let hunts = detect_all(&program, &chosen, SEEDS)?;
     if names.is_empty() {
-        write_table(&chosen, &hunts)?;
+        origin.record("mutations", "Results", "zoo", &report(&chosen, &hunts))?;
     }
     ensure_all_detected(&chosen, &hunts)
 }
 
-/// Runs mutation testing on a subset of the injectable bugs, `SAMPLE`: injects each one and checks that it is detected.
-/// This is one stage of `cargo xtask test`.
+/// Runs mutation testing on a sample of the bugs, as a stage of `cargo xtask test`. The commit chooses the sample, so
+/// that successive commits cover every bug.
 pub fn sample() -> Result<()> {
-    zoo(&SAMPLE.map(str::to_owned))
+    let commit = commit::current(&shell()?)?;
+    let mut names: Vec<String> = bugs(&build()?)?.into_iter().map(|bug| bug.name).collect();
+    names.sort_by_cached_key(|name| commit::rank(name, &commit));
+    names.truncate(SAMPLE);
+    zoo(&names).with_context(|| format!("repeat with `cargo xtask zoo {}`", names.join(" ")))
 }
 
 fn shell() -> Result<Shell> {
@@ -264,10 +263,10 @@ fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
     let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
     let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };
     let mut first = 1;
-    while let Some((seed, by)) = first_violation(program, Some(bug), first, seeds)? {
-        // A seed that also violates an invariant without the bug does not count.
-        if first_violation(program, None, seed, seed)?.is_none() {
-            return Ok(Some(by));
+    while let Some((seed, scenario, what)) = first_violation(program, bug, first, seeds)? {
+        // A hang says nothing about the checks, and neither does a seed that also fails without the bug.
+        if what != HANG && passes(program, &scenario, seed)? {
+            return Ok(Some(Detector::Fuzz { seed: format!("{seed} in {}", family(&scenario)), what }));
         }
         first = seed + 1;
     }
@@ -292,31 +291,43 @@ fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     Ok(results.iter().any(|line| line.ends_with("FAILED")))
 }
 
-/// Runs the fuzzer on the seeds `first..=last`, with `bug` injected if given. Returns the first seed that violates an
-/// invariant and a description of the violation, or `None` if all pass.
-fn first_violation(program: &Path, bug: Option<&str>, first: u64, last: u64) -> Result<Option<(u64, Detector)>> {
+/// Runs the fuzzer on the seeds `first..=last` with `bug` injected. Returns the first seed that fails, its scenario and
+/// the violated invariant, or `None` if all pass.
+fn first_violation(program: &Path, bug: &str, first: u64, last: u64) -> Result<Option<(u64, String, String)>> {
     let (sh, seeds, first) = (shell()?, (last + 1 - first).to_string(), first.to_string());
-    let printed = cmd!(sh, "{program} zoo --seeds {seeds} --start {first}").envs(bug.map(|bug| ("LAB_BUG", bug)));
+    let printed = cmd!(sh, "{program} zoo --seeds {seeds} --start {first}").env("LAB_BUG", bug);
     let printed = printed.quiet().ignore_stderr().read()?;
     let cells: Vec<&str> = printed.split('\t').collect();
     let [seed, scenario, what, ..] = cells[..] else { return Ok(None) };
-    let by = Detector::Fuzz { seed: format!("{seed} in {scenario}"), what: what.into() };
-    Ok(Some((seed.parse()?, by)))
+    Ok(Some((seed.parse()?, scenario.into(), what.into())))
 }
 
-/// Rewrites the table in `docs/results/mutations.md` with each injected bug and the check that detected it. `hunts`
-/// holds the results, in the order of `bugs`.
-fn write_table(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {
-    const HEAD: &str = "| Bug | What it does | Caught by |\n|---|---|---|\n";
-    let path = crate::root().join("docs/results/mutations.md");
-    let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-    let (before, _) = text.split_once(HEAD).with_context(|| format!("{} has no table", path.display()))?;
-    let mut text = format!("{before}{HEAD}");
-    for (bug, caught) in bugs.iter().zip(hunts) {
+/// Whether `seed` of `scenario` passes without a bug.
+fn passes(program: &Path, scenario: &str, seed: u64) -> Result<bool> {
+    let (sh, seed) = (shell()?, seed.to_string());
+    let fuzz = cmd!(sh, "{program} fuzz --scenario {scenario} --start {seed} --seeds 1").env_remove("LAB_BUG");
+    Ok(fuzz.quiet().ignore_status().output()?.status.success())
+}
+
+/// Returns the name of a `scenario`, without its options.
+fn family(scenario: &str) -> &str {
+    scenario.split(',').next().unwrap_or(scenario)
+}
+
+/// Returns the totals and the table of a complete run. `hunts` holds the results, in the order of `bugs`.
+fn report(bugs: &[&Bug], hunts: &[Caught]) -> String {
+    let detected = hunts.iter().flatten().count();
+    let by_fuzzer = hunts.iter().flatten().filter(|by| matches!(by, Detector::Fuzz { .. })).count();
+    let rows = bugs.iter().zip(hunts).map(|(bug, caught)| {
         let by = caught.as_ref().map_or_else(|| "**not detected**".to_owned(), Detector::to_string);
-        writeln!(text, "| {} | {}: {} | {by} |", bug.name, bug.of, bug.what)?;
-    }
-    std::fs::write(&path, text).with_context(|| path.display().to_string())
+        vec![bug.name.clone(), format!("{}: {}", bug.of, bug.what), by]
+    });
+    format!(
+        "{detected} of {} mutations were detected: {by_fuzzer} by the fuzzer and {} by tests.\n\n{}",
+        bugs.len(),
+        detected - by_fuzzer,
+        results::table(&["Bug", "What it does", "Caught by"], rows)
+    )
 }
 
 fn ensure_all_detected(bugs: &[&Bug], hunts: &[Caught]) -> Result<()> {

@@ -20,7 +20,7 @@ const HOW_TO_BUILD: &str = "In a checkout, `cargo xtask test binary` builds targ
 
 /// The time limit for simulating one seed during mutation testing. A seed normally takes a second, so a run that takes
 /// this long is considered hung.
-const SEED_TIMEOUT: Duration = Duration::from_secs(600);
+const SEED_TIMEOUT: Duration = Duration::from_secs(120);
 
 #[derive(Debug, Args)]
 pub(super) struct ZooArgs {
@@ -70,7 +70,7 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
 }
 
 /// Simulates `scenario` with `seed`, and returns the first invariant violation, or `None` if there is none. The result
-/// is the invariant's name and the details, separated by a tab. A run that times out also counts as a violation.
+/// is the invariant's name and the details, separated by a tab. A run that times out is reported as `hang`.
 ///
 /// If the simulation panics, this prints the panic as a violation and exits the process.
 fn first_violation(seed: u64, scenario: &'static str) -> Option<String> {
@@ -86,5 +86,5 @@ fn first_violation(seed: u64, scenario: &'static str) -> Option<String> {
         let outcome = fuzz::run(seed, scenario).expect("the scenario is valid");
         let _ = tell.send(outcome.violations.first().map(|broken| broken.replacen(": ", "\t", 1)));
     });
-    told.recv_timeout(SEED_TIMEOUT).unwrap_or_else(|_| Some("every seed ends\tthis one does not".into()))
+    told.recv_timeout(SEED_TIMEOUT).unwrap_or_else(|_| Some("hang\tthe seed did not end".into()))
 }

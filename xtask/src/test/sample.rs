@@ -1,11 +1,12 @@
 //! The lessons and the example application that `cargo xtask test` checks without `--full`.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-
 use anyhow::Result;
 use xshell::{Shell, cmd};
 
-use crate::examples::applications::Application;
+use crate::{
+    commit::{self, rank},
+    examples::applications::Application,
+};
 
 /// How many recently edited lessons `cargo xtask test` checks without `--full`. It also samples `OTHERS` lessons from
 /// the rest.
@@ -19,7 +20,7 @@ pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
     let names: Vec<String> = directories.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();
     let uncommitted = cmd!(sh, "git ls-files --modified --others --exclude-standard lessons").quiet().read()?;
     let committed = cmd!(sh, "git log -20 --name-only --format= -- lessons").quiet().read()?;
-    let commit = cmd!(sh, "git rev-parse HEAD").quiet().read()?;
+    let commit = commit::current(sh)?;
     let total = names.len();
     let sample = choose(names, &format!("{uncommitted}\n{committed}"), &commit);
     println!("checking {} of {total} lessons; --full checks all", sample.len());
@@ -29,18 +30,10 @@ pub(super) fn lessons(sh: &Shell) -> Result<Vec<String>> {
 /// Returns the one example application from `all` that `cargo xtask test` checks without `--full`. It is chosen by the
 /// hash of the current Git commit, so that successive commits cover every application.
 pub(super) fn application<'a>(sh: &Shell, all: &'a [Application]) -> Result<&'a [Application]> {
-    let commit = cmd!(sh, "git rev-parse HEAD").quiet().read()?;
+    let commit = commit::current(sh)?;
     println!("checking 1 of {} example applications; --full checks all", all.len());
     let chosen = all.iter().min_by_key(|application| rank(application.name, &commit));
     Ok(chosen.map(std::slice::from_ref).unwrap_or_default())
-}
-
-/// Returns a pseudo-random sort key for `name` that depends on the Git `commit` hash. Sorting by it gives a different
-/// order for each commit.
-fn rank(name: &str, commit: &str) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    (name, commit).hash(&mut hasher);
-    hasher.finish()
 }
 
 /// Selects which of the lessons `names` to test. The most recently edited lessons come first, followed by a

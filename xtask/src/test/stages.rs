@@ -7,12 +7,9 @@ use super::{FULL, sample, skips::Skip};
 use crate::{
     cargo, examples,
     lab::{self, Build},
-    peer, recording, schemas, snippets,
+    peer, recording, schemas, snippets, swarm,
     tools::{self, which},
 };
-
-/// Without `--full`, `cargo xtask test` divides the number of fuzzer seeds by this value.
-const FUZZ_DIVISOR: u32 = 8;
 
 pub(super) fn format(sh: &Shell) -> Result<Vec<Skip>> {
     cmd!(sh, "cargo fmt --all --check").quiet().run()?;
@@ -36,15 +33,7 @@ pub(super) fn page(_: &Shell) -> Result<Vec<Skip>> {
 
 /// Runs the simulation fuzzer on each family of scenarios, using a binary with debug assertions enabled.
 pub(super) fn fuzz(sh: &Shell) -> Result<Vec<Skip>> {
-    let binary = Build::Checked.binary();
-    let divisor = if sh.var_os(FULL).is_some() { 1 } else { FUZZ_DIVISOR };
-    let groups = [("any-consumer-groups", 100), ("any-share-groups", 100), ("any-operations", 100), ("any-quorum", 50)];
-    for (scenario, seeds) in
-        [("all", 100_u32), ("any", 400), ("built", 1000), ("pipelines,T3.aborts=25", 40)].into_iter().chain(groups)
-    {
-        let seeds = seeds.div_ceil(divisor).to_string();
-        cmd!(sh, "{binary} fuzz --scenario {scenario} --seeds {seeds}").run()?;
-    }
+    swarm::stage(sh, sh.var_os(FULL).is_some())?;
     Ok(Vec::new())
 }
 
