@@ -1,8 +1,9 @@
 //! `cargo xtask bench`: prints measurements and ratios. No result fails the build.
 //!
 //! If Java is installed, Apache Kafka is measured in the same run for comparison. `docs/performance.md` has the
-//! results.
+//! methods, and `one`, `three` and `security` rewrite their tables in `docs/results/throughput.md`.
 
+mod alternate;
 #[cfg(feature = "browser")]
 mod browser;
 mod cleaner;
@@ -27,7 +28,10 @@ use std::path::Path;
 use anyhow::{Result, bail, ensure};
 use xshell::cmd;
 
-use crate::lab::{self, Build};
+use crate::{
+    lab::{self, Build},
+    results::Origin,
+};
 
 type Bench = fn(&Path) -> Result<()>;
 
@@ -40,13 +44,13 @@ const ALL: &[(&str, Bench)] = &[
     #[cfg(feature = "browser")]
     ("chromium", browser::page::chromium),
     ("startup", startup::startup),
-    ("one", |binary| throughput::throughput(binary, 1)),
-    ("three", |binary| throughput::throughput(binary, 3)),
+    ("one", |binary| recorded("one", "One node", || throughput::throughput(binary, 1))),
+    ("three", |binary| recorded("three", "Three nodes", || throughput::throughput(binary, 3))),
     ("groups", groups::groups),
     ("modern-groups", modern_groups::modern_groups),
     ("transactions", transactions::transactions),
     ("coordinator", coordinator::coordinator),
-    ("security", |binary| security::security(binary, &security::FULL)),
+    ("security", |binary| recorded("security", "Security", || security::security(binary, &security::FULL))),
     ("cleaner", cleaner::cleaner),
     ("metrics", metrics::metrics),
     ("partitions", partitions::partitions),
@@ -87,7 +91,13 @@ pub fn bench(args: &[String]) -> Result<()> {
         lab::build_for_clients(Build::Dist)?
     };
     if is_short {
-        return security::security(&binary, &security::SHORT);
+        return security::security(&binary, &security::SHORT).map(drop);
     }
     wanted().try_for_each(|(_, bench)| bench(&binary))
+}
+
+/// Runs the benchmark `name`, and writes its table to the section `title` of `docs/results/throughput.md`.
+fn recorded(name: &str, title: &str, bench: impl FnOnce() -> Result<String>) -> Result<()> {
+    let origin = Origin::now()?;
+    origin.record("throughput", title, &format!("bench {name}"), &bench()?)
 }
