@@ -28,3 +28,8 @@ pub use self::deprecated::paths::{
     authorize, broker, client, command, controller, coordinator, goal, group, id, live, log, metadata, replica,
     security, sim, tool, trace, transaction, view, wire, zoo,
 };
+
+/// Runs the example of the manual's page on this API as a doc test.
+#[cfg(doctest)]
+#[doc = include_str!("../../docs/rust-api.md")]
+struct Manual;

@@ -10,6 +10,7 @@ mod goals;
 mod links;
 mod markdown;
 mod scenarios;
+mod views;
 
 use std::{env, fs, path::Path};
 
