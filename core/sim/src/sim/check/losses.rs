@@ -275,10 +275,12 @@ impl Losses {
         self.cuts.get(&key).is_some_and(|cuts| cuts.iter().any(|&(unclean, at)| epoch < unclean && offset >= at))
     }
 
-    /// Like [`Self::covers`], but also true for every offset of an earlier epoch until the checker has seen the new
-    /// leader.
+    /// Whether a replica whose last leader epoch is `epoch` may have to drop its records from `offset` on, because of a
+    /// later unclean election. That election may restore the log from before an earlier one, so all their offsets count.
+    /// Until the checker has seen the new leader, every offset does.
     pub(super) fn may_have_lost(&self, key: PartitionKey, epoch: i32, offset: i64) -> bool {
-        self.pending.get(&key).is_some_and(|&unclean| epoch < unclean) || self.covers(key, epoch, offset)
+        self.pending.get(&key).is_some_and(|&unclean| epoch < unclean)
+            || (self.covers(key, epoch, i64::MAX) && self.covers(key, -1, offset))
     }
 }
 

@@ -52,6 +52,7 @@ struct Entry {
 pub(super) struct Change {
     pub(super) key: ShareKey,
     pub(super) old_state_epoch: i32,
+    new_state_epoch: i32,
     old: SharePartitionView,
     new: SharePartitionView,
 }
@@ -112,7 +113,13 @@ impl Replay {
             _ => return self.entries.remove(&share_key).and(None),
         };
         self.entries.insert(share_key.clone(), new.clone());
-        old.map(|old| Change { key: share_key, old_state_epoch: old.state_epoch, old: old.state, new: new.state })
+        old.map(|old| Change {
+            key: share_key,
+            old_state_epoch: old.state_epoch,
+            new_state_epoch: new.state_epoch,
+            old: old.state,
+            new: new.state,
+        })
     }
 }
 
@@ -144,7 +151,7 @@ fn merge(old: &SharePartitionView, leader_epoch: i32, start_offset: i64, batches
 impl Change {
     /// Whether the group coordinator has initialized the share-partition again, which discards its progress.
     pub(super) fn is_initialization(&self) -> bool {
-        self.old.start_offset >= 0 && self.new.start_offset < 0
+        self.old_state_epoch != self.new_state_epoch && self.new.start_offset < 0
     }
 
     pub(super) fn check(&self, evidence: &Evidence, found: &mut Findings) {

@@ -117,10 +117,11 @@ impl Shares {
 
         let leader = self.leaders.get(&id).into_iter().flatten().find(|leader| leader.key == key);
         let Some(state) = leader.and_then(|leader| leader.state.as_ref()) else { return };
-        // A request behind another is handled later, when the member may hold other records.
+        // The records' states may change before the broker handles the request, if it is queued or a lock is overdue.
         let is_queued = self.requests.range((id, conn, i32::MIN)..=(id, conn, i32::MAX)).next().is_some();
+        let is_overdue = state.ranges.iter().any(|range| range.lock.as_ref().is_some_and(|lock| lock.1 <= request.at));
         for offset in batch.first_offset.max(state.start_offset)..=batch.last_offset.min(end_offset(state)) {
-            if !is_queued && Record::at(state, offset).holder != Some(request.member.as_str()) {
+            if !is_queued && !is_overdue && Record::at(state, offset).holder != Some(request.member.as_str()) {
                 request.foreign.insert(partition, offset);
                 return;
             }
