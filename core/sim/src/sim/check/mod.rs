@@ -42,9 +42,6 @@ mod authorization;
 mod responses;
 mod security;
 
-// The map in which checkers store their history.
-mod shared_map;
-
 // The cases in which a check is waived.
 mod exemption;
 mod operator;
@@ -61,6 +58,7 @@ use lab_common::{
     hash::Fold,
     id::{ConnId, NodeId, TopicPartition},
 };
+use lab_history::shared_map;
 use lab_runtime::seam::{Now, Time};
 use lab_server::{
     broker::Broker,

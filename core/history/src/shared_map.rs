@@ -9,7 +9,7 @@ const CHUNK: usize = 64;
 
 /// A copy-on-write sorted map, optimized for mostly increasing keys.
 #[derive(Clone, Debug)]
-pub(super) struct SharedMap<K, V> {
+pub struct SharedMap<K, V> {
     /// The entries in key order, split into non-empty chunks that clones of the map share until one of them writes.
     chunks: Vec<Arc<Vec<(K, V)>>>,
 }
@@ -21,13 +21,13 @@ impl<K, V> Default for SharedMap<K, V> {
 }
 
 impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
-    pub(super) fn get(&self, key: K) -> Option<&V> {
+    pub fn get(&self, key: K) -> Option<&V> {
         let (chunk, at) = self.place(key);
         self.chunks.get(chunk)?.get(at).filter(|entry| entry.0 == key).map(|entry| &entry.1)
     }
 
     /// Inserts an entry and returns the previous value.
-    pub(super) fn insert(&mut self, key: K, value: V) -> Option<V> {
+    pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         let (chunk, at) = self.place(key);
         if self.chunks.is_empty() || at == CHUNK {
             self.chunks.push(Arc::new(vec![(key, value)]));
@@ -48,7 +48,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
     }
 
     /// Returns the existing value for `key`, or inserts and returns `value`.
-    pub(super) fn get_or_insert(&mut self, key: K, value: V) -> V {
+    pub fn get_or_insert(&mut self, key: K, value: V) -> V {
         self.get(key).cloned().unwrap_or_else(|| {
             self.insert(key, value.clone());
             value
@@ -56,7 +56,7 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
     }
 
     /// Returns the entry with the greatest key that is strictly less than `key`, if there is one.
-    pub(super) fn before(&self, key: K) -> Option<&(K, V)> {
+    pub fn before(&self, key: K) -> Option<&(K, V)> {
         match self.place(key) {
             (chunk, 0) => self.chunks[chunk.checked_sub(1)?].last(),
             (chunk, at) => Some(&self.chunks[chunk][at - 1]),
@@ -64,12 +64,12 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
     }
 
     /// Iterates in key order over the entries whose key is at least `key`.
-    pub(super) fn since(&self, key: K) -> impl Iterator<Item = &(K, V)> {
+    pub fn since(&self, key: K) -> impl Iterator<Item = &(K, V)> {
         let (chunk, at) = self.place(key);
         self.chunks[chunk..].iter().flat_map(|entries| entries.iter()).skip(at)
     }
 
-    pub(super) fn retain(&mut self, keep: impl Fn(K, &V) -> bool) {
+    pub fn retain(&mut self, keep: impl Fn(K, &V) -> bool) {
         for entries in &mut self.chunks {
             if !entries.iter().all(|(key, value)| keep(*key, value)) {
                 Arc::make_mut(entries).retain(|(key, value)| keep(*key, value));
@@ -80,12 +80,16 @@ impl<K: Ord + Copy, V: Clone> SharedMap<K, V> {
 
     /// Removes the entries with the smallest keys so that roughly `entries` remain. The count is approximate, because
     /// whole chunks are removed at a time.
-    pub(super) fn keep_last(&mut self, entries: usize) {
+    pub fn keep_last(&mut self, entries: usize) {
         self.chunks.drain(..self.chunks.len().saturating_sub(entries / CHUNK + 1));
     }
 
-    pub(super) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         self.chunks.iter().map(|entries| entries.len()).sum()
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.chunks.is_empty()
     }
 
     /// Returns the position of the first entry whose key is at least `key`, as (chunk index, index within the chunk).
