@@ -3,12 +3,13 @@
 //! | Crate | Modules | Depends on |
 //! |---|---|---|
 //! | `lab-common` | [`id`], [`time`], [`hash`], [`random`], [`printable`], [`zoo`] | |
+//! | `lab-history` | [`history`] | |
 //! | `lab-protocol` | [`wire`], [`acl`], [`authorize`], [`config`], [`assign`] | common |
 //! | `lab-storage` | [`disk`], [`log`] | protocol |
 //! | `lab-runtime` | [`seam`], [`job`], [`command`], [`reply`], [`net`], [`trace`], [`view`], [`live`] | storage |
 //! | `lab-server` | [`broker`], [`replica`], [`group`], [`transaction`], [`controller`], [`raft`], [`metadata`] | runtime |
 //! | `lab-client` | [`client`], [`external`], [`tool`] | runtime |
-//! | `lab-sim` | [`sim`], [`goal`], [`program`], [`recording`], [`fidelity`] | server, client |
+//! | `lab-sim` | [`sim`], [`goal`], [`program`], [`recording`], [`fidelity`] | server, client, history |
 //!
 //! Start with [`seam`], the interface between a state machine and its driver, or with [`sim::World`], which runs a cluster.
 #![forbid(unsafe_code)]
@@ -17,6 +18,7 @@ mod deprecated;
 
 pub use lab_client::external;
 pub use lab_common::{hash, printable, random, time};
+pub use lab_history as history;
 pub use lab_protocol::{acl, assign, config};
 pub use lab_runtime::{job, metrics, net, quota, reply, seam, stats};
 pub use lab_server::{node, raft};

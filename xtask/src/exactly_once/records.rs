@@ -1,8 +1,7 @@
 //! Reads topics with `read_committed` isolation and compares their records.
 
-use std::collections::BTreeMap;
-
 use anyhow::{Context, Result, ensure};
+use lab_history::{Checker, Kind, Numbering, Operation, Position, RecordId, Sink};
 
 use super::Stage;
 
@@ -26,17 +25,43 @@ impl Stage<'_> {
     }
 }
 
-/// Compares the `found` records with the `wanted` ones, and returns messages that describe any missing or surplus
-/// records. The result is empty if each record occurs exactly as often as expected.
+/// Compares the `found` records with the `wanted` ones, which must be distinct, and describes those that are lost,
+/// duplicated or unexpected. The result is empty if each wanted record was found exactly once.
 pub fn compare(wanted: &[Record], found: &[Record]) -> Vec<String> {
-    let mut balance: BTreeMap<&Record, i64> = BTreeMap::new();
-    wanted.iter().for_each(|record| *balance.entry(record).or_default() += 1);
-    found.iter().for_each(|record| *balance.entry(record).or_default() -= 1);
-    let say = |what: &str, sign: i64| {
-        let such: Vec<_> = balance.iter().filter(|(_, count)| **count * sign > 0).collect();
-        let records: i64 = such.iter().map(|(_, count)| count.abs()).sum();
-        let (first, _) = such.first()?;
-        Some(format!("{records} of {} results {what}, the first {}: {}", wanted.len(), first.key, first.value))
+    let (mut checker, mut ids) = (Checker::default(), Numbering::default());
+    for record in wanted {
+        checker.apply(Operation::Send { record: RecordId::unordered(ids.number(record)), transaction: None });
+    }
+    for record in found {
+        let record = RecordId::unordered(ids.number(record));
+        checker.apply(Operation::Store { record, at: Position::UNKNOWN, transaction: None });
+    }
+    checker.apply(Operation::Expect { sink: Sink::Log, is_final: true });
+    let anomalies = checker.anomalies();
+    let describe = |(kind, word)| {
+        let such: Vec<_> = anomalies.iter().filter(|it| it.kind == kind).collect();
+        let Record { key, value } = ids.value(such.first()?.record.source)?;
+        Some(format!("{} of {} results are {word}, the first {key}: {value}", such.len(), wanted.len()))
     };
-    [say("are lost", 1), say("are duplicated or unexpected", -1)].into_iter().flatten().collect()
+    let kinds = [(Kind::Lost, "lost"), (Kind::Duplicated, "duplicated"), (Kind::Unexpected, "unexpected")];
+    kinds.into_iter().filter_map(describe).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_wrong_result_is_named() {
+        let records = |keys: &str| -> Vec<Record> {
+            keys.chars().map(|key| Record { key: key.into(), value: "1".into() }).collect()
+        };
+        assert!(compare(&records("abc"), &records("cab")).is_empty());
+        let expected = [
+            "1 of 3 results are lost, the first b: 1",
+            "2 of 3 results are duplicated, the first c: 1",
+            "1 of 3 results are unexpected, the first x: 1",
+        ];
+        assert_eq!(compare(&records("abc"), &records("acxcc")), expected);
+    }
 }
