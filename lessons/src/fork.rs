@@ -106,7 +106,7 @@ pub(crate) fn run(
                     observe(world, evidence);
                     look(world, evidence);
                 }
-                world.run_for(left);
+                world.run_observed(left, evidence);
             }
             Line::Until(condition) => {
                 let mut waited = 0;

@@ -369,6 +369,9 @@ pub enum EventKind {
     RecordBuffered {
         partition: TopicPartition,
         key: Option<String>,
+        /// The first bytes of the value, as in a [`RecordPreview`], or `None` for a tombstone.
+        #[serde(default)]
+        value: Option<String>,
     },
     BatchSent {
         partition: TopicPartition,

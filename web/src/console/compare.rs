@@ -70,9 +70,10 @@ pub fn Compare(props: &CompareProps) -> Html {
                         <thead><tr><td></td><td></td><th>{ &branches[*left].name }</th><th>{ &branches[*right].name }</th></tr></thead>
                         <tbody>
                             { for MEASURES.iter().enumerate().map(|(i, measure)| {
-                                let [left, right] = found.outcomes.map(|outcome| (measure.of)(&outcome));
-                                // Always show the first metric, even if it is equal, because users look for it.
-                                if left == right && i > 0 { return Html::default() }
+                                let [left, right] = found.outcomes.map(|outcome| measure.text(&outcome));
+                                // Always show the first metric, because users look for it. Unknown values may differ.
+                                let is_known = !found.outcomes.iter().any(measure.is_unknown);
+                                if left == right && is_known && i > 0 { return Html::default() }
                                 html! { <tr key={measure.name}><td><b>{ "total" }</b></td><td class="dim">{ measure.name }</td><td>{ left }</td><td>{ right }</td></tr> }
                             }) }
                             { for found.differences.iter().map(|d| html! {

@@ -109,44 +109,39 @@ pub fn Seeds(props: &SeedsProps) -> Html {
 /// Returns the index in `MEASURES` of the metric to plot by default: the one that the changed setting affected for the
 /// most seeds. `ended` holds each seed's outcome without and with the change.
 fn most_changed(ended: &[SeedResult]) -> usize {
-    let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| (measure.of)(a) != (measure.of)(b)).count();
+    let changed = |measure: &Measure| ended.iter().filter(|(_, [a, b])| measure.value(a) != measure.value(b)).count();
     // Reversed so that the first wins a tie, because `max_by_key` returns the last.
     (0..MEASURES.len()).rev().max_by_key(|i| changed(&MEASURES[*i])).unwrap_or(0)
 }
 
-fn sorted(ended: &[SeedResult], measure: &Measure, side: usize) -> Vec<u64> {
-    let mut values: Vec<u64> = ended.iter().map(|(_, outcomes)| (measure.of)(&outcomes[side])).collect();
-    values.sort_unstable();
-    values
-}
-
 fn summary(ended: &[SeedResult], measure: &Measure, setting: &str) -> String {
     let says = |side: usize| {
-        let values = sorted(ended, measure, side);
-        format!("{} (from {} to {})", values[values.len() / 2], values[0], values[values.len() - 1])
+        let mut values: Vec<u64> = ended.iter().filter_map(|(_, outcomes)| measure.value(&outcomes[side])).collect();
+        values.sort_unstable();
+        let (Some(least), Some(most)) = (values.first(), values.last()) else { return "unknown".into() };
+        let unknown = match ended.len() - values.len() {
+            0 => String::new(),
+            seeds => format!(", but unknown on {seeds} of the seeds"),
+        };
+        format!("{} (from {least} to {most}{unknown})", values[values.len() / 2])
     };
-    let count = |better: fn(&u64, &u64) -> bool| {
-        ended.iter().filter(|(_, [a, b])| better(&(measure.of)(b), &(measure.of)(a))).count()
-    };
-    format!(
-        "{}: at baseline, the median is {}; with {setting}, {}. Lower on {} seeds, higher on {}.",
-        measure.name,
-        says(0),
-        says(1),
-        count(|b, a| b < a),
-        count(|b, a| b > a)
-    )
+    let pairs: Vec<_> = ended.iter().filter_map(|(_, [a, b])| measure.value(a).zip(measure.value(b))).collect();
+    let count = |better: fn(&u64, &u64) -> bool| pairs.iter().filter(|(a, b)| better(b, a)).count();
+    let (lower, higher) = (count(|b, a| b < a), count(|b, a| b > a));
+    let trend = if pairs.is_empty() { String::new() } else { format!(" Lower on {lower} seeds, higher on {higher}.") };
+    format!("{}: at baseline, the median is {}; with {setting}, {}.{trend}", measure.name, says(0), says(1))
 }
 
 /// Renders a dot plot of the metric `measure`, with one dot for each finished simulation run. One row shows the runs
-/// with the original settings, and the other those with the changed setting. Each dot links to its run.
+/// with the original settings, and the other those with the changed setting. Each dot links to its run. A run whose
+/// value is unknown has no dot.
 fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
-    let all = ended.iter().flat_map(|(_, outcomes)| outcomes).map(measure.of);
+    let all = ended.iter().flat_map(|(_, outcomes)| outcomes).filter_map(|outcome| measure.value(outcome));
     let most = all.max().unwrap_or(0).max(1);
     let row = |side: usize, name: &str| {
         let mut stacks = std::collections::BTreeMap::<usize, usize>::new();
-        let dots = ended.iter().map(|(seed, outcomes)| {
-            let value = (measure.of)(&outcomes[side]);
+        let dots = ended.iter().filter_map(|(seed, outcomes)| Some((seed, measure.value(&outcomes[side])?)));
+        let dots = dots.map(|(seed, value)| {
             let column = (value as f64 / most as f64 * (WIDTH - RIGHT_MARGIN) / DOT) as usize;
             let before = stacks.entry(column).or_default();
             let (x, y) = ((column + *before / MAX_STACK_HEIGHT) as f64 * DOT, (*before % MAX_STACK_HEIGHT) as f64 * DOT);
@@ -162,10 +157,11 @@ fn plot(ended: &[SeedResult], measure: &Measure, props: &SeedsProps) -> Html {
             }
         });
         let dots: Vec<Html> = dots.collect();
+        let unknown = ended.len() - dots.len();
         let tallest = stacks.values().copied().max().unwrap_or(1).min(MAX_STACK_HEIGHT) as f64 * DOT;
         html! {
             <div class="row">
-                <span class="mono">{ name }</span>
+                <span class="mono">{ name }if unknown > 0 { { format!(" ({unknown} unknown)") } }</span>
                 <div class="dots" role="group" aria-label={format!("{}, {name}", measure.name)} style={format!("width:{WIDTH}px;height:{tallest}px")}>{ dots }</div>
             </div>
         }
@@ -184,4 +180,22 @@ fn address(props: &SeedsProps, seed: u64, side: usize) -> String {
     session.seed = seed;
     let and = if side == 0 { String::new() } else { format!("&if={}", js_sys::encode_uri_component(&props.setting)) };
     format!("#s={}{and}", session.to_link())
+}
+
+#[cfg(test)]
+mod tests {
+    use wasm_bindgen_test::wasm_bindgen_test as test;
+
+    use super::*;
+
+    #[test]
+    fn the_summary_does_not_count_an_unknown_loss_as_zero() {
+        let mut run = SeedResult::default();
+        (run.1[0].lost, run.1[1].unverified) = (4, 9);
+        let lost = |ended: &[SeedResult]| summary(ended, &MEASURES[2], "acks=0");
+        let start = "acknowledged records lost: at baseline, the median is 4";
+        assert_eq!(lost(&[run]), format!("{start} (from 4 to 4); with acks=0, unknown."));
+        let rest = "with acks=0, 0 (from 0 to 0, but unknown on 1 of the seeds). Lower on 0 seeds, higher on 0.";
+        assert_eq!(lost(&[run, SeedResult::default()]), format!("{start} (from 0 to 4); {rest}"));
+    }
 }

@@ -185,7 +185,7 @@ mod tests {
     #[test]
     fn of_a_batch_each_record_has_its_own_beginning() {
         let partition = |number| TopicPartition::new("orders", number);
-        let buffered = |number| EventKind::RecordBuffered { partition: partition(number), key: None };
+        let buffered = |number| EventKind::RecordBuffered { partition: partition(number), key: None, value: None };
         let sent = |number, records, attempt| EventKind::BatchSent {
             partition: partition(number),
             base_sequence: 0,

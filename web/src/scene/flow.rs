@@ -129,7 +129,7 @@ fn narrow<'a>(cx: &Cx<'_>, all: &[TopicPartition], consumers: Vec<&'a ConsumerVi
 /// Returns the key and partition of each recently produced record, newest first.
 fn placements<'a>(cx: &Cx<'a>) -> impl Iterator<Item = (Option<&'a str>, &'a TopicPartition)> {
     let placed = cx.events.iter().rev().take(2000).filter_map(|event| match &event.kind {
-        EventKind::RecordBuffered { partition, key } => Some((key.as_deref(), partition)),
+        EventKind::RecordBuffered { partition, key, .. } => Some((key.as_deref(), partition)),
         // Another program's producer is known only by its requests.
         EventKind::Sent(frame) if !frame.response => {
             frame.payloads.last().and_then(|payload| Some((payload.records.last()?.key.as_deref(), &payload.name)))

@@ -11,7 +11,7 @@ use lab_runtime::{
 use super::{
     APPLICATION_SETTINGS, Application, ApplicationConfig, CONSUMER_SETTINGS, Consumer, ConsumerConfig, Delivery,
     FetchedRecord, GroupProtocol, PRODUCER_SETTINGS, Producer, ProducerConfig, ShareConsumer, TOPOLOGY_SETTINGS,
-    application::ALL_SETTINGS,
+    application::{ALL_SETTINGS, AT_MOST_ONCE},
     security::{self, SECURITY_SETTINGS, is_secret_setting},
 };
 
@@ -232,4 +232,5 @@ pub fn client_settings() -> impl Iterator<Item = &'static str> {
         .chain(CONSUMER_SETTINGS)
         .chain(APPLICATION_SETTINGS.into_iter().filter(own))
         .chain(TOPOLOGY_SETTINGS)
+        .chain([AT_MOST_ONCE])
 }

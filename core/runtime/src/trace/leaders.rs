@@ -34,7 +34,10 @@ pub fn leaders<'a>(
     let (id, epoch) = before.unwrap_or((now.0, Some(now.1)));
     let mut leading = (id >= 0).then_some(NodeId(id));
     changes.extend(leading.map(|leader| (Time::ZERO, Some((leader, epoch)))));
+    // The leader that was paused, for as long as no other has replaced it.
+    let mut paused = None;
     for event in events {
+        let known = changes.len();
         match &event.kind {
             EventKind::PartitionChanged { partition: p, leader, leader_epoch, previous_leader, .. }
                 if p == partition && (leader != previous_leader || changes.is_empty()) =>
@@ -54,7 +57,15 @@ pub fn leaders<'a>(
                 leading = None;
                 changes.push((event.at, None));
             }
+            EventKind::Resumed if paused.is_some_and(|(leader, _)| leader == event.node) => {
+                leading = Some(event.node);
+                changes.push((event.at, paused));
+            }
             _ => {}
+        }
+        if changes.len() > known {
+            paused =
+                changes[..known].last().and_then(|(_, leader)| *leader).filter(|_| event.kind == EventKind::Paused);
         }
     }
     changes

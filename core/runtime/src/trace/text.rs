@@ -284,10 +284,10 @@ impl EventKind {
             Self::PartitionsRevoked { group, partitions, .. } => {
                 format!("{who} revoked {} for a rebalance of group {group}", joined(partitions))
             }
-            Self::RecordBuffered { partition, key: Some(key) } => {
+            Self::RecordBuffered { partition, key: Some(key), .. } => {
                 format!("{who} buffered a record with key {key} for {partition}")
             }
-            Self::RecordBuffered { partition, key: None } => {
+            Self::RecordBuffered { partition, key: None, .. } => {
                 format!("{who} buffered a record with no key for {partition}")
             }
             Self::BatchSent { partition, base_sequence, records, attempt } => format!(

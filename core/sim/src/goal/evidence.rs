@@ -12,7 +12,7 @@ use lab_runtime::{
     view::ClusterView,
 };
 
-use super::{Expr, Fact, Scope, Value, expr::Node, facts, groups};
+use super::{Expr, Fact, Scope, Value, expr::Node, facts, groups, stored::StoredRecords};
 
 /// What the learner has done that the cluster's state does not show: stepping the simulation forward event by event,
 /// and answering questions. A lesson's goals can depend on both.
@@ -31,6 +31,7 @@ pub struct Evidence {
     pub(super) view: ClusterView,
     pub(super) marks: BTreeMap<String, ClusterView>,
     pub(super) facts: Vec<Fact>,
+    pub(super) stored: StoredRecords,
     pub learner: Learner,
     /// The sequence number of the next trace event to observe, counted from the start of the cluster's run.
     seen: u64,
@@ -47,6 +48,7 @@ impl Evidence {
     pub fn begin(view: &ClusterView) -> Self {
         let mut evidence = Self { view: view.clone(), seen: view.events, ..Self::default() };
         evidence.client_ids = groups::members(view).map(|m| (m.id.clone(), m.client_id.clone())).collect();
+        evidence.stored.observe(view);
         evidence.mark("start");
         evidence
     }
@@ -79,14 +81,19 @@ impl Evidence {
     pub fn observe<'a>(&mut self, view: &ClusterView, events: impl IntoIterator<Item = &'a Event>) {
         self.view = view.clone();
         for event in events {
-            if let EventKind::MemberJoined { member, client, .. } = &event.kind {
-                self.client_ids.insert(member.clone(), client.clone());
+            match &event.kind {
+                EventKind::MemberJoined { member, client, .. } => {
+                    self.client_ids.insert(member.clone(), client.clone());
+                }
+                EventKind::TopicCreated { topic, .. } => self.stored.topic_created(topic),
+                _ => {}
             }
             for (name, fields) in facts::of_event(event, self) {
                 self.facts.push(Fact { event: self.seen, at: event.at, name, fields });
             }
             self.seen += 1;
         }
+        self.stored.observe(view);
         // One budget for all conditions: a single expression may contain hundreds of them.
         let scope = Scope::new(self);
         let holds = |(condition, _): &(Expr, _)| condition.value(&scope).is_ok_and(|value| value.is_true());
@@ -109,6 +116,7 @@ impl Evidence {
         self.facts.retain(|fact| fact.event < events);
         self.seen = self.seen.min(events);
         self.view = view.clone();
+        self.stored.rewind(view);
         self.marks.retain(|name, mark| name == "start" || mark.at <= view.at);
         for (_, changes) in self.held.values_mut() {
             changes.retain(|(at, _)| *at <= view.at);

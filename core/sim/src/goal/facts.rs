@@ -188,11 +188,12 @@ events! { event, known;
         partition: p.partition,
         broker: event.node,
     }
-    "Produced": EventKind::RecordBuffered { partition: p, key } => {
+    "Produced": EventKind::RecordBuffered { partition: p, key, value } => {
         topic: p.topic.as_str(),
         partition: p.partition,
         producer: client(event, known),
         key: key.as_deref(),
+        value: value.as_deref(),
     }
     "ProduceAck": EventKind::BatchAcked { partition: p, leader, base_offset, records } => {
         topic: p.topic.as_str(),

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use lab_client::client::partition_for_key;
+use lab_history::Kind;
 
 use super::{
     Evidence, Expr, Fact, GoalError, Scope, Value,
@@ -93,13 +94,25 @@ pub(super) const FUNCTIONS: &[Function] = &[
     function("was", "was(start) or was(\"name of a step\")", (1, 1), was).gives(ReturnKind::Cluster),
     function("now", "now(condition)", (1, 1), |c| eval_object(c.expr(0), c.scope)).gives(ReturnKind::Same),
     function("lost", "lost(acks=all), acks being 0, 1, all or any", (0, 0), |c| {
-        plain(records::lost(c.evidence(), &c.filter()?))
+        plain(records::acknowledged(c.evidence(), &c.filter()?, Kind::Lost))
+    })
+    .named(&["acks", "topic"]),
+    function("unverified", "unverified(acks=all), acks being 0, 1, all or any", (0, 0), |c| {
+        plain(records::acknowledged(c.evidence(), &c.filter()?, Kind::Unknown))
     })
     .named(&["acks", "topic"]),
     function("dup", "dup(\"orders\"), a topic", (1, 1), |c| {
         let topic = c.value(0)?.to_string();
         c.spend_on_facts()?;
         plain(records::dup(c.evidence(), &topic))
+    }),
+    function("duplicate_rows", "duplicate_rows(\"invoices\"), a table", (1, 1), |c| {
+        c.spend_on_facts()?;
+        plain(records::rows(c.evidence(), None, &c.value(0)?, Kind::Duplicated))
+    }),
+    function("missing_rows", "missing_rows(\"orders\", \"invoices\"), a topic and a table", (2, 2), |c| {
+        c.spend_on_facts()?;
+        plain(records::rows(c.evidence(), Some(&c.value(0)?), &c.value(1)?, Kind::Lost))
     }),
     function("order_inverted", "order_inverted(topic=\"orders\", key=\"ana\")", (0, 0), |c| {
         plain(records::order_inverted(c.evidence(), &c.filter()?))

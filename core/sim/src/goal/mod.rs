@@ -33,6 +33,7 @@ mod quiescence;
 mod records;
 mod security;
 mod shares;
+mod stored;
 mod value;
 mod vocabulary;
 

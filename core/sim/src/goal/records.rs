@@ -1,11 +1,13 @@
-//! Tracks records from producer to log to consumer, based on facts.
+//! The goal functions about lost, duplicated and reordered records. Each translates facts into operations for the
+//! history checker, and counts its anomalies.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use lab_common::id::{NodeId, TopicPartition};
-use lab_runtime::view::{ClusterView, ConsumerView, GroupView, PartitionView, ProcessState};
+use lab_history::{Checker, Kind, Log, Numbering, Operation, PartitionId, Position, RecordId, Records, Sink};
+use lab_runtime::view::{ClusterView, ConsumerView, ProcessState, ReplicaView};
 
-use super::{Evidence, Fact, Value, paths};
+use super::{Evidence, Fact, Value, groups, paths};
 
 /// A record that the applications in a consumer group either processed more than once or skipped.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,16 +24,7 @@ impl Evidence {
     /// Returns the records that any consumer group has processed more than once, or has skipped by committing past them
     /// without processing them. Only events since the lesson began are considered.
     pub fn processing_anomalies(&self) -> Vec<ProcessingAnomaly> {
-        let mut mishaps = Vec::new();
-        for group in self.view.groups() {
-            let again = redelivered(&self.view, &group.id, self).into_iter().map(|place| (place, true));
-            let places = again.chain(skipped(&self.view, &group, self).into_iter().map(|place| (place, false)));
-            mishaps.extend(places.filter_map(|((topic, partition, offset), is_done_again)| {
-                let partition = TopicPartition::new(topic, partition? as i32);
-                Some(ProcessingAnomaly { partition, offset: offset?, group: group.id.clone(), is_done_again })
-            }));
-        }
-        mishaps
+        self.view.groups().into_iter().flat_map(|group| processing(&self.view, &group.id, self)).collect()
     }
 }
 
@@ -51,68 +44,124 @@ impl Filter {
     }
 }
 
-/// Counts the acknowledged records that are missing from their partition's current leader. A record is identified by
-/// offset and leader epoch, since two logs that agree on those agree on all earlier records (KIP-101). Partitions
-/// without a leader are skipped.
-pub(super) fn lost(evidence: &Evidence, filter: &Filter) -> i64 {
-    let mut lost = 0;
-    for ack in evidence.facts.iter().filter(|f| f.name == "ProduceAck" && filter.matches(f)) {
-        let any = Value::from("any");
-        if filter.acks.as_ref().is_some_and(|acks| *acks != any && *acks != ack.field("acks")) {
-            continue;
-        }
-        let (Some(first), Some(count)) = (ack.field("offset").as_int(), ack.field("records").as_int()) else {
-            continue;
-        };
-        let (Value::Text(topic), Some(partition)) = (ack.field("topic"), ack.field("partition").as_int()) else {
-            continue;
-        };
-        let Some(p) = paths::partition(&evidence.view, &topic, partition) else { continue };
-        let Some(leader) = paths::leader(&evidence.view, &p) else { continue };
-        if evidence.view.node(NodeId(p.leader)).is_some_and(|n| n.process == ProcessState::Down) {
-            continue;
-        }
-        let epoch_at = |offset: i64| {
-            let begun = leader.epochs.iter().filter(|(_, start)| *start <= offset);
-            begun.map(|(epoch, _)| i64::from(*epoch)).next_back()
-        };
-        for offset in first.max(leader.log_start_offset)..first.saturating_add(count.clamp(0, 100_000)) {
-            let replaced =
-                ack.field("epoch").as_int().is_some_and(|epoch| epoch_at(offset).is_some_and(|e| e != epoch));
-            lost += i64::from(offset >= leader.log_end_offset || replaced);
-        }
+/// Gives topics IDs, which facts lack: the index of the latest topic with a name.
+#[derive(Default)]
+struct Topics(Vec<String>);
+
+impl Topics {
+    fn partition(&mut self, topic: &str, index: i32) -> PartitionId {
+        let number = self.0.iter().rposition(|name| name == topic).unwrap_or_else(|| {
+            self.0.push(topic.into());
+            self.0.len() - 1
+        });
+        PartitionId { topic_id: (number as u128).to_le_bytes(), index }
     }
-    lost
+
+    fn name(&self, partition: PartitionId) -> TopicPartition {
+        TopicPartition::new(&self.0[u128::from_le_bytes(partition.topic_id) as usize], partition.index)
+    }
+
+    /// Iterates over the facts that are `wanted`, each with the position of its record.
+    fn locate<'a>(
+        &mut self,
+        facts: &'a [Fact],
+        wanted: impl Fn(&Fact) -> bool,
+    ) -> impl Iterator<Item = (&'a Fact, Position)> {
+        facts.iter().filter_map(move |fact| {
+            if fact.name == "TopicCreated" {
+                self.0.push(fact.field("topic").to_string());
+            }
+            let number = |field| fact.field(field).as_int().unwrap_or(-1);
+            wanted(fact).then(|| {
+                let partition = self.partition(&fact.field("topic").to_string(), number("partition") as i32);
+                (fact, Position { partition, offset: number("offset"), leader_epoch: number("epoch") as i32 })
+            })
+        })
+    }
 }
 
-/// Counts the duplicate records in `topic`, which indicate missing idempotence (KIP-98). A duplicate has the same key,
-/// value and producer id as an earlier record in its partition. Only each log's latest records are compared, because
-/// the cluster view holds no others.
-pub(super) fn dup(evidence: &Evidence, topic: &str) -> i64 {
-    let of_topic = evidence.view.headline().into_iter().map(|h| h.partition).filter(|p| p.name.topic == topic);
-    let in_partition = |p: PartitionView| {
-        let leader = paths::leader(&evidence.view, &p);
-        let mut seen = BTreeSet::new();
-        let tail = leader.map(|leader| leader.tail.iter()).into_iter().flatten();
-        tail.filter(|r| !seen.insert((&r.key, &r.value, r.producer_id))).count() as i64
+/// Counts the acknowledged records that are lost, or whose fate is unknown, depending on `kind`. A record is identified
+/// by its leader epoch and offset (KIP-101), and compared with the log of its partition's current leader.
+pub(super) fn acknowledged(evidence: &Evidence, filter: &Filter, kind: Kind) -> u64 {
+    let (mut checker, mut topics, view) = (Checker::default(), Topics::default(), &evidence.view);
+    let acks = filter.acks.as_ref().filter(|acks| **acks != Value::from("any"));
+    let wanted = |fact: &Fact| {
+        fact.name == "ProduceAck" && filter.matches(fact) && acks.is_none_or(|acks| *acks == fact.field("acks"))
     };
-    of_topic.map(in_partition).sum()
+    for (ack, at) in topics.locate(&evidence.facts, wanted) {
+        let count = ack.field("records").as_int().and_then(|count| count.try_into().ok()).unwrap_or(0);
+        let first = RecordId { source: at.leader_epoch as u64, sequence: at.offset as u64 };
+        checker.apply(Operation::Acknowledge(Records { first, count, at }));
+    }
+    // Without an active controller, the view does not show which partitions exist.
+    let existing = view.headline();
+    for partition in checker.partitions().collect::<Vec<_>>().into_iter().filter(|_| !existing.is_empty()) {
+        let name = topics.name(partition);
+        let is_latest = topics.partition(&name.topic, name.partition) == partition;
+        let Some(current) = existing.iter().map(|it| &it.partition).find(|it| it.name == name && is_latest) else {
+            checker.apply(Operation::Discard { partition, from: 0 });
+            continue;
+        };
+        let is_down = view.node(NodeId(current.leader)).is_some_and(|node| node.process == ProcessState::Down);
+        if let Some(leader) = paths::leader(view, current).filter(|_| !is_down) {
+            checker.apply(Operation::ObserveLog(log(partition, leader)));
+        }
+    }
+    checker.count(kind)
 }
 
-/// Whether any consumer received two records in the reverse of the order in which they were sent. Only records that
-/// match the topic and key in `filter` count.
-pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
-    let sent = sending_order(evidence);
-    let mut newest: BTreeMap<String, usize> = BTreeMap::new();
-    for read in evidence.facts.iter().filter(|f| f.name == "Delivered" && filter.matches(f)) {
-        let Some(order) = sent.get(&record_location(read)) else { continue };
-        let newest = newest.entry(read.field("reader").to_string()).or_default();
-        if order < newest {
-            return true;
+fn log(partition: PartitionId, leader: &ReplicaView) -> Log<'_> {
+    let (start, end) = (leader.log_start_offset, leader.log_end_offset);
+    Log { partition, start, end, epochs: &leader.epochs, records: None, is_compacted: leader.compacts }
+}
+
+/// Counts the surplus copies of records in `topic`, which indicate missing idempotence (KIP-98). A record is identified
+/// by its key, value and producer ID within its partition.
+pub(super) fn dup(evidence: &Evidence, topic: &str) -> u64 {
+    let partitions = paths::of_topic(&evidence.view, topic);
+    let in_partition = |leader| {
+        let (mut checker, mut ids) = (Checker::default(), Numbering::default());
+        for (offset, content) in evidence.stored.held_by(leader) {
+            let (record, at) = (RecordId::unordered(ids.number(content)), Position { offset, ..Position::UNKNOWN });
+            checker.apply(Operation::Store { record, at, transaction: None });
         }
-        *newest = *order;
+        checker.count(Kind::Duplicated)
+    };
+    partitions.iter().filter_map(|it| paths::leader(&evidence.view, &it.partition)).map(in_partition).sum()
+}
+
+/// Counts the anomalies of one `kind` among the rows written to `table`. An event is identified by the key of its row,
+/// and by the value of the record that a producer sent to `topic`.
+pub(super) fn rows(evidence: &Evidence, topic: Option<&Value>, table: &Value, kind: Kind) -> u64 {
+    let (mut checker, mut ids) = (Checker::default(), Numbering::default());
+    let mut id = |fact: &Fact, field| RecordId::unordered(ids.number(fact.field(field).to_string()));
+    for fact in &evidence.facts {
+        let operation = match fact.name {
+            "Produced" if topic == Some(&fact.field("topic")) => {
+                Operation::Send { record: id(fact, "value"), transaction: None }
+            }
+            "Inserted" if *table == fact.field("table") => {
+                Operation::Process { reader: 0, record: id(fact, "key"), at: Position::UNKNOWN }
+            }
+            _ => continue,
+        };
+        checker.apply(operation);
     }
-    false
+    checker.apply(Operation::Expect { sink: Sink::Processed(0), is_final: true });
+    checker.count(kind)
+}
+
+/// Whether any consumer first received two records in the reverse of the order in which they were sent. Only records
+/// that match the topic and key in `filter` count.
+pub(super) fn order_inverted(evidence: &Evidence, filter: &Filter) -> bool {
+    let (mut checker, mut readers, sent) = (Checker::default(), Numbering::default(), sending_order(evidence));
+    for read in evidence.facts.iter().filter(|f| f.name == "Delivered" && filter.matches(f)) {
+        let Some(&order) = sent.get(&record_location(read)) else { continue };
+        let reader = readers.number(read.field("reader").to_string()) as u32;
+        let record = RecordId { source: 0, sequence: order as u64 };
+        checker.apply(Operation::Deliver { reader, record, at: Position::UNKNOWN });
+    }
+    checker.count(Kind::Reordered) > 0
 }
 
 /// Returns the number of distinct partitions to which producers have sent records with the topic and key in `filter`. A
@@ -129,43 +178,57 @@ pub(super) fn distinct_partitions(evidence: &Evidence, filter: &Filter) -> i64 {
     found.len() as i64
 }
 
-/// Returns the records that the group's applications processed more than once since observation began, as when a
-/// consumer resumes from the committed offset after a crash.
-pub(super) fn redelivered(view: &ClusterView, group: &str, evidence: &Evidence) -> Vec<RecordLocation> {
-    let again = |fact: &&Fact| fact.name == "Processed" && fact.at <= view.at && fact.field("times") == Value::Int(2);
-    evidence
-        .facts
-        .iter()
-        .filter(again)
-        .filter(|fact| fact.field("group") == Value::from(group))
-        .map(record_location)
-        .collect()
+/// Returns the records that `group` processed more than once or skipped, from the start of the observation until
+/// `view`. A record is identified by its partition and offset. Consumers whose processing time is zero are ignored,
+/// because they do not report processing.
+pub(super) fn processing(view: &ClusterView, group: &str, evidence: &Evidence) -> Vec<ProcessingAnomaly> {
+    let (mut checker, mut topics, mut sources) = (Checker::default(), Topics::default(), Numbering::default());
+    let mut id = |at: Position| RecordId { source: sources.number(at.partition), sequence: at.offset as u64 };
+    let (name, is_pending) = (Value::from(group), is_pending(view, evidence));
+    let wanted = |fact: &Fact| {
+        (fact.name == "Processed" || (fact.name == "Delivered" && fact.field("processing_ms").as_int() > Some(0)))
+            && fact.at <= view.at
+            && fact.field("group") == name
+    };
+    let mut pending = BTreeSet::new();
+    for (fact, at) in topics.locate(&evidence.facts, wanted) {
+        let (reader, record) = (0, id(at));
+        if fact.name == "Processed" {
+            checker.apply(Operation::Process { reader, record, at });
+        } else if is_pending(fact) {
+            pending.insert(record);
+        } else {
+            checker.apply(Operation::Deliver { reader, record, at });
+        }
+    }
+    for (name, offset) in groups::group(view, group).into_iter().flat_map(|group| group.committed) {
+        let partition = topics.partition(&name.topic, name.partition);
+        checker.apply(Operation::CommitOffset { reader: 0, partition, offset });
+    }
+    let mut anomalies = checker.anomalies();
+    anomalies.retain(|it| {
+        it.sink == Sink::Processed(0)
+            && (it.kind == Kind::Duplicated || (it.kind == Kind::Lost && !pending.contains(&it.record)))
+    });
+    anomalies.dedup_by_key(|it| it.record);
+    let describe = |it: lab_history::Anomaly| ProcessingAnomaly {
+        partition: topics.name(it.at.partition),
+        offset: it.at.offset,
+        group: group.into(),
+        is_done_again: it.kind == Kind::Duplicated,
+    };
+    anomalies.into_iter().map(describe).collect()
 }
 
-/// Returns the records that `group` skipped since observation began. A record is skipped if a consumer received it and
-/// the group committed an offset beyond it, but no consumer processed it. Consumers whose processing time is zero are
-/// ignored, because they do not report processing.
-pub(super) fn skipped(view: &ClusterView, group: &GroupView, evidence: &Evidence) -> Vec<RecordLocation> {
-    let ours = |fact: &&Fact| fact.field("group") == Value::from(group.id.as_str());
-    let named = |name| evidence.facts.iter().filter(move |fact| fact.name == name && fact.at <= view.at);
-    // A consumer that is still running will process the records that it received.
-    let will_be_done = |given: &Fact| {
-        let reader = given.field("reader");
-        let is = |c: &&ConsumerView| reader == Value::from(c.name.as_str());
-        let at_work = view.consumers().find(is).is_some_and(|c| c.process != ProcessState::Down && c.unprocessed > 0);
-        at_work && !named("ConsumerStop").any(|stop| stop.event > given.event && stop.field("reader") == reader)
-    };
-    let mut missing: BTreeSet<RecordLocation> = BTreeSet::new();
-    let mut fine: BTreeSet<RecordLocation> = named("Processed").filter(ours).map(record_location).collect();
-    for given in named("Delivered").filter(ours).filter(|fact| fact.field("processing_ms").as_int() > Some(0)) {
-        let kept = if will_be_done(given) { &mut fine } else { &mut missing };
-        kept.insert(record_location(given));
+/// Returns a test of whether a `Delivered` fact's consumer is still at work, and so may yet process the record.
+fn is_pending(view: &ClusterView, evidence: &Evidence) -> impl Fn(&Fact) -> bool {
+    let stops: Vec<&Fact> = evidence.facts.iter().filter(|it| it.name == "ConsumerStop" && it.at <= view.at).collect();
+    move |delivered| {
+        let reader = delivered.field("reader");
+        let is_reader = |it: &&ConsumerView| reader == Value::from(it.name.as_str());
+        view.consumers().find(is_reader).is_some_and(|it| it.process != ProcessState::Down && it.unprocessed > 0)
+            && !stops.iter().any(|stop| stop.event > delivered.event && stop.field("reader") == reader)
     }
-    let committed = |place: &&RecordLocation| {
-        let of = |(p, _): &&(TopicPartition, i64)| p.topic == place.0 && Some(i64::from(p.partition)) == place.1;
-        group.committed.iter().find(of).is_some_and(|&(_, next)| place.2 < Some(next))
-    };
-    missing.difference(&fine).filter(committed).cloned().collect()
 }
 
 type RecordLocation = (String, Option<i64>, Option<i64>);

@@ -117,7 +117,11 @@ impl Script {
             }
             "mark" | "goal" => mark_or_evaluate(self.evidence.as_mut().ok_or("begin with watch")?, world, line, out),
             "run" => {
-                world.run_for(duration_ms(words.first().ok_or("run needs a duration, such as 5s")?)?);
+                let ms = duration_ms(words.first().ok_or("run needs a duration, such as 5s")?)?;
+                match &mut self.evidence {
+                    Some(evidence) => world.run_observed(ms, evidence),
+                    None => world.run_for(ms),
+                }
                 writeln!(out, "at {}", seconds(world.now())).expect("text grows");
                 Ok(())
             }

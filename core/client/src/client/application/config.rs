@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{TOPOLOGY_SETTINGS, Topology, TopologyConfig, topology_config::Source};
+use super::{AT_MOST_ONCE, TOPOLOGY_SETTINGS, Topology, TopologyConfig, topology_config::Source};
 use crate::client::{CONSUMER_SETTINGS, ConsumerConfig, PRODUCER_SETTINGS, ProducerConfig};
 
 /// The names of an application's client settings. The last five are specific to Kafka Lab; the others are Kafka's
@@ -37,7 +37,7 @@ pub const APPLICATION_SETTINGS: [&str; 24] = [
 /// The names of all settings that [`ApplicationConfig::set`] accepts.
 pub(in crate::client) static ALL_SETTINGS: std::sync::LazyLock<Vec<&str>> = std::sync::LazyLock::new(|| {
     let (general, ends) = APPLICATION_SETTINGS.split_at(APPLICATION_SETTINGS.len() - 2);
-    [general, &TOPOLOGY_SETTINGS, ends].concat()
+    [general, &[AT_MOST_ONCE], &TOPOLOGY_SETTINGS, ends].concat()
 });
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -84,7 +84,10 @@ impl ApplicationConfig {
     /// Whether the application uses transactions. It does if it is configured for exactly-once, reads from topics, and
     /// does not reread them from the beginning at every start.
     pub fn uses_transactions(&self) -> bool {
-        self.exactly_once && self.topology.source == Source::Topics && !self.topology.replays
+        self.exactly_once
+            && self.topology.source == Source::Topics
+            && !self.topology.replays
+            && !self.topology.commits_first
     }
 
     /// Returns the config of the consumer that reads the application's input, including retry topics and joined topics.
@@ -106,7 +109,7 @@ impl ApplicationConfig {
             "exactly-once" => if self.exactly_once { "on" } else { "off" }.into(),
             "into" => self.into.clone(),
             "processing" => self.processing_ms.to_string(),
-            _ if TOPOLOGY_SETTINGS.contains(&name) => self.topology.get(name),
+            _ if TOPOLOGY_SETTINGS.contains(&name) || name == AT_MOST_ONCE => self.topology.get(name),
             _ if CONSUMER_SETTINGS.contains(&name) => self.consumer.get(name),
             _ => self.producer.get(name),
         }
@@ -131,7 +134,7 @@ impl ApplicationConfig {
             "group.id" | "transactional.id" if value.is_empty() => {
                 return Err(format!("{name} must not be empty for an application"));
             }
-            _ if TOPOLOGY_SETTINGS.contains(&name) => self.topology.set(name, value)?,
+            _ if TOPOLOGY_SETTINGS.contains(&name) || name == AT_MOST_ONCE => self.topology.set(name, value)?,
             _ if APPLICATION_SETTINGS.contains(&name) => {
                 if CONSUMER_SETTINGS.contains(&name) {
                     self.consumer.set(name, value)?;

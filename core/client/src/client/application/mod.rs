@@ -32,7 +32,7 @@ use lab_runtime::{
     view::ExternalKind,
 };
 
-pub(super) use self::config::ALL_SETTINGS;
+pub(super) use self::{config::ALL_SETTINGS, topology_config::AT_MOST_ONCE};
 pub use self::{
     config::{APPLICATION_SETTINGS, ApplicationConfig},
     run::event_id,

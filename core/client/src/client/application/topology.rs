@@ -184,8 +184,12 @@ impl Topology {
         let skips = self.config.on_error == super::topology_config::OnError::Skip && self.config.dead_letter.is_none();
         let always_writes = self.steps.iter().any(|step| is_write(step) && step.condition == Default::default());
         let view = self.view();
-        (always_writes && !skips && !self.is_copier && !self.steps.iter().any(may_discard))
-            .then(|| view.outputs.into_iter().chain(view.tables).chain(view.dead_letter).collect())
+        (always_writes
+            && !skips
+            && !self.config.commits_first
+            && !self.is_copier
+            && !self.steps.iter().any(may_discard))
+        .then(|| view.outputs.into_iter().chain(view.tables).chain(view.dead_letter).collect())
     }
 
     /// Whether the application's first processing step counts all records per key, with no time window and no `if`

@@ -21,6 +21,9 @@ pub const TOPOLOGY_SETTINGS: [&str; 12] = [
     "source",
 ];
 
+/// One more setting of a [`TopologyConfig`]. The length of [`TOPOLOGY_SETTINGS`] is part of its released type.
+pub(in crate::client) const AT_MOST_ONCE: &str = "at-most-once";
+
 const MAX_RETRY_TOPICS: usize = 5;
 const MAX_COUNT: u32 = 1000;
 
@@ -47,6 +50,8 @@ pub struct TopologyConfig {
     /// Whether the application rereads its input topics from the beginning at every start. If so, it joins no consumer
     /// group and commits no offsets.
     pub(super) replays: bool,
+    /// Whether the application commits the offsets of each poll before it processes the records, without transactions.
+    pub(super) commits_first: bool,
     /// The number of unacknowledged messages that the queue broker may push to the application.
     pub(super) prefetch: u32,
     pub(super) offset_flush_interval_ms: u64,
@@ -82,6 +87,7 @@ impl Default for TopologyConfig {
             dead_letter: None,
             changelog: None,
             replays: false,
+            commits_first: false,
             prefetch: 1,
             // Kafka Connect's default (`WorkerConfig`).
             offset_flush_interval_ms: 60_000,
@@ -111,6 +117,7 @@ impl TopologyConfig {
             "dead-letter" => self.dead_letter.clone().unwrap_or_default(),
             "changelog" => self.changelog.clone().unwrap_or_default(),
             "replay" => if self.replays { "on" } else { "off" }.into(),
+            AT_MOST_ONCE => if self.commits_first { "on" } else { "off" }.into(),
             "prefetch" => self.prefetch.to_string(),
             "offset.flush.interval.ms" => self.offset_flush_interval_ms.to_string(),
             _ => String::new(),
@@ -155,7 +162,8 @@ impl TopologyConfig {
             ("dead-letter", _) => self.dead_letter = topic(),
             ("changelog", _) => self.changelog = topic(),
             ("replay", (switch @ ("on" | "off"), "")) => self.replays = switch == "on",
-            ("replay", _) => return Err(expected("on or off")),
+            (AT_MOST_ONCE, (switch @ ("on" | "off"), "")) => self.commits_first = switch == "on",
+            ("replay" | AT_MOST_ONCE, _) => return Err(expected("on or off")),
             ("prefetch", _) => self.prefetch = count()?,
             _ => self.offset_flush_interval_ms = ms()?,
         }

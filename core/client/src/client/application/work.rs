@@ -103,7 +103,9 @@ impl Application {
             State::Flushing => self.flushed(ctx),
             State::Committing => {
                 let is_done = !self.consumer.waits_for_commit();
-                if is_done {
+                if is_done && self.commits_first() {
+                    self.doing = State::Working { done_ms: ctx.ms() + self.processing_ms };
+                } else if is_done {
                     self.doing = State::Polling;
                 }
                 is_done
@@ -170,7 +172,7 @@ impl Application {
 
     /// Starts processing the polled records, in a new transaction if the application is exactly-once. Returns `false`,
     /// and goes back to polling, if there are no records.
-    pub(super) fn begin(&mut self, ctx: &Ctx<'_>) -> bool {
+    pub(super) fn begin(&mut self, ctx: &mut Ctx<'_>) -> bool {
         if self.given.is_empty() {
             self.doing = State::Polling;
             return false;
@@ -180,7 +182,23 @@ impl Application {
             self.producer.begin(ctx.ms());
         }
         self.doing = State::Working { done_ms: ctx.ms() + self.processing_ms };
+        if self.commits_first() {
+            self.commit(ctx);
+        }
         true
+    }
+
+    /// Whether the application is at-most-once: it commits the offsets of a poll before it processes the records.
+    fn commits_first(&self) -> bool {
+        let config = &self.topology.config;
+        config.commits_first && config.source == Source::Topics && !config.replays
+    }
+
+    /// Commits the consumer's positions, like `commitSync`.
+    fn commit(&mut self, ctx: &mut Ctx<'_>) {
+        self.consumer.commit_manually(ctx, true);
+        self.consumer.handle(ctx, Input::Wake);
+        self.doing = State::Committing;
     }
 
     /// Runs the application's processors on the next polled record, or starts the commit if no record is left.
@@ -296,10 +314,8 @@ impl Application {
             self.settle(ctx, is_delivered);
         } else if !is_delivered {
             self.rewind(ctx);
-        } else if !self.topology.config.replays {
-            self.consumer.commit_manually(ctx, true);
-            self.consumer.handle(ctx, Input::Wake);
-            self.doing = State::Committing;
+        } else if !self.topology.config.replays && !self.commits_first() {
+            self.commit(ctx);
         }
         true
     }

@@ -2,7 +2,10 @@
 
 use lab_common::id::TopicPartition;
 use lab_protocol::wire::error::ErrorCode;
-use lab_runtime::{seam::Ctx, trace::EventKind};
+use lab_runtime::{
+    seam::Ctx,
+    trace::{EventKind, RecordPreview},
+};
 
 use super::{Producer, Record};
 use crate::client::{
@@ -50,6 +53,7 @@ impl Producer {
         let event = ctx.out.trace(|| EventKind::RecordBuffered {
             partition: TopicPartition::new(&record.topic, partition as i32),
             key: record.key.as_ref().map(|key| String::from_utf8_lossy(key).into_owned()),
+            value: RecordPreview::new(None, record.value.as_ref()).value,
         });
         queue.pending.back_mut().expect("just pushed").cause = Some(event);
     }

@@ -1,65 +1,84 @@
 //! Invariant: acknowledged records are not lost. A batch acknowledged with acks=all is in the log of every later leader
 //! at the acknowledged offset, and a producer's records get increasing offsets in the order it sent them.
+//!
+//! The history checker finds the anomalies. This file feeds it, and decides which of them Kafka's guarantees exclude.
 
 use std::collections::BTreeMap;
 
 use lab_client::client::Delivery;
 use lab_common::id::{NodeId, TopicPartition};
+use lab_history::{Checker, Kind, Log, Operation, PartitionId, Position, RecordId, Records};
 use lab_server::{
     broker::Broker,
     replica::{PartitionKey, partition::Partition},
 };
-use lab_storage::disk::MemDisk;
+use lab_storage::disk::{DiskResult, MemDisk};
 
 use super::{Findings, ledger::Ledger, producers::Producers, shared_map::SharedMap};
+use crate::sim::tally::partition_id;
+
+/// The number of a producer's records per partition whose order is remembered. Only neighbours are compared.
+const ORDER_WINDOW: usize = 2048;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Acked {
-    /// The batches acknowledged with acks=all, by partition and then by base offset. Every later leader must have them.
-    batches: BTreeMap<TopicPartition, SharedMap<i64, Batch>>,
-    /// Maps each (producer, partition) to its acknowledged records, as a map from send order to offset. Used to check
-    /// that offsets increase in send order.
-    order: BTreeMap<(NodeId, TopicPartition), SharedMap<u64, i64>>,
+    /// The records acknowledged with acks=all, identified as in their batch header. Every later leader must have them.
+    history: Checker,
+    partitions: BTreeMap<TopicPartition, Tracked>,
     /// Maps each (broker, partition) to the last leader epoch in which that leader's log was checked for acknowledged
     /// batches. This limits the check to once per epoch.
     looked: BTreeMap<(NodeId, PartitionKey), i32>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Batch {
-    producer: (i64, i16, i32),
-    records: i64,
+#[derive(Clone, Debug, Default)]
+struct Tracked {
+    id: PartitionId,
+    /// The base offsets of the acknowledged batches, for [`Acked::len`].
+    batches: SharedMap<i64, ()>,
+    /// Each producer's acknowledged records, identified by send order, because a producer may renumber its batches.
+    order: Vec<(NodeId, Checker)>,
 }
 
 impl Acked {
+    /// Checks the acknowledgement of the batch in `delivery`, which is committed at `at`.
     pub(super) fn delivered(
         &mut self,
         producer: NodeId,
         delivery: &Delivery,
-        base_offset: i64,
+        at: Position,
         producers: &Producers,
         found: &mut Findings,
     ) {
-        let numbers = (delivery.producer_id, delivery.producer_epoch, delivery.base_sequence);
-        let batch = Batch { producer: numbers, records: delivery.handles.len() as i64 };
-        let batches = self.batches.entry(delivery.partition.clone()).or_default();
-        if let Some(before) = batches.insert(base_offset, batch) {
-            let detail = format!("{} offset {base_offset}: {before:?}, then {batch:?}", delivery.partition);
+        let (name, handles) = (&delivery.partition, &delivery.handles);
+        let first = identity((delivery.producer_id, delivery.producer_epoch, delivery.base_sequence), at.offset);
+        let batch = Records { first, count: handles.len() as u32, at };
+        for reused in self.history.apply(Operation::Acknowledge(batch)) {
+            let before = describe(reused.other.map_or(first, |(record, _)| record));
+            let detail = format!("{name} offset {}: {before}, then {}", reused.at.offset, describe(reused.record));
             found.add("an offset is acknowledged once", detail);
         }
-        let order = self.order.entry((producer, delivery.partition.clone())).or_default();
-        for (handle, offset) in delivery.handles.iter().zip(base_offset..) {
-            let before = order.before(*handle).is_none_or(|(_, before)| *before < offset);
-            let after = order.since(handle + 1).next().is_none_or(|(_, after)| *after > offset);
-            let is_sure = delivery.producer_id >= 0 && producers.covers_record(producer, &delivery.partition, *handle);
-            if is_sure && !(before && after) {
-                let detail = format!("{} of {producer}: record {handle} got offset {offset}", delivery.partition);
-                found.add("a producer's order is kept", detail);
+        let tracked = self.partitions.entry(name.clone()).or_default();
+        tracked.id = at.partition;
+        tracked.batches.insert(at.offset, ());
+        let order = tracked.order_of(producer);
+        // Within an ascending run of a batch, only the first and last records can be out of order with others.
+        let mut offset = at.offset;
+        for run in handles.chunk_by(|a, b| a < b) {
+            for index in [0, run.len() - 1] {
+                let (handle, at) = (run[index], Position { offset: offset + index as i64, ..at });
+                let record = RecordId { source: 0, sequence: handle };
+                let anomalies = order.apply(Operation::Store { record, at, transaction: None });
+                if anomalies.iter().any(|it| it.kind == Kind::Reordered)
+                    && delivery.producer_id >= 0
+                    && producers.covers_record(producer, name, handle)
+                {
+                    let detail = format!("{name} of {producer}: record {handle} got offset {}", at.offset);
+                    found.add("a producer's order is kept", detail);
+                }
             }
-            order.insert(*handle, offset);
+            offset += run.len() as i64;
         }
-        // Only neighbouring records are compared, so a window is enough.
-        order.keep_last(10_000);
+        order.keep_last(ORDER_WINDOW);
     }
 
     /// Checks that each replica in `changed` that has just become leader on broker `id` has every batch acknowledged
@@ -81,7 +100,7 @@ impl Acked {
     }
 
     pub(super) fn check_leader_logs(
-        &self,
+        &mut self,
         id: NodeId,
         broker: &Broker,
         disk: &MemDisk,
@@ -93,59 +112,95 @@ impl Acked {
         }
     }
 
-    fn check_log(&self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
-        let Some(acked) = self.batches.get(&partition.name) else { return };
+    fn check_log(&mut self, id: NodeId, partition: &Partition, disk: &MemDisk, found: &mut Findings) {
+        let (name, epoch, log) = (&partition.name, partition.leader_epoch(), &partition.log);
         // Compacted logs are covered by the compaction checker.
-        if partition.log.cleaned_to().is_some() || partition.settings.log.compacted {
+        if !self.partitions.contains_key(name) || log.cleaned_to().is_some() || partition.settings.log.compacted {
             return;
         }
-        let mut there = BTreeMap::new();
-        let mut next = partition.log.log_start_offset();
-        while next < partition.log.log_end_offset() {
-            let Ok(batches) = partition.log.read_batches(disk, next, 1 << 20) else { return };
-            let Some(last) = batches.last() else { break };
-            next = last.header.next_offset();
-            there.extend(batches.iter().map(|b| {
-                let h = b.header;
-                let batch = Batch {
-                    producer: (h.producer_id, h.producer_epoch, h.base_sequence),
-                    records: i64::from(h.record_count),
-                };
-                (h.base_offset, batch)
-            }));
-        }
-        for (offset, batch) in acked.since(partition.log.log_start_offset()) {
-            if there.get(offset) != Some(batch) {
-                let (name, epoch) = (&partition.name, partition.leader_epoch());
-                let has = there.get(offset);
-                let detail = format!(
-                    "{name}: {batch:?} was acknowledged at offset {offset}; leader {id} of epoch {epoch} has {has:?}"
-                );
-                found.add("acknowledged records are not lost", detail);
-                return;
+        let records = match read(partition, disk) {
+            Ok(records) => records,
+            Err(_) if disk.has_broken_file(&name.to_string()) => return,
+            Err(error) => {
+                return found.add("a leader's log can be read", format!("{name} on {id}, epoch {epoch}: {error}"));
             }
+        };
+        let (start, end) = (log.log_start_offset(), log.log_end_offset());
+        let log = Log { partition: partition_id(partition.key), start, end, records: Some(&records), ..Log::default() };
+        if let Some(lost) = self.history.apply(Operation::ObserveLog(log)).first() {
+            let (record, offset) = (describe(lost.record), lost.at.offset);
+            let detail = format!(
+                "{name}: {record} was acknowledged at offset {offset}; leader {id} of epoch {epoch} does not have it"
+            );
+            found.add("acknowledged records are not lost", detail);
         }
     }
 
     /// Stops expecting the acknowledged records of `partition` at or after offset `from` to be in the log. Called when
     /// their loss is permitted, as after an unclean election or a topic deletion.
     pub(super) fn lose(&mut self, partition: &TopicPartition, from: i64) {
-        if let Some(batches) = self.batches.get_mut(partition) {
-            batches.retain(|offset, _| offset < from);
+        let Some(tracked) = self.partitions.get_mut(partition) else { return };
+        tracked.batches.retain(|offset, ()| offset < from);
+        for checker in tracked.order.iter_mut().map(|(_, order)| order).chain([&mut self.history]) {
+            checker.apply(Operation::Discard { partition: tracked.id, from });
         }
-        let orders = self.order.iter_mut().filter(|((_, p), _)| p == partition);
-        orders.for_each(|(_, order)| order.retain(|_, offset| *offset < from));
     }
 
     pub(super) fn ended(&mut self, id: NodeId) {
         self.looked.retain(|(node, _), _| *node != id);
         // A restarted client numbers its records from the start again.
-        self.order.retain(|(node, _), _| *node != id);
+        self.partitions.values_mut().for_each(|tracked| tracked.order.retain(|(node, _)| *node != id));
     }
 
     pub(super) fn len(&self) -> usize {
-        self.batches.values().map(SharedMap::len).sum()
+        self.partitions.values().map(|tracked| tracked.batches.len()).sum()
     }
+}
+
+impl Tracked {
+    fn order_of(&mut self, producer: NodeId) -> &mut Checker {
+        let index = self.order.iter().position(|(node, _)| *node == producer).unwrap_or_else(|| {
+            self.order.push((producer, Checker::default()));
+            self.order.len() - 1
+        });
+        &mut self.order[index].1
+    }
+}
+
+/// The source of the records that have no producer ID. Only their offset and leader epoch identify them.
+const NO_PRODUCER: u64 = u64::MAX;
+
+/// Returns the identity of a batch's first record, given its (producer ID, producer epoch, base sequence).
+fn identity((id, epoch, sequence): (i64, i16, i32), offset: i64) -> RecordId {
+    if id < 0 || sequence < 0 {
+        return RecordId { source: NO_PRODUCER, sequence: offset as u64 };
+    }
+    RecordId { source: (id as u64) << 16 | u64::from(epoch as u16), sequence: sequence as u64 }
+}
+
+fn describe(RecordId { source, sequence }: RecordId) -> String {
+    match source {
+        NO_PRODUCER => "a record without a producer ID".into(),
+        _ => format!("sequence {sequence} of producer {}, epoch {}", source >> 16, source as u16),
+    }
+}
+
+fn read(partition: &Partition, disk: &MemDisk) -> DiskResult<Vec<Records>> {
+    let (mut records, mut next) = (Vec::new(), partition.log.log_start_offset());
+    while next < partition.log.log_end_offset() {
+        let batches = partition.log.read_batches(disk, next, 1 << 20)?;
+        let Some(last) = batches.last() else { break };
+        next = last.header.next_offset();
+        records.extend(batches.iter().map(|batch| {
+            let (h, partition) = (batch.header, partition_id(partition.key));
+            Records {
+                first: identity((h.producer_id, h.producer_epoch, h.base_sequence), h.base_offset),
+                count: h.record_count as u32,
+                at: Position { partition, offset: h.base_offset, leader_epoch: h.partition_leader_epoch },
+            }
+        }));
+    }
+    Ok(records)
 }
 
 /// Whether this replica is the leader in the partition's latest epoch. A deposed leader that still considers itself
@@ -153,4 +208,54 @@ impl Acked {
 fn leads(partition: &Partition, ledger: &Ledger) -> bool {
     let newest = ledger.newest(partition.key).map(|newest| newest.leader_epoch);
     partition.leadership().is_some() && newest.is_none_or(|newest| newest == partition.leader_epoch())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::{Scenario, World};
+
+    #[test]
+    fn an_unreadable_log_is_a_violation_unless_a_disk_fault_explains_it() {
+        let mut world = World::new(Scenario::parse("one-broker").unwrap(), 1);
+        world.run_for(20_000);
+        assert!(world.acknowledged() > 0);
+        let violations = |damage: &dyn Fn(&mut MemDisk, &str)| {
+            let mut world = world.clone();
+            let disk = world.disk_mut(NodeId(1)).unwrap();
+            let is_segment =
+                |(path, size): &(&str, u64)| path.starts_with("orders-") && path.ends_with(".log") && *size > 0;
+            let segment = disk.files().find(is_segment).unwrap().0.to_owned();
+            damage(disk, &segment);
+            world.check_quiescent(45_000);
+            world.violations().join("\n")
+        };
+        assert_eq!(violations(&|disk, path| disk.break_file(path, Some("bad sector"))), "");
+        // Byte 16 of a batch is its magic number.
+        let found = violations(&|disk, path| disk.corrupt(path, 16, 9));
+        assert!(found.starts_with("a leader's log can be read: orders-"), "{found}");
+    }
+
+    #[test]
+    fn a_record_that_overtakes_an_earlier_one_is_a_violation() {
+        for (batches, is_reordered) in
+            [([[0, 1, 2], [3, 4, 5]], false), ([[0, 2, 1], [3, 4, 5]], true), ([[0, 1, 5], [2, 3, 4]], true)]
+        {
+            let (mut acked, mut found) = (Acked::default(), Findings::default());
+            for (handles, offset) in batches.into_iter().zip([0, 3]) {
+                let delivery = Delivery {
+                    partition: TopicPartition::new("orders", 0),
+                    handles: handles.into(),
+                    result: Ok(offset),
+                    producer_id: 7,
+                    producer_epoch: 0,
+                    base_sequence: offset as i32,
+                };
+                let at = Position { offset, ..Position::UNKNOWN };
+                acked.delivered(NodeId(1001), &delivery, at, &Producers::default(), &mut found);
+            }
+            assert!(found.broken.iter().all(|it| it.promise == "a producer's order is kept"));
+            assert_eq!(!found.broken.is_empty(), is_reordered, "{batches:?}");
+        }
+    }
 }

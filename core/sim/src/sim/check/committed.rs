@@ -9,6 +9,7 @@ use std::{
 
 use lab_client::client::{Delivery, FetchedRecord};
 use lab_common::id::{NodeId, TopicPartition};
+use lab_history::Position;
 use lab_protocol::wire::batch::{Batch, BatchHeader};
 use lab_server::{
     broker::Broker,
@@ -28,6 +29,7 @@ use super::{
     shared_map::SharedMap,
     transactions::{Transactions, Verdicts},
 };
+use crate::sim::tally::partition_id;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
@@ -263,6 +265,13 @@ impl Committed {
         self.names.get(partition).copied()
     }
 
+    /// Returns the position of the committed record at `offset`, for the history checker.
+    pub(super) fn position(&self, partition: &TopicPartition, offset: i64) -> Position {
+        let Some(key) = self.key_of(partition) else { return Position::UNKNOWN };
+        let leader_epoch = self.logs[&key].batches.before(offset + 1).map_or(-1, |(_, batch)| batch.leader_epoch);
+        Position { partition: partition_id(key), offset, leader_epoch }
+    }
+
     /// Returns the first offset at or after `from` that a consumer must receive. Transaction markers are skipped, and
     /// so are open and aborted transactions if `read_committed` is true. Returns `i64::MAX` for a compacted log,
     /// because any of its records may have been removed.
@@ -496,7 +505,8 @@ impl CommittedLog {
             // Markers and batches that coordinators write for a producer have no sequence number, and may be
             // duplicated.
             if header.base_sequence >= 0 {
-                self.once.committed(partition, batch, &self.memories, known, found);
+                let epoch_at = |offset| self.batches.get(offset).map_or(-1, |batch| batch.producer_epoch);
+                self.once.committed(partition, batch, epoch_at, &self.memories, known, found);
             }
         }
     }

@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lab_client::client::source_of;
 use lab_common::id::TopicPartition;
+use lab_history::{Checker, Kind, Operation, PartitionId, Position, RecordId, Sink};
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use lab_server::broker::Broker;
 
-use super::{Checks, Exemption, Findings, losses::Losses, rewinds::Rewinds, shared_map::SharedMap};
+use super::{Checks, Exemption, Findings, losses::Losses, rewinds::Rewinds};
 
 /// An output record of a consume-transform-produce application. `group`, `input` and `offset` identify the input record
 /// that it came from.
@@ -64,9 +65,10 @@ impl Outputs {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ExactlyOnce {
-    /// For each group and input partition, maps an input offset to the partition and offset of its committed output
-    /// record. Used to detect duplicate and missing output.
-    done: BTreeMap<(String, TopicPartition), SharedMap<i64, (TopicPartition, i64)>>,
+    /// The committed output records of each group and input partition, identified by their input offset.
+    done: BTreeMap<(String, TopicPartition), Checker>,
+    /// The output partitions. Their indexes serve as topic IDs, which output records do not carry.
+    outputs: Vec<TopicPartition>,
     /// The lowest offset that each group has processed in each input partition, counting aborted transactions too. From
     /// this offset on, every input record must have a committed output record.
     first: BTreeMap<(String, TopicPartition), i64>,
@@ -101,7 +103,7 @@ impl ExactlyOnce {
             found.cover("an application whose transaction was aborted");
             return;
         }
-        let before = self.done.entry(of.clone()).or_default().insert(offset, (partition.clone(), at));
+        let before = self.store(&of, offset, partition, at);
         if let Some((where_, before)) = before
             && !rewinds.may_reprocess(&of, offset, found)
             && !found.waive(Exemption::Reprocessing, offset < self.exempt_end(&of.0, &of.1, losses))
@@ -111,6 +113,26 @@ impl ExactlyOnce {
                 format!("{group} processed offset {offset} of {input} at {where_} {before} and {partition} {at}");
             found.add("each record has one result", detail);
         }
+    }
+
+    /// Adds the committed result of input `offset`, and returns the place of an earlier result if it is a duplicate.
+    fn store(
+        &mut self,
+        of: &(String, TopicPartition),
+        offset: i64,
+        output: &TopicPartition,
+        at: i64,
+    ) -> Option<(TopicPartition, i64)> {
+        let index = self.outputs.iter().position(|known| known == output).unwrap_or_else(|| {
+            self.outputs.push(output.clone());
+            self.outputs.len() - 1
+        });
+        let partition = PartitionId { topic_id: (index as u128).to_le_bytes(), index: output.partition };
+        let (record, at) = (RecordId::unordered(offset as u64), Position { partition, offset: at, leader_epoch: -1 });
+        let anomalies =
+            self.done.entry(of.clone()).or_default().apply(Operation::Store { record, at, transaction: None });
+        let (_, earlier) = anomalies.iter().find(|it| it.kind == Kind::Duplicated)?.other?;
+        Some((self.outputs[u128::from_le_bytes(earlier.partition.topic_id) as usize].clone(), earlier.offset))
     }
 
     /// Returns the offset in `input` from which the exactly-once checks apply to `group`, normally 0. Earlier records
@@ -139,7 +161,8 @@ impl ExactlyOnce {
                 let reached = offsets.of(group, true).find(|(partition, _)| *partition == input);
                 let Some((_, reached)) = reached else { continue };
                 let results = self.done.get(key);
-                let has_result = |offset: i64| results.is_some_and(|results| results.get(offset).is_some());
+                let id = |offset: i64| RecordId::unordered(offset as u64);
+                let has_result = |offset| results.is_some_and(|results| results.has_reached(Sink::Log, id(offset)));
                 let mut next = committed.next_to_read(input, reads.first_kept(input).max(*first), true);
                 let exempt_end = self.exempt_end(group, input, losses);
                 let is_exempt = |offset: i64, found: &mut Findings| {
@@ -154,7 +177,9 @@ impl ExactlyOnce {
                         format!("{group} has committed {} in {input}, but {next} has no result", reached.offset);
                     found.add("what an application has read has a result", detail);
                 }
-                let mut beyond = results.into_iter().flat_map(|results| results.since(reached.offset));
+                let beyond =
+                    results.into_iter().flat_map(|results| results.copies(Sink::Log, id(reached.offset.max(0))));
+                let mut beyond = beyond.map(|(record, at)| (record.source as i64, at));
                 if let Some((offset, _)) = beyond.find(|it| !is_exempt(it.0, found)) {
                     let detail =
                         format!("{group} has committed {} in {input}, but {offset} has a result", reached.offset);

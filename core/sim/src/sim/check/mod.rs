@@ -421,7 +421,8 @@ impl Checks {
         let told = delivery.result.ok().filter(|offset| *offset >= 0 && acks_all);
         let Some(base_offset) = told else { return };
         if self.committed.acknowledged(delivery, base_offset, found) {
-            self.acked.delivered(id, delivery, base_offset, &self.producers, found);
+            let at = self.committed.position(&delivery.partition, base_offset);
+            self.acked.delivered(id, delivery, at, &self.producers, found);
         }
     }
 

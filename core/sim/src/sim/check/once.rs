@@ -14,18 +14,18 @@
 use std::collections::BTreeMap;
 
 use lab_common::id::NodeId;
+use lab_history::{Checker, Kind, Operation, PartitionId, Position, RecordId};
 use lab_protocol::wire::batch::{Batch, HEADER_LEN};
 use lab_server::replica::partition::Partition;
 
-use super::{Findings, committed::CheckContext, producer_state::ProducerStateHistory, shared_map::SharedMap};
+use super::{Findings, committed::CheckContext, producer_state::ProducerStateHistory};
 
 /// Detects records that an idempotent producer stored twice in one partition, by indexing the committed batches by
 /// content.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoredOnce {
-    /// Maps each committed batch's (timestamp, producer id, checksum of its records) to its (base offset, producer
-    /// epoch). A repeated key means that a batch was stored twice.
-    stored: SharedMap<(i64, i64, u32), (i64, i16)>,
+    /// The committed batches, identified by timestamp, producer id and the checksum of their records.
+    history: Checker,
 }
 
 /// Maps each node to the time (Unix milliseconds) at which its process last exited. A broker that restarted may have
@@ -33,10 +33,12 @@ pub(super) struct StoredOnce {
 pub(super) type Restarts = BTreeMap<NodeId, i64>;
 
 impl StoredOnce {
+    /// Checks a newly committed batch. `producer_epoch_at` returns the producer epoch of an earlier one.
     pub(super) fn committed(
         &mut self,
         partition: &Partition,
         batch: &Batch,
+        producer_epoch_at: impl Fn(i64) -> i16,
         memories: &ProducerStateHistory,
         known: CheckContext,
         found: &mut Findings,
@@ -44,8 +46,15 @@ impl StoredOnce {
         let h = &batch.header;
         // Records with the same timestamp differ in a few digits, which a checksum always distinguishes.
         let content = crc32c::crc32c(&batch.bytes[HEADER_LEN..]);
-        let now = (h.base_offset, h.producer_epoch);
-        let Some(before) = self.stored.insert((h.base_timestamp, h.producer_id, content), now) else { return };
+        // The timestamp comes first, so that new entries go to the end of the checker's index.
+        let record =
+            RecordId { source: h.base_timestamp as u64, sequence: (h.producer_id as u64) << 32 | u64::from(content) };
+        let at = Position { partition: PartitionId::default(), offset: h.base_offset, leader_epoch: -1 };
+        let anomalies = self.history.apply(Operation::Store { record, at, transaction: None });
+        let Some((_, earlier)) = anomalies.iter().find(|it| it.kind == Kind::Duplicated).and_then(|it| it.other) else {
+            return;
+        };
+        let (before, now) = ((earlier.offset, producer_epoch_at(earlier.offset)), (h.base_offset, h.producer_epoch));
         // A new epoch means a new transaction, in which the application may redo aborted work (`exactly_once`).
         if h.is_transactional() && before.1 != now.1 {
             return;
@@ -65,6 +74,6 @@ impl StoredOnce {
 
     /// Removes the batches at or after offset `from` from the index, because an unclean election lost them.
     pub(super) fn lose(&mut self, from: i64) {
-        self.stored.retain(|_, (offset, _)| *offset < from);
+        self.history.apply(Operation::Discard { partition: PartitionId::default(), from });
     }
 }

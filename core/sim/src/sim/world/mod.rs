@@ -54,6 +54,7 @@ use super::{
     node::Node,
     process::{ADMIN, Role},
     reach::Reach,
+    tally::Tally,
 };
 
 /// The wall-clock time at which every world starts, in Unix milliseconds: 2026-01-01 00:00 UTC.
@@ -90,6 +91,7 @@ pub struct World {
     traffic_count: u64,
     pub(in crate::sim) events: History<Event>,
     frames: History<(EventId, Bytes)>,
+    pub(in crate::sim) tally: Tally,
     pub(in crate::sim) tracing: bool,
     hash: Fold,
     /// Whether each process records its inputs and outputs for later replay. The `recordings` method returns the
@@ -235,6 +237,7 @@ impl World {
             traffic_count: 0,
             events: History::new(KEPT_EVENTS),
             frames: History::new(KEPT_FRAMES),
+            tally: Tally::new(),
             tracing: true,
             hash: Fold::default(),
             recording,
@@ -383,6 +386,7 @@ impl World {
         if let Some(reach) = &mut self.reach {
             reach.event(&event.kind);
         }
+        self.tally.observe(&event, &self.nodes);
         self.events.push(event);
     }
 

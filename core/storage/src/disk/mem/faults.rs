@@ -63,6 +63,11 @@ impl MemDisk {
         };
     }
 
+    /// Whether [`Self::break_file`] has broken `directory` or anything in it.
+    pub fn has_broken_file(&self, directory: &str) -> bool {
+        self.broken.keys().any(|broken| is_under(broken, directory) || is_under(directory, broken))
+    }
+
     /// Durably overwrites one byte, to simulate bit rot in tests. Does nothing past the end of the file.
     pub fn corrupt(&mut self, path: &str, position: u64, byte: u8) {
         if let Some(file) = self.names.get(path).and_then(|file| self.files.get_mut(file)) {
