@@ -42,7 +42,7 @@ fn flags(help: &str) -> BTreeSet<String> {
         let leading = line.split_whitespace().take_while(|word| word.starts_with('-'));
         flags.extend(leading.map(|word| word.trim_end_matches([',', '.'])).chain(aliases(line)));
     }
-    let is_flag = |word: &&str| word.starts_with('-') && word.contains(char::is_alphabetic);
+    let is_flag = |word: &&str| word.starts_with('-') && word.contains(char::is_alphabetic) && !word.contains('`');
     flags.into_iter().filter(is_flag).map(str::to_owned).collect()
 }
 
