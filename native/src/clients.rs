@@ -226,6 +226,11 @@ impl RunningProducer {
         self.0.with(|producer, _| producer.confirm_writes());
     }
 
+    /// See [`Producer::send_first_batch_alone`].
+    pub(crate) fn send_first_batch_alone(&self) {
+        self.0.with(|producer, _| producer.send_first_batch_alone());
+    }
+
     /// Returns the error that prevents the buffered records from ever being sent, such as an invalid topic, or `None`
     /// if there is none. See [`Producer::fatal_error`].
     pub(crate) fn fatal_error(&self) -> Option<String> {

@@ -113,6 +113,10 @@ bugs! {
         AcksAllAtOnce,
         /// Injected bug: A producer's retry is acknowledged although the first attempt is not replicated yet.
         RetryAckedEarly,
+        /// Injected bug: A leader acknowledges records before the flush that `flush.messages` demands is complete.
+        AckBeforeFlush,
+        /// Injected bug: A follower fetches again before the flush that `flush.messages` demands is complete.
+        FetchBeforeFlush,
         /// Injected bug: The leader uses its log end offset as the high watermark.
         HighWatermarkOfLeader,
         /// Injected bug: The high watermark advances while the ISR is smaller than `min.insync.replicas` (KIP-966).
@@ -345,6 +349,10 @@ bugs! {
         /// Injected bug: Batches get new sequence numbers while others for the same partition are still in flight
         /// (KIP-360).
         RenumberedInFlight,
+        /// Injected bug: All parts of a split batch start at the batch's first sequence number (KIP-126).
+        SplitRepeatsSequence,
+        /// Injected bug: The parts of a split batch get new sequence numbers although the whole batch was appended.
+        SplitBatchRenumbered,
         /// Injected bug: A consumer commits offsets of records that it has fetched but not returned to the application
         /// (KAFKA-2942).
         CommitOfUnread,

@@ -294,6 +294,7 @@ async fn produce(bootstrap: &Target, args: &ProduceArgs, meter: &mut Meter, sign
     };
     let producer = RunningProducer::start(bootstrap, config)?;
     producer.confirm_writes();
+    producer.send_first_batch_alone();
     meter.begin();
     let mut run = ProduceRun { args, producer, meter, tally: Tally::default(), sent_at: VecDeque::new(), first: 0 };
     let outcome = until_signal(signals, run.send_all()).await;

@@ -140,6 +140,7 @@ impl<'a> Session<'a> {
         let max_line_bytes = config.max_request_size;
         let producer = RunningProducer::start(bootstrap, config)?;
         producer.confirm_writes();
+        producer.send_first_batch_alone();
         Ok(Self {
             args,
             producer,

@@ -26,6 +26,8 @@ pub(super) struct Batch {
     pub(super) counted_bytes: usize,
     pub(super) created_ms: u64,
     pub(super) attempts: u32,
+    /// Whether this batch is part of one that was split because it was too large.
+    pub(super) is_part: bool,
     /// The broker that the batch was last sent to.
     pub(super) leader: i32,
     /// The earliest time for a retry.
@@ -52,6 +54,35 @@ impl Batch {
             Content::Filling(builder) => builder.size(),
             Content::Sealed(bytes) => bytes.len(),
         }
+    }
+
+    /// Whether the batch's records have been sent before, so that it accepts no more.
+    pub(super) fn is_sealed(&self) -> bool {
+        matches!(self.content, Content::Sealed(_))
+    }
+
+    /// Divides a sealed batch of several records into sealed batches of at most half its size, or of one record
+    /// (`ProducerBatch.split`). Every record keeps its timestamp, its sequence number and its delivery timeout.
+    pub(super) fn split(&self, is_transactional: bool) -> VecDeque<Self> {
+        let Content::Sealed(bytes) = &self.content else { unreachable!("only a batch that was sent is split") };
+        let records = batch::Batch::parse(bytes).expect("the producer built this batch").records();
+        let mut parts = Queue::default();
+        // Every record used up one serial, so these belong to no other batch of the partition.
+        for ((record, &handle), serial) in records.zip(&self.handles).zip(self.serial..) {
+            let batch::Record { timestamp, key, value, headers, .. } = record.expect("the producer built this batch");
+            let headers = headers.into_iter().map(|header| (header.key, header.value)).collect();
+            let record = Record { key, value, headers, ..Record::default() };
+            parts.push(&record, handle, self.created_ms, timestamp, bytes.len() / 2, serial);
+        }
+        let mut numbered = self.numbered;
+        for part in &mut parts.pending {
+            part.is_part = true;
+            part.seal(numbered, is_transactional);
+            let records = part.records();
+            bug!(SplitRepeatsSequence => records = 0);
+            numbered = numbered.map(|(id, epoch, sequence)| (id, epoch, advance(sequence, records)));
+        }
+        parts.pending
     }
 
     /// Decodes the batch's first few records, for display. Returns an empty list if the batch is still open and larger
@@ -141,7 +172,7 @@ pub(super) struct Queue {
 impl Queue {
     /// Whether every pending batch is sealed or has reached `limit` bytes (`RecordAccumulator.allBatchesFull`).
     pub(super) fn is_full(&self, limit: usize) -> bool {
-        self.pending.back().is_none_or(|last| !matches!(last.content, Content::Filling(_)) || last.size() >= limit)
+        self.pending.back().is_none_or(|last| last.is_sealed() || last.size() >= limit)
     }
 
     /// Appends `record` to the last pending batch, and returns the number of bytes added. Starts a new batch, with the
@@ -157,7 +188,7 @@ impl Queue {
         serial: u64,
     ) -> usize {
         let size = record_size(record);
-        let fits = |b: &Batch| b.attempts == 0 && matches!(b.content, Content::Filling(_)) && b.size() + size <= limit;
+        let fits = |b: &Batch| !b.is_sealed() && b.size() + size <= limit;
         if !self.pending.back().is_some_and(fits) {
             self.pending.push_back(Batch {
                 serial,
@@ -166,6 +197,7 @@ impl Queue {
                 counted_bytes: 0,
                 created_ms: now_ms,
                 attempts: 0,
+                is_part: false,
                 leader: -1,
                 not_before_ms: 0,
                 numbered: None,
@@ -187,7 +219,7 @@ impl Queue {
         let before = |b: &Batch| match (b.numbered, batch.numbered) {
             (Some((_, _, theirs)), Some((_, _, ours))) => follows(ours, theirs),
             (None, None) if bug!(RetryBehindNewer) => true,
-            (None, None) => b.attempts > 0 && b.serial < batch.serial,
+            (None, None) => b.is_sealed() && b.serial < batch.serial,
             (numbered, _) => numbered.is_some(),
         };
         let at = self.pending.iter().take_while(|b| before(b)).count();
@@ -231,8 +263,9 @@ impl Queue {
         sequence == self.acked_sequence.map_or(0, |acked| advance(acked, 1))
     }
 
-    /// Whether the first pending batch can be sent now without reordering records. A retried batch waits until nothing
-    /// is in flight. A new batch waits while a retry is in flight or the outcome of an expired batch is unknown.
+    /// Whether the first pending batch can be sent now without reordering records. A retried batch, or a part of a
+    /// split one, waits until nothing is in flight. A new batch waits while one of those is in flight or the outcome of
+    /// an expired batch is unknown.
     pub(super) fn in_order(&self) -> bool {
         let Some(first) = self.pending.front() else { return false };
         if self.renumber {
@@ -240,7 +273,8 @@ impl Queue {
         }
         match first.numbered {
             Some(_) => self.in_flight.is_empty(),
-            None => !self.unresolved && self.in_flight.iter().all(|b| b.attempts == 1),
+            None if first.is_part => !self.unresolved && self.in_flight.is_empty(),
+            None => !self.unresolved && self.in_flight.iter().all(|b| b.attempts == 1 && !b.is_part),
         }
     }
 }

@@ -113,6 +113,7 @@ impl ConsoleProducer {
         }
         let (lines, expects_aborts) = (LineSplitter::new(config.max_request_size), config.aborts > 0);
         let mut producer = Producer::start(config, ctx);
+        producer.send_first_batch_alone();
         if is_piped {
             producer.confirm_writes();
         }

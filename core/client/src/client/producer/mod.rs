@@ -13,6 +13,7 @@ mod sending;
 
 mod confirmation;
 mod responses;
+mod splitting;
 
 mod access;
 mod identity;
@@ -117,6 +118,7 @@ pub struct Producer {
     /// when no records remain buffered.
     retried_error: Option<ErrorCode>,
     confirms_writes: bool,
+    sends_first_batch_alone: bool,
 }
 
 impl Producer {
@@ -161,6 +163,7 @@ impl Producer {
             access: AccessError::default(),
             retried_error: None,
             confirms_writes: false,
+            sends_first_batch_alone: false,
         };
         producer.drive(ctx);
         producer

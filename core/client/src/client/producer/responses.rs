@@ -122,9 +122,11 @@ impl Producer {
         self.report(partition, batch, Ok(base_offset));
     }
 
-    /// Queues the in-flight batch with the ID `serial` for a retry, or fails it if `error` is not retriable or no
-    /// retries are left. `why` is the error text for the trace. `moved` means that the response named a new leader, so
-    /// the retry needs no backoff.
+    /// Queues the in-flight batch with the ID `serial` for a retry, split if it is too large. Fails it if `error` is
+    /// not retriable or no retries are left.
+    ///
+    /// `why` is the error text for the trace. `moved` means that the response named a new leader, so the retry needs no
+    /// backoff.
     #[expect(clippy::too_many_arguments)]
     pub(super) fn retry_or_fail(
         &mut self,
@@ -143,7 +145,14 @@ impl Producer {
         };
         let Some(mut batch) = queue.take_in_flight(serial) else { return };
         let out_of_order = error == ErrorCode::OutOfOrderSequenceNumber || error == ErrorCode::UnknownProducerId;
-        if idempotent && out_of_order {
+        if error == ErrorCode::MessageTooLarge && batch.records() > 1 {
+            return self.split_and_requeue(ctx, topic, partition, &batch);
+        } else if idempotent && out_of_order && batch.is_part && !bug!(SplitBatchRenumbered) {
+            // No earlier batch is outstanding, so a retry cannot succeed. New sequence numbers are not safe either: an
+            // earlier attempt may have appended the whole batch, or a later batch may have overtaken it.
+            queue.unresolved = true;
+            return self.batch_failed(ctx, topic, partition, batch, error, why);
+        } else if idempotent && out_of_order {
             // The broker is missing an earlier sequence. If no pending batch can fill the gap, restart the sequence,
             // which is safe because this batch was not appended.
             queue.renumber |= queue.unresolved || queue.is_next(batch.sequence());

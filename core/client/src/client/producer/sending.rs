@@ -46,7 +46,7 @@ impl Producer {
         let one_by_one = self.config.max_in_flight_requests_per_connection == 1;
         for (name, topic) in &self.topics {
             for (partition, queue) in topic.partitions.iter().enumerate() {
-                let is_muted = one_by_one && !queue.in_flight.is_empty();
+                let is_muted = (one_by_one && !queue.in_flight.is_empty()) || self.awaits_first_batch(queue);
                 if is_muted || !queue.in_order() || self.due_at(queue, full) > now_ms {
                     continue;
                 }
@@ -63,7 +63,7 @@ impl Producer {
     /// `pressed` means that buffer memory is low, so the batch does not wait for `linger.ms`.
     pub(super) fn due_at(&self, queue: &Queue, pressed: bool) -> u64 {
         let Some(first) = queue.pending.front() else { return u64::MAX };
-        if first.attempts > 0 {
+        if first.is_sealed() {
             return first.not_before_ms;
         }
         let full = queue.pending.len() > 1 || first.size() >= self.config.batch_size;
