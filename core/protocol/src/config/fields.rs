@@ -32,6 +32,8 @@ pub const TOPIC_ACTED_ON: &[&str] = &[
     "compression.type",
     "delete.retention.ms",
     "file.delete.delay.ms",
+    "flush.messages",
+    "flush.ms",
     "follower.replication.throttled.replicas",
     "index.interval.bytes",
     "internal.segment.bytes",
@@ -159,6 +161,18 @@ macro_rules! fields {
             set: |config, value| value.clone_into(&mut config.$field),
         }
     };
+    // A value that is kept in a map, so that the layout of `NodeConfig` in recordings does not change.
+    (@ $name:literal $field:ident entry) => {
+        Field {
+            name: $name,
+            get: |config| config.$field.get($name).cloned().unwrap_or_else(|| default_of_field($name)),
+            set: |config, value| {
+                if config.$field.contains_key($name) || value != default_of_field($name) {
+                    config.$field.insert($name.into(), value.into());
+                }
+            },
+        }
+    };
     (@ $name:literal $field:ident optional) => {
         Field {
             name: $name,
@@ -204,6 +218,7 @@ pub static FIELDS: &[Field] = fields! {
     "group.share.partition.max.record.locks" group_share_partition_max_record_locks number;
     "group.share.record.lock.duration.ms" group_share_record_lock_duration_ms number;
     "group.share.session.timeout.ms" group_share_session_timeout_ms number;
+    "initial.broker.registration.timeout.ms" properties entry;
     "leader.imbalance.check.interval.seconds" leader_imbalance_check_interval_seconds number;
     "log.cleaner.backoff.ms" log_cleaner_backoff_ms number;
     "log.cleaner.dedupe.buffer.size" log_cleaner_dedupe_buffer_size number;
@@ -213,6 +228,9 @@ pub static FIELDS: &[Field] = fields! {
     "log.cleaner.max.compaction.lag.ms" log_cleaner_max_compaction_lag_ms number;
     "log.cleaner.min.cleanable.ratio" log_cleaner_min_cleanable_ratio fraction;
     "log.cleaner.min.compaction.lag.ms" log_cleaner_min_compaction_lag_ms number;
+    "log.flush.interval.messages" properties entry;
+    "log.flush.interval.ms" properties entry;
+    "log.flush.scheduler.interval.ms" properties entry;
     "log.index.interval.bytes" log_index_interval_bytes number;
     "log.index.size.max.bytes" log_index_size_max_bytes number;
     "log.retention.bytes" log_retention_bytes number;
@@ -287,7 +305,9 @@ impl NodeConfig {
                 let voters = self.voters.iter().map(|v| format!("{}@{}", v.id, v.endpoint));
                 Some(voters.collect::<Vec<_>>().join(",")).filter(|voters| !voters.is_empty())
             }
-            "advertised.listeners" if self.properties.is_empty() => Some(format!("PLAINTEXT://{host}:{port}")),
+            "advertised.listeners" if self.properties.keys().all(|key| field(key).is_some()) => {
+                Some(format!("PLAINTEXT://{host}:{port}"))
+            }
             _ => None,
         }
     }

@@ -83,7 +83,8 @@ impl ReplicaManager {
         if !self.partitions.contains_key(&key) {
             let name = TopicPartition::new(topic.name.as_str(), key.partition);
             match self.claim_or_create(ctx, image, key, &name) {
-                Ok(partition) => {
+                Ok(mut partition) => {
+                    partition.last_flush = ctx.now.mono;
                     self.cleaner.configured(key, partition.settings.log.compacted);
                     self.partitions.insert(key, partition);
                 }
@@ -92,6 +93,7 @@ impl ReplicaManager {
         }
         let partition = self.partitions.get_mut(&key).expect("it was just inserted");
         let previous_isr = partition.registration.isr.clone();
+        let is_flush_due = partition.is_flush_due();
         match partition.apply(ctx, self.local, registration) {
             Ok(Transition::None) => return,
             Ok(Transition::BecameLeader) => {
@@ -107,6 +109,9 @@ impl ReplicaManager {
             }
             Ok(Transition::BecameFollower) => self.follow(key),
             Err(error) => self.take_offline(ctx, key, &error),
+        }
+        if is_flush_due {
+            self.await_flush(ctx, key);
         }
         self.alter_partition.cancel(key);
         self.touch(ctx, key);
@@ -162,6 +167,8 @@ impl ReplicaManager {
     fn remove(&mut self, ctx: &mut Ctx, key: PartitionKey) {
         self.unfollow(key);
         self.alter_partition.cancel(key);
+        self.flushes.cancel(key);
+        self.flush_policy.cancel(key);
         self.broken.remove(&key);
         self.offline.remove(&key);
         self.stop_cleaning(ctx.disk, key);

@@ -1,6 +1,7 @@
 //! Durability of partition logs: periodic offset checkpoints, and syncing of rolled segments.
 //!
-//! As in Kafka, ordinary appends are not synced; replication makes them durable.
+//! As in Kafka, ordinary appends are not synced; replication makes them durable. A topic can demand more
+//! (`flush_policy.rs`).
 
 use std::collections::BTreeMap;
 
@@ -29,6 +30,17 @@ struct PendingFlush {
     flush: Flush,
     unconfirmed: usize,
     failed: Option<DiskError>,
+    /// Whether another flush must follow, for the records that were appended after this one began.
+    is_repeated: bool,
+}
+
+impl Flushes {
+    /// Abandons the flush of a deleted replica, so that it cannot count for a new replica of the same partition.
+    pub(super) fn cancel(&mut self, key: PartitionKey) {
+        if self.open.remove(&key).is_some() {
+            self.tokens.retain(|_, of| *of != key);
+        }
+    }
 }
 
 impl ReplicaManager {
@@ -106,6 +118,7 @@ impl ReplicaManager {
     /// Starts syncing the log of every online replica to disk, in preparation for shutdown. `is_flushing` returns true
     /// until the syncs have completed.
     pub fn flush_all(&mut self, ctx: &mut Ctx) {
+        self.flushes.open.values_mut().for_each(|open| open.is_repeated = true);
         let keys: Vec<PartitionKey> = self.partitions.values().filter(|p| p.offline.is_none()).map(|p| p.key).collect();
         keys.into_iter().for_each(|key| self.flush(ctx, key));
     }
@@ -126,7 +139,7 @@ impl ReplicaManager {
             self.flushes.tokens.insert(ctx.out.sync(target.clone()), key);
         }
         let unconfirmed = flush.targets.len();
-        self.flushes.open.insert(key, PendingFlush { flush, unconfirmed, failed: None });
+        self.flushes.open.insert(key, PendingFlush { flush, unconfirmed, failed: None, is_repeated: false });
     }
 
     pub fn owns_token(&self, token: Token) -> bool {
@@ -149,8 +162,13 @@ impl ReplicaManager {
         match (open.failed, self.partitions.get_mut(&key)) {
             (None, Some(partition)) => {
                 partition.log.flushed(&open.flush);
+                partition.last_flush = ctx.now.mono;
                 self.logs_changed = true;
                 self.cleaner.flushed(key, ctx.now.mono);
+                self.flush_succeeded(key);
+                if open.is_repeated {
+                    self.flush(ctx, key);
+                }
             }
             (Some(_), Some(_)) if bug!(OnlineAfterFailedSync) => {}
             (Some(error), Some(partition)) if bug!(RecoveryPointAfterFailedSync) => {

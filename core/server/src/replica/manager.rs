@@ -35,6 +35,7 @@ use super::{
     disk_space::FullDisk,
     durability::Flushes,
     fetcher::Fetcher,
+    flush_policy::FlushPolicy,
     partition::Partition,
     partitions::Partitions,
     purgatory::{Expired, Purgatory},
@@ -72,6 +73,7 @@ pub struct ReplicaManager {
     /// partition to this broker.
     pub(super) checkpointed: Checkpoints,
     pub(super) flushes: Flushes,
+    pub(super) flush_policy: FlushPolicy,
     pub(super) full_disk: Option<FullDisk>,
 
     pub(super) purgatory: Purgatory,
@@ -149,6 +151,7 @@ impl ReplicaManager {
             offline: BTreeSet::new(),
             checkpointed: Checkpoints::read(ctx.disk)?,
             flushes: Flushes::default(),
+            flush_policy: FlushPolicy::new(&config, now),
             full_disk: None,
             purgatory: Purgatory::default(),
             sessions: Sessions::new(config.seed ^ 0x5e55),
@@ -254,6 +257,9 @@ impl ReplicaManager {
             partition.log.set_config(settings.log.clone());
             self.cleaner.configured(key, settings.log.compacted);
             partition.settings = settings;
+            if partition.is_flush_due() {
+                self.await_flush(ctx, key);
+            }
             self.advance_high_watermark(ctx, image, key);
             self.touch(ctx, key);
         }
@@ -316,10 +322,12 @@ impl ReplicaManager {
     /// Responds to the delayed Produce, Fetch and DeleteRecords requests that can complete because their partitions
     /// have changed. Call it after handling each input.
     pub fn complete_delayed_requests(&mut self, ctx: &mut Ctx, image: &MetadataImage) {
+        self.resume_flushed(ctx, image);
         while let Some((key, cause)) = self.dirty.pop_first() {
             ctx.out.because(cause);
             self.leader_quota.measure(ctx.now.mono);
             self.try_complete_produces(ctx, image, key);
+            self.try_complete_flushed_produces(ctx, image, key);
             self.try_complete_deletions(image, key);
             for (id, at) in self.purgatory.waiting_for_data(key) {
                 let ready = self.purgatory.fetch(id).is_some_and(|f| self.fetch_is_ready(ctx.disk, image, &f.plan, at));
@@ -397,6 +405,7 @@ impl ReplicaManager {
             let interval_ms = self.config.log_retention_check_interval_ms.max(1);
             self.retention.stepped(keys.last().copied(), keys.len(), now, interval_ms);
         }
+        self.flush_dirty_logs(ctx);
         self.tick_cleaner(ctx, image);
     }
 
@@ -415,7 +424,7 @@ impl ReplicaManager {
         let mut deadline = self.isr_check.next.min(checkpoints).min(self.retention.next).min(self.cleaner.deadline());
         let probe = self.full_disk.as_ref().map(|full| full.next_probe);
         let others = [self.purgatory.deadline(), self.fetchers_deadline(), self.alter_partition.deadline(), probe];
-        for at in others.into_iter().flatten() {
+        for at in others.into_iter().flatten().chain(self.flush_policy.deadline()) {
             deadline = deadline.min(at);
         }
         deadline
@@ -424,6 +433,7 @@ impl ReplicaManager {
     /// Drops the delayed request of a closed client connection.
     pub fn handle_disconnect(&mut self, conn: ConnId) {
         self.purgatory.cancel(conn);
+        self.flush_policy.produces.cancel(conn);
     }
 
     pub(super) fn delete_old_segments(&mut self, ctx: &mut Ctx, key: PartitionKey) {

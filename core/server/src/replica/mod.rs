@@ -8,6 +8,7 @@
 //! | Completing a delayed Produce (acks=all); `min.insync.replicas` on append | `produce.rs` |
 //! | Completing a delayed Fetch; how far a consumer may read | `fetch.rs` |
 //! | Truncating a follower's diverging log | `fetcher/response.rs` |
+//! | `flush.messages` and `flush.ms` | `flush_policy.rs` |
 //! | Replication throttles | `throttle.rs` |
 //! | Directing a consumer to a follower in its rack | `selector.rs` |
 
@@ -32,6 +33,7 @@ mod disk_space;
 mod durability;
 pub mod fetch;
 mod fetcher;
+mod flush_policy;
 pub mod produce;
 pub mod selector;
 mod stats;

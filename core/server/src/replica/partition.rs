@@ -43,6 +43,8 @@ pub struct Partition {
     /// The leader's high watermark, as reported in the last Fetch response that this follower received. It is used to
     /// compute the follower's lag. The value is -1 on a leader, and until the current leader's first response.
     pub(super) leader_high_watermark: i64,
+    /// When the log was last flushed, or else when this broker began to host it.
+    pub(super) last_flush: Time,
     cut: VecDeque<RecordView>,
 }
 
@@ -104,6 +106,7 @@ impl Partition {
             dir,
             high_watermark,
             leader_high_watermark: -1,
+            last_flush: Time::ZERO,
             cut: VecDeque::new(),
         }
     }
@@ -225,7 +228,7 @@ impl Partition {
         let (leader_end, min_isr) = (self.log.log_end_offset(), self.effective_min_isr());
         let Role::Leader(leadership) = &self.role else { return false };
         match leadership.replicated_to(leader_end, min_isr, ctx.now.mono, lag_max_ms, active) {
-            Some(offset) => self.raise_high_watermark(ctx, offset, true),
+            Some(offset) => self.raise_high_watermark(ctx, offset.min(self.acknowledgeable_offset()), true),
             None => false,
         }
     }

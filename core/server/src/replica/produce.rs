@@ -14,7 +14,11 @@ use lab_protocol::wire::{
         TopicProduceResponse,
     },
 };
-use lab_runtime::{reply::Reply, seam::Ctx, trace::EventKind};
+use lab_runtime::{
+    reply::Reply,
+    seam::{Ctx, Time},
+    trace::EventKind,
+};
 use lab_storage::{
     disk::DiskError,
     log::{
@@ -28,7 +32,7 @@ use super::{
     PartitionKey,
     manager::{CompletedResponse, ReplicaManager},
     partition::Partition,
-    purgatory::{ParkedProduce, WaitingPartition},
+    purgatory::{ParkedProduce, Purgatory, WaitingPartition},
 };
 use crate::metadata::image::MetadataImage;
 
@@ -90,7 +94,7 @@ impl PlannedBatch {
 #[derive(Clone, Debug)]
 pub enum ProduceOutcome {
     Answered(Reply, ProduceResponse),
-    /// The request has acks=all and is waiting for replication. `ReplicaManager::take_responses` returns its response
+    /// The request is waiting for replication or for a flush. `ReplicaManager::take_responses` returns its response
     /// later.
     Parked,
     /// The request has acks=0, so no response is sent. The `bool` is true if the write to any partition failed.
@@ -121,11 +125,8 @@ impl ReplicaManager {
                 let part = match stored {
                     Ok((key, stored)) => {
                         let partition = &self.partitions[&key];
-                        let is_safe = partition.high_watermark() >= stored.required_offset;
-                        bug!(AcksAllAtOnce => is_safe = true);
-                        if acks == ACKS_ALL && !is_safe {
+                        if must_wait(ctx, partition, acks, stored.required_offset) {
                             let (name, required_offset) = (partition.name.clone(), stored.required_offset);
-                            ctx.out.trace(|| EventKind::ProduceParked { partition: name.clone(), required_offset });
                             waiting.push(WaitingPartition { key, name, required_offset, topic_index, partition_index });
                         }
                         PartitionProduceResponse {
@@ -155,8 +156,11 @@ impl ReplicaManager {
             reply.cause = ctx.out.cause();
             return ProduceOutcome::Answered(reply, response);
         }
-        let deadline = ctx.now.mono.plus_ms(timeout_ms);
-        self.purgatory.park_produce(ParkedProduce { reply, deadline, version, response, waiting });
+        let (purgatory, deadline) = match acks {
+            ACKS_ALL => (&mut self.purgatory, ctx.now.mono.plus_ms(timeout_ms)),
+            _ => (&mut self.flush_policy.produces, Time::MAX),
+        };
+        purgatory.park_produce(ParkedProduce { reply, deadline, version, response, waiting });
         ProduceOutcome::Parked
     }
 
@@ -230,6 +234,9 @@ impl ReplicaManager {
                     leader_epoch,
                     as_leader: true,
                 });
+                if partition.is_flush_due() {
+                    self.await_flush(ctx, key);
+                }
                 self.touch(ctx, key);
                 // A leader that is alone in its ISR can advance immediately.
                 self.advance_high_watermark(ctx, image, key);
@@ -338,7 +345,7 @@ impl ReplicaManager {
         if !self.purgatory.has_produces(key) {
             return;
         }
-        let (up_to, error) = match self.leading(image, key) {
+        let outcome = match self.leading(image, key) {
             // The records are committed, but the ISR may have shrunk below min ISR since the append.
             Ok(partition) => {
                 let in_sync = partition.leadership().map_or(0, |l| l.maximal_isr().len());
@@ -350,9 +357,22 @@ impl ReplicaManager {
             }
             Err(refusal) => (i64::MAX, ErrorCode::from_code(refusal.error)),
         };
+        self.complete_produces(ctx, image, key, outcome, |manager| &mut manager.purgatory);
+    }
+
+    /// Ends the wait of the Produce requests in `purgatory` for the offsets of partition `key` up to `up_to`, with
+    /// `error` as the result. Queues a response for each request that is then complete.
+    pub(super) fn complete_produces(
+        &mut self,
+        ctx: &mut Ctx,
+        image: &MetadataImage,
+        key: PartitionKey,
+        (up_to, error): (i64, ErrorCode),
+        purgatory: fn(&mut Self) -> &mut Purgatory,
+    ) {
         let current_leader = self.current_leader(image, key);
-        for id in self.purgatory.reached(key, up_to) {
-            let done = self.purgatory.decide(id, key, up_to, |waiting, version, response| {
+        for id in purgatory(self).reached(key, up_to) {
+            let done = purgatory(self).decide(id, key, up_to, |waiting, version, response| {
                 let part = part_of(response, waiting);
                 set_error(part, error);
                 if version >= 10
@@ -396,6 +416,20 @@ impl ReplicaManager {
             }
         }
     }
+}
+
+/// Whether the response must wait for the records before `required_offset`: with `acks=all` until they are committed,
+/// and with `acks=1` until they are flushed, if `flush.messages` demands that.
+fn must_wait(ctx: &mut Ctx, partition: &Partition, acks: i16, required_offset: i64) -> bool {
+    if acks != ACKS_ALL {
+        return partition.acknowledgeable_offset() < required_offset;
+    }
+    let is_safe = partition.high_watermark() >= required_offset;
+    bug!(AcksAllAtOnce => is_safe = true);
+    if !is_safe {
+        ctx.out.trace(|| EventKind::ProduceParked { partition: partition.name.clone(), required_offset });
+    }
+    !is_safe
 }
 
 fn part_of<'a>(response: &'a mut ProduceResponse, waiting: &WaitingPartition) -> &'a mut PartitionProduceResponse {

@@ -15,6 +15,8 @@ pub struct Settings {
     /// Whether `cleanup.policy` contains `delete`, so that `retention.ms` and `retention.bytes` apply.
     pub deletes: bool,
     pub log: LogConfig,
+    pub flush_messages: i64,
+    pub flush_ms: u64,
 }
 
 impl Settings {
@@ -30,6 +32,8 @@ impl Settings {
         Self {
             min_insync_replicas: number(configs::MIN_INSYNC_REPLICAS, 1).max(1) as usize,
             deletes,
+            flush_messages: number("flush.messages", i64::MAX).max(1),
+            flush_ms: number("flush.ms", i64::MAX).max(0) as u64,
             log: LogConfig {
                 compacted: policies.split(',').any(|p| p.trim() == "compact"),
                 min_cleanable_dirty_ratio: text("min.cleanable.dirty.ratio")

@@ -47,6 +47,7 @@ pub struct Flush {
     pub up_to: i64,
     pub targets: Vec<SyncTarget>,
     truncations: u32,
+    last_epoch: Option<i32>,
 }
 
 impl Log {
@@ -239,7 +240,7 @@ impl Log {
     pub fn flush(&self) -> Flush {
         let mut targets = Vec::new();
         if !self.has_files {
-            return Flush { up_to: 0, targets, truncations: self.truncations };
+            return Flush { up_to: 0, targets, truncations: self.truncations, last_epoch: self.last_epoch() };
         }
         // Without its topic id, the log would be removed as stray after a restart.
         if self.topic_id.is_some() && !self.topic_id_synced {
@@ -265,7 +266,7 @@ impl Log {
                 targets.push(SyncTarget::File(segment.file));
             }
         }
-        Flush { up_to: self.log_end_offset(), targets, truncations: self.truncations }
+        Flush { up_to: self.log_end_offset(), targets, truncations: self.truncations, last_epoch: self.last_epoch() }
     }
 
     /// Completes a flush by advancing the recovery point. Call it after syncing every file in `flush.targets`. Does
@@ -275,12 +276,13 @@ impl Log {
         if truncated || flush.targets.is_empty() {
             return;
         }
-        self.epochs.dirty = false;
+        // An epoch or an aborted transaction that was added during the flush is not on disk yet.
+        self.epochs.dirty &= flush.last_epoch != self.last_epoch();
         self.topic_id_synced = true;
         self.recovery_point = self.recovery_point.max(flush.up_to);
         for segment in self.segments.iter_mut().filter(|segment| segment.base_offset < flush.up_to) {
             segment.name_synced = true;
-            segment.aborted.synced = true;
+            segment.aborted.synced |= segment.next_offset <= flush.up_to;
             segment.indexes_synced = segment.next_offset < flush.up_to;
         }
     }

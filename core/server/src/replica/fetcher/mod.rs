@@ -43,6 +43,8 @@ pub struct Fetcher {
     throttled: BTreeSet<PartitionKey>,
     /// The time of the next attempt to fetch, after the throttle left no partition to fetch.
     throttled_until: Time,
+    /// The partitions that must be flushed before the next request (`flush.messages`).
+    flushing: BTreeSet<PartitionKey>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -130,6 +132,7 @@ impl Fetcher {
             changed: BTreeSet::new(),
             throttled: BTreeSet::new(),
             throttled_until: Time::ZERO,
+            flushing: BTreeSet::new(),
         }
     }
 
@@ -143,6 +146,7 @@ impl Fetcher {
         if let Some(followed) = self.followed.remove(&key) {
             self.delayed.remove(&(followed.delayed_until, key));
             self.lost.remove(&key);
+            self.flushing.remove(&key);
             self.changed.insert(key);
         }
     }
@@ -186,7 +190,7 @@ impl Fetcher {
     /// Returns the time at which this replica fetcher must next run, either to send a request or to time one out.
     /// Returns `None` if it needs no wakeup.
     fn deadline(&self) -> Option<Time> {
-        if self.followed.is_empty() || self.network.is_busy(self.leader) {
+        if self.followed.is_empty() || !self.flushing.is_empty() || self.network.is_busy(self.leader) {
             return self.network.deadline();
         }
         let all_delayed = self.delayed.len() == self.followed.len();
@@ -231,6 +235,17 @@ impl ReplicaManager {
     pub(super) fn mark_fetch_changed(&mut self, key: PartitionKey) {
         for fetcher in self.fetchers.values_mut().filter(|f| f.followed.contains_key(&key)) {
             fetcher.changed.insert(key);
+        }
+    }
+
+    /// Suspends or resumes the replica fetcher of partition `key`, if it has one, for a flush of its log.
+    pub(super) fn set_flushing(&mut self, key: PartitionKey, is_flushing: bool) {
+        for fetcher in self.fetchers.values_mut().filter(|f| f.followed.contains_key(&key)) {
+            if is_flushing {
+                fetcher.flushing.insert(key);
+            } else {
+                fetcher.flushing.remove(&key);
+            }
         }
     }
 
@@ -324,7 +339,7 @@ impl ReplicaManager {
             self.fetchers.remove(&leader);
             return;
         }
-        if now < fetcher.resumes_at() || fetcher.network.is_busy(leader) {
+        if now < fetcher.resumes_at() || !fetcher.flushing.is_empty() || fetcher.network.is_busy(leader) {
             return;
         }
         if fetcher.network.is_ready(leader) {

@@ -162,6 +162,12 @@ impl ReplicaManager {
                 as_leader: false,
             });
         }
+        let partition = if partition.is_flush_due() {
+            self.await_flush(ctx, key);
+            self.partitions.get_mut(&key).expect("a flush removes no partition")
+        } else {
+            partition
+        };
         let moved = partition.advance_as_follower(ctx, data.high_watermark);
         // Follow the leader's log start offset (retention, DeleteRecords), up to the local high watermark.
         let start = data.log_start_offset.min(partition.high_watermark());
