@@ -468,6 +468,10 @@ pub enum EventKind {
     Group(GroupEvent),
     /// An event of encryption, authentication, authorization or quotas.
     Security(Box<SecurityEvent>),
+    /// A broker stops, because it has not registered within `initial.broker.registration.timeout.ms`.
+    RegistrationTimedOut {
+        timeout_ms: u64,
+    },
 }
 
 impl From<PipelineEvent> for EventKind {

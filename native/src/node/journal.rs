@@ -12,7 +12,7 @@ use lab_core::{
     trace::EventKind,
     wire::error::ErrorCode,
 };
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 use crate::driver::throttle::{self, Category};
 
@@ -54,6 +54,9 @@ impl Journal {
             EventKind::ConnectionRejected { remote, why } => return throttle::warn_rejected(remote, why),
             EventKind::FetchFailed { leader, .. } => (Category::Replication, line + &at(*leader)),
             EventKind::TurnedAway { by, error } => (Category::Registration, line + &at(*by) + advice(*error)),
+            EventKind::RegistrationTimedOut { .. } => {
+                return error!("{line}. Check that the controllers are running, reachable and have this cluster ID");
+            }
             EventKind::AppendRefused { .. } => (Category::Storage, line),
             EventKind::OutOfSpace { full: true } => (Category::Storage, line + ". Free space; no restart is needed"),
             _ => return self.write_once(printable(&line).into_owned(), is_warning(kind)),

@@ -46,6 +46,7 @@ impl EventKind {
                     | Self::BrokerUnfenced { .. }
                     | Self::BrokerShuttingDown { .. }
                     | Self::BrokerUnregistered { .. }
+                    | Self::RegistrationTimedOut { .. }
                     | Self::FeatureChanged { .. }
                     | Self::AssignmentChanged { .. }
                     | Self::TopicCreated { .. }

@@ -35,6 +35,7 @@ impl EventKind {
             Self::MetadataHighWatermark { .. } => "LeaderState, KIP-595",
             Self::MetadataTruncated { .. } => "KafkaRaftClient, KIP-595",
             Self::MetadataReplayed { .. } => "MetadataLoader, KIP-631",
+            Self::RegistrationTimedOut { .. } => "BrokerLifecycleManager",
             Self::TurnedAway { .. } => "ClusterControlManager, KIP-631",
             Self::BrokerRegistered { .. } => "ClusterControlManager, KIP-631",
             Self::BrokerFenced { .. } => "BrokerHeartbeatManager, KIP-631",

@@ -96,6 +96,9 @@ impl EventKind {
                 format!("{who} truncated its metadata log from offset {from} to {to}")
             }
             Self::MetadataReplayed { offset } => format!("{who} has replayed the metadata log up to offset {offset}"),
+            Self::RegistrationTimedOut { timeout_ms } => format!(
+                "{who} stops, because it could not register within initial.broker.registration.timeout.ms={timeout_ms}"
+            ),
             Self::TurnedAway { by, error } => {
                 let why = ErrorCode::from_code(*error).message();
                 format!("{who} was rejected by controller {by} with {}: {why}", error_name(*error))

@@ -2,6 +2,7 @@
 //! leadership before shutdown (KIP-631; Kafka: `BrokerLifecycleManager`).
 
 use lab_common::id::Uuid;
+use lab_protocol::config::NodeConfig;
 use lab_protocol::wire::{
     broker_heartbeat::{BrokerHeartbeatRequest, BrokerHeartbeatResponse},
     broker_registration::{BrokerRegistrationRequest, BrokerRegistrationResponse, Feature, Listener},
@@ -14,7 +15,10 @@ use lab_runtime::{
 };
 
 use super::{Broker, component::Component, controller_channel::ControllerRequest, controller_requests::Purpose};
-use crate::metadata::{configs::Layers, features};
+use crate::metadata::{
+    configs::{self, Layers},
+    features,
+};
 
 /// The initial and maximum backoff before a rejected registration is retried.
 const RETRY_MS: std::ops::RangeInclusive<u64> = 100..=1000;
@@ -39,6 +43,8 @@ pub struct Lifecycle {
     /// Whether heartbeats report the log directory as offline because the disk is full. The report makes the controller
     /// move leadership to other brokers.
     reports_full_disk: bool,
+    /// When the broker stops unless it has registered (`initial.broker.registration.timeout.ms`).
+    registration_deadline: Time,
     next_at: Time,
     retry_ms: u64,
     /// Whether the broker is requesting a controlled shutdown.
@@ -50,7 +56,7 @@ pub struct Lifecycle {
 }
 
 impl Lifecycle {
-    pub fn new(previous_broker_epoch: Option<i64>, now: Time) -> Self {
+    pub fn new(config: &NodeConfig, previous_broker_epoch: Option<i64>, now: Time) -> Self {
         Self {
             previous_broker_epoch: previous_broker_epoch.unwrap_or(-1),
             broker_epoch: -1,
@@ -58,6 +64,7 @@ impl Lifecycle {
             ready: false,
             listening: false,
             reports_full_disk: false,
+            registration_deadline: now.plus_ms(registration_timeout_ms(config)),
             next_at: now,
             retry_ms: *RETRY_MS.start(),
             wants_shutdown: false,
@@ -70,10 +77,27 @@ impl Lifecycle {
         self.broker_epoch >= 0
     }
 
+    /// Returns the broker epoch for the clean shutdown marker. A broker that never registered has not changed its
+    /// logs, so it passes on the epoch that it found.
+    pub fn clean_shutdown_epoch(&self) -> i64 {
+        if self.is_registered() { self.broker_epoch } else { self.previous_broker_epoch }
+    }
+
+    fn registration_deadline(&self) -> Option<Time> {
+        (!self.is_registered() && !self.wants_shutdown).then_some(self.registration_deadline)
+    }
+
     /// Makes the broker's next registration or heartbeat request due at `now`, instead of after the usual interval.
     pub fn schedule_immediately(&mut self, now: Time) {
         self.next_at = now;
     }
+}
+
+fn registration_timeout_ms(config: &NodeConfig) -> u64 {
+    const KEY: &str = "initial.broker.registration.timeout.ms";
+    let text = config.static_value(KEY).or_else(|| configs::default_value(KEY));
+    // As in Kafka, a negative timeout has already expired.
+    text.and_then(|ms| ms.trim().parse().ok()).unwrap_or(0)
 }
 
 pub(super) struct LifecycleComponent;
@@ -85,7 +109,8 @@ impl Component for LifecycleComponent {
 
     fn deadline(&self, broker: &Broker) -> Option<Time> {
         // While a heartbeat is in flight, no timer is needed: its completion arrives as an input.
-        broker.channels.heartbeats.is_idle().then_some(broker.lifecycle.next_at)
+        let next = broker.channels.heartbeats.is_idle().then_some(broker.lifecycle.next_at);
+        next.into_iter().chain(broker.lifecycle.registration_deadline()).min()
     }
 }
 
@@ -110,6 +135,12 @@ impl Broker {
     /// Sends a registration or a heartbeat if one is due.
     fn drive_lifecycle(&mut self, ctx: &mut Ctx) {
         let now = ctx.now.mono;
+        // `BrokerLifecycleManager.RegistrationTimeoutEvent`
+        if self.lifecycle.registration_deadline().is_some_and(|deadline| now >= deadline) {
+            let timeout_ms = registration_timeout_ms(&self.config);
+            ctx.out.note_because(None, || EventKind::RegistrationTimedOut { timeout_ms });
+            return self.begin_shutdown(ctx);
+        }
         let caught_up =
             self.image.broker(self.config.node_id).is_some_and(|me| me.epoch == self.lifecycle.broker_epoch);
         if self.lifecycle.is_registered() && caught_up && !self.lifecycle.ready {

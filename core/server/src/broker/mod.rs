@@ -186,7 +186,7 @@ impl Broker {
             groups: GroupCoordinator::new(Arc::clone(&config), now),
             transactions: Transactions::new(&config, now),
             shares: Shares::new(&config),
-            lifecycle: Lifecycle::new(previous_broker_epoch, now),
+            lifecycle: Lifecycle::new(&config, previous_broker_epoch, now),
             channels: ControllerChannels::new(&config),
             creating: BTreeSet::new(),
             shutdown: None,

@@ -82,7 +82,7 @@ impl Broker {
                 if in_order && flushed {
                     // Write the marker last, because it certifies that everything else is on disk. If the write fails,
                     // the next startup runs recovery.
-                    let _ = checkpoint::write_clean_shutdown(ctx.disk, self.lifecycle.broker_epoch);
+                    let _ = checkpoint::write_clean_shutdown(ctx.disk, self.lifecycle.clean_shutdown_epoch());
                 }
                 self.shutdown = Some(Shutdown::Done);
                 ctx.out.push(Output::Exit);
