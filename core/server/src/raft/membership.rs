@@ -84,12 +84,16 @@ impl Raft {
         }
     }
 
-    /// Whether this replica starts elections. A voter does so until it knows that its removal is committed, because it
-    /// may hold the only log that the remaining voters can elect (Ongaro's thesis, 4.2.2). Its own vote does not count.
+    /// Whether this replica starts elections. A voter stops as soon as its log holds its removal
+    /// (`QuorumState.isVoter`), but a leader stays in office until that is committed (KIP-853).
+    ///
+    /// Unlike in Kafka, one of two voters also continues until then. If the other lacks the removal, it needs this
+    /// replica's vote and cannot get it with a shorter log, so no leader could ever be elected (Ongaro's thesis, 4.2.2).
     pub(super) fn may_campaign(&self) -> bool {
         let (local, latest) = (self.local_key(), self.voters.latest());
         let is_leaving = || {
-            self.voters.previous().is_some_and(|previous| previous.contains(local))
+            (self.is_leader() || latest.voters.len() == 1)
+                && self.voters.previous().is_some_and(|previous| previous.contains(local))
                 && self.high_watermark.is_none_or(|committed| committed <= latest.offset)
         };
         self.can_vote && (latest.contains(local) || is_leaving())

@@ -16,8 +16,8 @@
 //!
 //! Differences from Kafka: API versions between members are fixed instead of negotiated; an append is one batch and one
 //! write, so `controller.quorum.append.linger.ms` has no effect; the backoff after errors grows from
-//! `controller.quorum.retry.backoff.ms` to half a second instead of being constant; and a voter can stand for election
-//! until it knows that its removal is committed.
+//! `controller.quorum.retry.backoff.ms` to half a second instead of being constant; and one of two voters can stand for
+//! election until it knows that its removal is committed.
 
 mod announce;
 mod describe;
