@@ -382,6 +382,11 @@ impl Disk for FileDisk {
         self.file(file).map_or(u32::MAX, |file| file.generation)
     }
 
+    fn volume_bytes(&self) -> Option<(u64, u64)> {
+        let volume = rustix::fs::statvfs(self.root()).ok()?;
+        Some((volume.f_blocks.saturating_mul(volume.f_frsize), volume.f_bavail.saturating_mul(volume.f_frsize)))
+    }
+
     fn modified_ms(&self, file: FileId) -> Option<i64> {
         let modified = self.opened(file).ok()?.1.metadata().ok()?.modified().ok()?;
         i64::try_from(modified.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis()).ok()

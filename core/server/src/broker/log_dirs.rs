@@ -36,10 +36,13 @@ impl Api for DescribeLogDirsRequest {
             None => broker.replicas.partitions().filter(|p| p.offline.is_none()).collect(),
             Some(topics) => broker.requested_partitions(topics),
         };
-        // The volume size is not reported, because the core's behavior must depend only on its inputs.
+        let (total, usable) = ctx.disk.volume_bytes().unzip();
+        let size = |bytes: Option<u64>| bytes.map_or(-1, |bytes| i64::try_from(bytes).unwrap_or(i64::MAX));
         let dir = DescribeLogDirsResult {
             log_dir: broker.config.log_dir.clone(),
             topics: by_topic(described),
+            total_bytes: size(total),
+            usable_bytes: size(usable),
             is_cordoned: broker.is_cordoned(),
             ..Default::default()
         };

@@ -26,10 +26,11 @@ pub(super) struct Watch {
     errors: RefCell<Vec<(u32, DiskError)>>,
     /// The recorded disk errors that the replay must inject for the current input, as (index of the disk call, error).
     planned: RefCell<VecDeque<(u32, DiskError)>>,
-    /// The file modification times that were read while handling the current input.
+    /// The file modification times and volume sizes that were read while handling the current input.
     times: RefCell<Vec<Option<i64>>>,
     /// The recorded file modification times that the replay must return for the current input, in order.
     planned_times: RefCell<VecDeque<Option<i64>>>,
+    is_replay: bool,
     pub(super) outputs: u64,
 }
 
@@ -43,6 +44,7 @@ impl Watch {
     /// Supplies the recorded file modification times for the next input to be replayed. When the state machine asks for
     /// a modification time, it gets the next of these values instead of the disk's own.
     pub(super) fn plan_times(&mut self, times: Vec<Option<i64>>) {
+        self.is_replay = true;
         self.times.take();
         self.planned_times = RefCell::new(times.into());
     }
@@ -205,6 +207,18 @@ impl Disk for WatchedDisk<'_> {
         let time = planned.unwrap_or_else(|| self.disk.modified_ms(file));
         self.watch.times.borrow_mut().push(time);
         time
+    }
+
+    // The size of the volume is recorded among the times. A recording that lacks it replays with an unknown size.
+    fn volume_bytes(&self) -> Option<(u64, u64)> {
+        let sizes = if self.watch.is_replay {
+            [(); 2].map(|()| self.watch.planned_times.borrow_mut().pop_front().flatten())
+        } else {
+            let (total, usable) = self.disk.volume_bytes().unzip();
+            [total, usable].map(|bytes| bytes.map(u64::cast_signed))
+        };
+        self.watch.times.borrow_mut().extend(sizes);
+        Some((sizes[0]?.cast_unsigned(), sizes[1]?.cast_unsigned()))
     }
 
     fn set_modified_ms(&mut self, file: FileId, ms: i64) {

@@ -77,6 +77,10 @@ pub trait Disk {
     /// Sets the file's modification time, in Unix milliseconds. A failure is ignored, and the file then keeps the time
     /// of its last write.
     fn set_modified_ms(&mut self, _file: FileId, _ms: i64) {}
+    /// Returns the total and the usable bytes of the volume that holds this disk, or `None` if they are unknown.
+    fn volume_bytes(&self) -> Option<(u64, u64)> {
+        None
+    }
     /// Returns the entire contents of the file at `path`, without keeping the file open. Intended for small files, such
     /// as checkpoints.
     fn read(&self, path: &str) -> DiskResult<Bytes>;

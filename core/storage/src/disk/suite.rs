@@ -9,6 +9,8 @@ pub fn check(disk: &mut dyn Disk) {
     small_files_are_replaced_whole(disk);
     names(disk);
     modification_times(disk);
+    let (total, usable) = disk.volume_bytes().expect("the size of the volume is known");
+    assert!(0 < usable && usable < total, "{usable} of {total} bytes are usable");
 }
 
 fn modification_times(disk: &mut dyn Disk) {

@@ -66,6 +66,9 @@ struct Truncation {
     after: usize,
 }
 
+/// The size that a disk without a capacity reports for its volume.
+const NOMINAL_CAPACITY: u64 = 100 << 30;
+
 /// The maximum number of unsynced directory changes. At this limit the oldest half becomes durable, as it soon would on
 /// a real disk. Without a limit, deleted files would pile up in memory, because a power loss could restore them.
 const JOURNAL_CAPACITY: usize = 128;
@@ -379,6 +382,11 @@ impl Disk for MemDisk {
 
     fn generation(&self, file: FileId) -> u32 {
         self.handles.get(&file).map_or(u32::MAX, |file| self.files[file].generation)
+    }
+
+    fn volume_bytes(&self) -> Option<(u64, u64)> {
+        let total = self.capacity.unwrap_or(NOMINAL_CAPACITY);
+        Some((total, if self.full { 0 } else { total.saturating_sub(self.used) }))
     }
 
     fn modified_ms(&self, file: FileId) -> Option<i64> {
