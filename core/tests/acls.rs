@@ -12,15 +12,19 @@ use lab_core::{
         delete_groups::DeleteGroupsRequest,
         delete_topics::DeleteTopicsRequest,
         describe_cluster::DescribeClusterRequest,
+        describe_quorum::DescribeQuorumRequest,
         error::ErrorCode::{
             self, ClusterAuthorizationFailed, GroupAuthorizationFailed, TopicAuthorizationFailed,
             UnknownTopicOrPartition,
         },
         fetch::{FetchPartition, FetchRequest, FetchTopic},
         frame,
-        incremental_alter_configs::{AlterConfigsResource, IncrementalAlterConfigsRequest},
+        incremental_alter_configs::{AlterConfigsResource, AlterableConfig, IncrementalAlterConfigsRequest},
+        list_offsets::{ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic},
         metadata::{MetadataRequest, MetadataRequestTopic},
+        offset_commit::{OffsetCommitRequest, OffsetCommitRequestTopic},
         records::Records,
+        txn_offset_commit::{TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic},
     },
 };
 
@@ -165,6 +169,55 @@ fn the_controller_guards_its_loggers_and_its_description() {
     assert_eq!(errors(&mut cluster), [ClusterAuthorizationFailed; 2]);
     cluster.allow_alice("--cluster --operation Alter --operation ClusterAction");
     assert_eq!(errors(&mut cluster), [ErrorCode::None; 2]);
+}
+
+#[test]
+fn a_denial_comes_before_an_unknown_operation_or_isolation_level() {
+    let mut cluster = Cluster::start();
+    cluster.run("kafka-topics --create --topic t");
+    let configs = vec![AlterableConfig { name: "retention.ms".into(), config_operation: 9, value: Some("1".into()) }];
+    let resources = vec![AlterConfigsResource { resource_type: 2, resource_name: "t".into(), configs }];
+    let alter = IncrementalAlterConfigsRequest { resources, validate_only: false };
+    let topics = vec![ListOffsetsTopic { name: "t".into(), partitions: vec![ListOffsetsPartition::default()] }];
+    let list = ListOffsetsRequest { replica_id: -1, isolation_level: 9, topics, ..Default::default() };
+    let errors = |cluster: &mut Cluster| {
+        let altered = cluster.call_as_alice(BROKER, 1, &alter).responses[0].error_code;
+        [altered, cluster.call_as_alice(BROKER, 7, &list).topics[0].partitions[0].error_code].map(ErrorCode::from_code)
+    };
+    assert_eq!(errors(&mut cluster), [TopicAuthorizationFailed; 2]);
+    cluster.allow_alice("--topic t --operation All");
+    assert_eq!(errors(&mut cluster), [ErrorCode::UnknownServerError; 2]);
+}
+
+#[test]
+fn an_unauthorized_topic_of_an_offset_commit_is_listed_once_even_without_partitions() {
+    let mut cluster = Cluster::start();
+    cluster.run("kafka-topics --create --topic t");
+    cluster.allow_alice("--group g --transactional-id x --operation All");
+    let topics = vec![OffsetCommitRequestTopic { name: "t".into(), ..Default::default() }];
+    let commit = OffsetCommitRequest { group_id: "g".into(), topics, ..Default::default() };
+    assert_eq!(cluster.call_as_alice(BROKER, 8, &commit).topics.len(), 1);
+    for count in [0, 1] {
+        let partitions = vec![TxnOffsetCommitRequestPartition::default(); count];
+        let topics = vec![TxnOffsetCommitRequestTopic { name: "t".into(), partitions }; 2];
+        let (transactional_id, group_id) = ("x".into(), "g".into());
+        let commit = TxnOffsetCommitRequest { transactional_id, group_id, topics, ..Default::default() };
+        let topics = cluster.call_as_alice(BROKER, 3, &commit).topics;
+        assert_eq!(topics.iter().map(|topic| topic.partitions.len()).collect::<Vec<_>>(), [2 * count]);
+    }
+}
+
+#[test]
+fn describe_quorum_is_forwarded_with_the_principal_of_the_client() {
+    let mut cluster = Cluster::start();
+    let error = |cluster: &mut Cluster| {
+        ErrorCode::from_code(cluster.call_as_alice(BROKER, 1, &DescribeQuorumRequest::default()).error_code)
+    };
+    assert_eq!(error(&mut cluster), ClusterAuthorizationFailed);
+    let denial = |event: &&lab_core::trace::Event| matches!(event.kind, EventKind::Security(_));
+    assert_eq!(cluster.0.events_since(0).rfind(denial).map(|event| event.node), Some(CONTROLLER));
+    cluster.allow_alice("--cluster --operation Describe");
+    assert_eq!(error(&mut cluster), ErrorCode::None);
 }
 
 #[test]

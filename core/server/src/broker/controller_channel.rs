@@ -13,7 +13,7 @@ use lab_protocol::{
 };
 use lab_runtime::{
     net::{ClientRequest, NetworkClient, NetworkEvent, NetworkSettings, assumed_version},
-    seam::{Ctx, Input, Part, Time},
+    seam::{Ctx, Input, Time},
 };
 
 /// The delay before reconnecting to the controller after any disconnection, including a refused connection or a
@@ -78,23 +78,6 @@ impl<P: Clone> ControllerChannel<P> {
 
     pub fn send<R: Request>(&mut self, ctx: &Ctx, request: &R, purpose: P, deadline: Option<Time>) {
         let request = self.network.new_request(assumed_version::<R>(), request);
-        self.enqueue(ctx, request, purpose, deadline);
-    }
-
-    /// Queues a request that the caller encodes itself. The closure `write` takes a correlation ID and returns the
-    /// encoded request, whose API version is `version`.
-    ///
-    /// The request is retried until `deadline`, or forever if `deadline` is `None`. `purpose` is the caller's context,
-    /// and is returned with the response.
-    pub fn send_raw(
-        &mut self,
-        ctx: &Ctx,
-        version: i16,
-        write: impl FnOnce(i32) -> Vec<Part>,
-        purpose: P,
-        deadline: Option<Time>,
-    ) {
-        let request = self.network.new_raw_request(version, write);
         self.enqueue(ctx, request, purpose, deadline);
     }
 

@@ -7,8 +7,7 @@ use lab_protocol::{
     wire::{
         allocate_producer_ids::AllocateProducerIdsRequest, alter_partition::AlterPartitionRequest,
         broker_heartbeat::BrokerHeartbeatRequest, broker_registration::BrokerRegistrationRequest,
-        create_topics::CreateTopicsRequest, describe_quorum::DescribeQuorumRequest, envelope::EnvelopeRequest,
-        error::ErrorCode,
+        create_topics::CreateTopicsRequest, envelope::EnvelopeRequest, error::ErrorCode,
     },
 };
 use lab_runtime::seam::{Ctx, Input, Time};
@@ -37,9 +36,6 @@ pub(super) enum Purpose {
     /// An auto-creation in an Envelope request, with the principal of the client that caused it.
     AutoCreateForClient(Vec<String>),
     Forward(Forwarded),
-    /// A client's DescribeQuorum request. Unlike other forwarded requests, it is sent to the controller without being
-    /// wrapped in an Envelope request.
-    Relay(Forwarded),
 }
 
 impl ControllerChannels {
@@ -97,7 +93,7 @@ impl Broker {
         }
         for purpose in given_up {
             match purpose {
-                Purpose::Forward(forwarded) | Purpose::Relay(forwarded) => {
+                Purpose::Forward(forwarded) => {
                     self.reject_forwarded(ctx, forwarded, ErrorCode::RequestTimedOut);
                 }
                 Purpose::AutoCreate(topics) | Purpose::AutoCreateForClient(topics) => topics.iter().for_each(|name| {
@@ -151,10 +147,6 @@ impl Broker {
             Purpose::Forward(forwarded) => {
                 let envelope = answer.read::<EnvelopeRequest>();
                 self.handle_envelope_response(ctx, answer.question, forwarded, envelope);
-            }
-            Purpose::Relay(forwarded) => {
-                let response = answer.read::<DescribeQuorumRequest>();
-                self.handle_relay_response(ctx, answer.question, forwarded, response);
             }
         }
     }

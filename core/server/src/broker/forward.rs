@@ -1,19 +1,16 @@
 //! Forwards admin requests to the active controller, wrapping the client's request in an Envelope (KIP-590; Kafka:
 //! `ForwardingManager`). Clients therefore need not know which node is the controller.
 
-use bytes::{Bytes, BytesMut};
-use lab_protocol::{
-    authorize::Resource,
-    wire::{
-        alter_configs::AlterConfigsRequest,
-        api::ApiKey,
-        describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse},
-        envelope::{EnvelopeRequest, EnvelopeResponse},
-        error::ErrorCode,
-        frame,
-        incremental_alter_configs::IncrementalAlterConfigsRequest,
-        primitive::{DecodeError, Writer},
-    },
+use bytes::Bytes;
+use lab_protocol::wire::{
+    alter_configs::AlterConfigsRequest,
+    api::ApiKey,
+    describe_quorum::{DescribeQuorumRequest, DescribeQuorumResponse},
+    envelope::{EnvelopeRequest, EnvelopeResponse},
+    error::ErrorCode,
+    frame,
+    incremental_alter_configs::IncrementalAlterConfigsRequest,
+    primitive::{DecodeError, Writer},
 };
 use lab_runtime::{
     reply::Reply,
@@ -56,19 +53,6 @@ impl Broker {
     pub(super) fn forward_some(&mut self, ctx: &mut Ctx, asked: RawRequest, answered: LocalResults) {
         let RawRequest { reply, frame, body } = asked;
         let deadline = Some(ctx.now.mono.plus_ms(self.config.request_timeout_ms));
-        if reply.api_key == ApiKey::DescribeQuorum {
-            // DescribeQuorum is sent without an envelope, so the Raft layer sees only this broker's principal.
-            // Authorize the client here.
-            let resource = Resource::Cluster;
-            if !self.may(&reply, resource) {
-                return self.reject_forwarded(ctx, Forwarded { reply, body, answered }, resource.denied());
-            }
-            let (version, request) = (reply.version, body.clone());
-            let make = |correlation_id| relayed(version, correlation_id, request);
-            let purpose = Purpose::Relay(Forwarded { reply, body, answered });
-            self.channels.forwarding.send_raw(ctx, version, make, purpose, deadline);
-            return;
-        }
         let request = self.envelope(&reply, frame);
         self.channels.forwarding.send(ctx, &request, Purpose::Forward(Forwarded { reply, body, answered }), deadline);
     }
@@ -143,28 +127,6 @@ impl Broker {
         Ok(())
     }
 
-    /// Relays the controller's DescribeQuorum response to the client, or resends the request (`question`) if that
-    /// controller is not the quorum leader. If the response was malformed (`None`), the client gets
-    /// UNKNOWN_SERVER_ERROR.
-    pub(super) fn handle_relay_response(
-        &mut self,
-        ctx: &mut Ctx,
-        question: ControllerRequest<Purpose>,
-        forwarded: Forwarded,
-        response: Option<DescribeQuorumResponse>,
-    ) {
-        let Some(response) = response else {
-            return self.reject_forwarded(ctx, forwarded, ErrorCode::UnknownServerError);
-        };
-        let not_leader =
-            |code| matches!(ErrorCode::from_code(code), ErrorCode::NotLeaderOrFollower | ErrorCode::NotController);
-        let parts = response.topics.iter().flat_map(|t| &t.partitions);
-        if not_leader(response.error_code) || parts.into_iter().any(|p| not_leader(p.error_code)) {
-            return self.channels.forwarding.retry(ctx, question);
-        }
-        self.conns.respond::<DescribeQuorumRequest>(ctx, &forwarded.reply, &response);
-    }
-
     /// Fails a forwarded request, responding with `error` for every item in it.
     pub(super) fn reject_forwarded(&mut self, ctx: &mut Ctx, forwarded: Forwarded, error: ErrorCode) {
         let mine = match forwarded.reply.api_key {
@@ -190,19 +152,6 @@ impl Broker {
             None => self.close(ctx, reply.conn),
         }
     }
-}
-
-/// Builds the frame that forwards a client's DescribeQuorum request to the controller: a new header, followed by the
-/// client's unchanged `body`.
-fn relayed(version: i16, correlation_id: i32, body: Bytes) -> Vec<Part> {
-    let mut head = BytesMut::new();
-    head.extend_from_slice(&ApiKey::DescribeQuorum.code().to_be_bytes());
-    head.extend_from_slice(&version.to_be_bytes());
-    head.extend_from_slice(&correlation_id.to_be_bytes());
-    // No client id, no tagged fields.
-    head.extend_from_slice(&(-1_i16).to_be_bytes());
-    head.extend_from_slice(&[0]);
-    vec![Part::Bytes(head.freeze()), Part::Bytes(body)]
 }
 
 /// Encodes a principal as Kafka's `DefaultPrincipalData`, version 0: its type and name, without a delegation token.

@@ -146,7 +146,9 @@ impl Broker {
             true => self.image.topic_by_id(topic.topic_id).is_some(),
             false => self.image.topic(&topic.name).is_some(),
         };
-        let topics = response.topics.into_iter().filter(|t| !t.partitions.is_empty() || !is_known(t));
+        let is_denied = |name: &str| !self.access(reply).quietly().may(Resource::Topic(name));
+        let topics =
+            response.topics.into_iter().filter(|t| !t.partitions.is_empty() || !is_known(t) || is_denied(&t.name));
         let topics = topics.map(|t| ((t.name, t.topic_id), t.partitions)).collect();
         let topics = rejected_first(topics, |p| p.error_code).into_iter();
         let topic = |((name, topic_id), partitions)| OffsetCommitResponseTopic { name, topic_id, partitions };
@@ -203,7 +205,9 @@ impl Broker {
 
     pub(super) fn respond_offset_delete(&mut self, ctx: &mut Ctx, reply: &Reply, mut response: OffsetDeleteResponse) {
         let is_known = |topic: &OffsetDeleteResponseTopic| self.image.topic(&topic.name).is_some();
-        let topics = response.topics.into_iter().filter(|t| !t.partitions.is_empty() || !is_known(t));
+        let is_denied = |name: &str| !self.access(reply).quietly().may(Resource::Topic(name));
+        let topics =
+            response.topics.into_iter().filter(|t| !t.partitions.is_empty() || !is_known(t) || is_denied(&t.name));
         let topics = topics.map(|t| (t.name, t.partitions)).collect();
         let topics = rejected_first(topics, |p| p.error_code).into_iter();
         response.topics = topics.map(|(name, partitions)| OffsetDeleteResponseTopic { name, partitions }).collect();

@@ -47,8 +47,10 @@ fn min_version_for(timestamp: i64) -> i16 {
 
 impl Api for ListOffsetsRequest {
     fn handle(self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        if !(0..=1).contains(&self.isolation_level) {
-            // `IsolationLevel.forId` throws on an unknown level, which fails the whole request.
+        let is_allowed = |topic: &ListOffsetsTopic| broker.may(&reply, Resource::Topic(&topic.name));
+        if !(0..=1).contains(&self.isolation_level) && self.topics.iter().any(is_allowed) {
+            // `IsolationLevel.forId` throws on an unknown level, which fails the whole request. Kafka reads the level
+            // only if it has an authorized topic to look up.
             return broker.conns.respond::<Self>(ctx, &reply, &error_response(self.topics));
         }
         let (replica, read_committed) = (self.replica_id, self.isolation_level == 1);

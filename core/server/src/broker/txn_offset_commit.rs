@@ -19,11 +19,14 @@ use super::{
     api::{Api, Guarded},
     verification::{PendingWrite, SupportedOperation, Verification},
 };
-use crate::{group::OFFSETS_TOPIC, metadata::image::MetadataImage, replica::PartitionKey, transaction::Producer};
+use crate::{group::OFFSETS_TOPIC, metadata::image::TopicImage, replica::PartitionKey, transaction::Producer};
 
 impl Api for TxnOffsetCommitRequest {
     fn handle(mut self, broker: &mut Broker, ctx: &mut Ctx, reply: Reply) {
-        normalize_topics(&mut self, &broker.image);
+        let access = broker.access(&reply).quietly();
+        if access.may(Resource::Group(&self.group_id)) {
+            normalize_topics(&mut self, |name| broker.image.topic(name).filter(|_| access.may(Resource::Topic(name))));
+        }
         let response = broker.check_offsets(&reply, &self);
         let is_refused = |topic: &TxnOffsetCommitResponseTopic| topic.partitions.iter().all(|p| p.error_code != 0);
         if response.topics.iter().all(is_refused) {
@@ -65,12 +68,13 @@ impl Guarded for TxnOffsetCommitRequest {
 /// Reorders the topics and partitions of a TxnOffsetCommit request, so that the response lists them in the same order
 /// as Kafka (`KafkaApis.handleTxnOffsetCommitRequest`).
 ///
-/// A topic that exists but lists no partitions is dropped. If the request names any unknown topic or partition,
-/// repeated topics are merged, and each topic's unknown partitions move to the front.
-fn normalize_topics(request: &mut TxnOffsetCommitRequest, image: &MetadataImage) {
-    request.topics.retain(|topic| !topic.partitions.is_empty() || image.topic(&topic.name).is_none());
+/// `find` looks up a topic that exists and is authorized. Such a topic is dropped if it lists no partitions. If the
+/// request names any other topic or an unknown partition, repeated topics are merged, and each topic's unknown
+/// partitions move to the front.
+fn normalize_topics<'a>(request: &mut TxnOffsetCommitRequest, find: impl Fn(&str) -> Option<&'a TopicImage>) {
+    request.topics.retain(|topic| !topic.partitions.is_empty() || find(&topic.name).is_none());
     let is_there = |topic: &TxnOffsetCommitRequestTopic| {
-        let known = image.topic(&topic.name);
+        let known = find(&topic.name);
         known.is_some_and(|known| topic.partitions.iter().all(|p| known.partitions.contains_key(&p.partition_index)))
     };
     if request.topics.iter().all(is_there) {
@@ -84,7 +88,7 @@ fn normalize_topics(request: &mut TxnOffsetCommitRequest, image: &MetadataImage)
         }
     }
     for topic in &mut topics {
-        let known = image.topic(&topic.name);
+        let known = find(&topic.name);
         topic.partitions.sort_by_key(|p| known.is_some_and(|known| known.partitions.contains_key(&p.partition_index)));
     }
     request.topics = topics;

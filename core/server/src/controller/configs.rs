@@ -78,7 +78,11 @@ fn error_response<R: AlterRequest>(request: &R, error: ErrorCode) -> R::Response
 
 fn decide<R: AlterRequest>(request: &R, state: &mut State<'_>) -> Decision<R::Response> {
     let changes = request.changes();
-    if changes.iter().any(|change| change.kind != LOGGER && meets_unknown_operation(change)) {
+    // Kafka looks at the operations only after it has dropped the unauthorized resources.
+    let is_denied = |change: &ResourceChange| {
+        ResourceType::from_code(change.kind).is_some_and(|kind| !state.may(kind.authorized_as(&change.name)))
+    };
+    if changes.iter().any(|change| change.kind != LOGGER && meets_unknown_operation(change) && !is_denied(change)) {
         return error_response(request, ErrorCode::UnknownServerError).into();
     }
     let repeated = repeated(&changes);

@@ -34,6 +34,9 @@ impl Controller {
             Ok(_) if !self.authorizer.is_loaded() => {
                 self.conns.respond_now(ctx, &to, to.frame_envelope_error(ErrorCode::NotController));
             }
+            Ok(opened) if opened.head.api_key == ApiKey::DescribeQuorum && !self.raft.is_leader() => {
+                self.conns.respond_now(ctx, &to, to.frame_envelope_error(ErrorCode::NotController));
+            }
             Ok(Opened { host: None, .. }) if self.authorizer.is_standard() => {
                 self.conns.respond_now(ctx, &to, to.frame_envelope_error(ErrorCode::InvalidRequest));
             }
@@ -84,8 +87,8 @@ fn open(envelope: &EnvelopeRequest) -> Result<Opened, ErrorCode> {
 pub(super) const fn is_forwardable(key: ApiKey) -> bool {
     use ApiKey::{
         AddRaftVoter, AlterClientQuotas, AlterConfigs, AlterPartitionReassignments, AlterUserScramCredentials,
-        CreateAcls, CreatePartitions, CreateTopics, DeleteAcls, DeleteTopics, ElectLeaders, IncrementalAlterConfigs,
-        ListPartitionReassignments, RemoveRaftVoter, UnregisterBroker, UpdateFeatures,
+        CreateAcls, CreatePartitions, CreateTopics, DeleteAcls, DeleteTopics, DescribeQuorum, ElectLeaders,
+        IncrementalAlterConfigs, ListPartitionReassignments, RemoveRaftVoter, UnregisterBroker, UpdateFeatures,
     };
     matches!(
         key,
@@ -98,6 +101,7 @@ pub(super) const fn is_forwardable(key: ApiKey) -> bool {
             | IncrementalAlterConfigs
             | AlterClientQuotas
             | AlterUserScramCredentials
+            | DescribeQuorum
             | ElectLeaders
             | AlterPartitionReassignments
             | ListPartitionReassignments
