@@ -76,9 +76,10 @@ impl Cluster {
         lab_at(self.first(), binary, args)
     }
 
+    /// Creates `topic`, and waits until every broker knows it and every leader serves it.
     pub fn create_topic(&self, binary: &Path, topic: &str, partitions: usize) -> Result<()> {
-        let partitions = partitions.to_string();
-        let args = ["topics", "create", topic, "--partitions", &partitions, "--replication-factor", "3"];
+        let count = partitions.to_string();
+        let args = ["topics", "create", topic, "--partitions", &count, "--replication-factor", "3"];
         lab::poll(Duration::from_secs(60), || self.lab(binary, &args).output().ok().filter(|out| out.status.success()))
             .context("the topic could not be created within 60 s")?;
         // Brokers learn of the topic shortly after the controller creates it, and a library may query any of them.
@@ -87,6 +88,13 @@ impl Cluster {
             lab::poll(Duration::from_secs(60), known)
                 .with_context(|| format!("{broker} did not list the topic within 60 s"))?;
         }
+        // A leader creates its replica later still, and until then drops records with `acks=0`.
+        let served = || {
+            let args = ["tool", "kafka-get-offsets", "--bootstrap-server", self.first(), "--topic", topic];
+            let out = Command::new(binary).args(args).output().ok()?;
+            (String::from_utf8_lossy(&out.stdout).lines().count() == partitions).then_some(())
+        };
+        lab::poll(Duration::from_secs(60), served).context("not every leader served the topic within 60 s")?;
         Ok(())
     }
 

@@ -24,7 +24,15 @@ async fn answer(what: &str, command: &Value) -> Answer {
     let admin = || kafka.admin();
     match what {
         "create" => create(&admin(), topic, command["partitions"].as_i64().unwrap_or(1) as i32).await,
-        "write" => write(&kafka, topic, command).await,
+        "write" => {
+            let answer = write(&kafka, topic, command).await;
+            if command["acks"] == "0" {
+                // krafka reports such a record as delivered once it is queued for a connection, and discards that
+                // queue when the client is dropped, even after `close`.
+                std::mem::forget(kafka);
+            }
+            answer
+        }
         "read" => read(&kafka, topic, count(command), command["since"].as_i64()).await,
         "group" => group(&kafka, topic, text(command, "group"), count(command)).await,
         "configs" => configs(&admin(), topic).await,
