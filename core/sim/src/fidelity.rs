@@ -15,6 +15,48 @@ pub struct Simplification {
     pub area: Area,
     /// The description of the difference: what Kafka Lab does, and what Apache Kafka does instead.
     pub text: &'static str,
+    pub cause: Cause,
+}
+
+/// Why a difference exists. A bug of the lab is not among the causes: it is fixed instead of listed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Cause {
+    Choice,
+    KafkaBug,
+    NotBuilt,
+}
+
+impl Cause {
+    pub const ALL: [Self; 3] = [Self::Choice, Self::KafkaBug, Self::NotBuilt];
+
+    /// The name in the lists of differences, and in `known_differences.txt`.
+    pub fn title(self) -> &'static str {
+        match self {
+            Self::Choice => "Choice",
+            Self::KafkaBug => "Kafka's bug",
+            Self::NotBuilt => "Not built",
+        }
+    }
+
+    pub fn meaning(self) -> &'static str {
+        match self {
+            Self::Choice => "The lab differs on purpose, to be simpler, safer or deterministic.",
+            Self::KafkaBug => "Kafka fails, hangs or gives a wrong result, and the lab does not imitate that.",
+            Self::NotBuilt => "The lab lacks all or part of the feature.",
+        }
+    }
+}
+
+/// One way in which the lab's responses differ from Apache Kafka's.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ResponseDifference {
+    /// The names of the APIs or tools, separated by commas.
+    pub apis: String,
+    pub text: &'static str,
+    pub cause: Cause,
+    /// Whether `cargo xtask compare` recognizes this difference in responses. If not, it avoids or ignores the case,
+    /// and so would not notice if the description became wrong.
+    pub is_compared: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,302 +95,337 @@ impl Area {
     }
 }
 
-const fn of(area: Area, text: &'static str) -> Simplification {
-    Simplification { area, text }
+const fn choice(area: Area, text: &'static str) -> Simplification {
+    Simplification { area, text, cause: Cause::Choice }
+}
+
+const fn kafka_bug(area: Area, text: &'static str) -> Simplification {
+    Simplification { area, text, cause: Cause::KafkaBug }
+}
+
+const fn not_built(area: Area, text: &'static str) -> Simplification {
+    Simplification { area, text, cause: Cause::NotBuilt }
 }
 
 pub const SIMPLIFICATIONS: &[Simplification] = &[
-    of(
+    choice(
         Area::Quorum,
-        "A simulated node supports kraft.version 1 (KIP-853) only if its scenario sets kraft.version. A removed voter can stand for election until it knows that its removal is committed; in Kafka it cannot.",
+        "A simulated node supports kraft.version 1 (KIP-853) only if its scenario sets kraft.version.",
     ),
-    of(
+    kafka_bug(
+        Area::Quorum,
+        "In a quorum of two, a removed voter can stand for election until it knows that its removal is committed. In Kafka it cannot, so if a leader removes itself and restarts before the other voter has that record, no leader is ever elected.",
+    ),
+    choice(
         Area::Quorum,
         "An append to the metadata log is one batch and one write, so controller.quorum.append.linger.ms has no effect.",
     ),
-    of(
+    choice(
         Area::Quorum,
         "Only observers query all voters to rediscover the leader; voters wait until they start an election.",
     ),
-    of(
+    choice(
         Area::Quorum,
         "Back-off after errors grows from controller.quorum.retry.backoff.ms to half a second; Kafka's stays constant.",
     ),
-    of(
+    kafka_bug(
         Area::Quorum,
         "A controller that stops waits a bounded time for a successor. Kafka waits indefinitely, and hangs when the quorum is gone.",
     ),
-    of(
+    kafka_bug(
         Area::Controller,
         "A CreatePartitions request for more than 10,000 partitions is rejected and adds none. Kafka also returns an error, but keeps the first 10,000.",
     ),
-    of(
+    choice(
         Area::Controller,
         "A replica that a reassignment removes leaves the ELR too. Kafka can keep it there while the ISR stays below min.insync.replicas.",
     ),
-    of(
+    not_built(
         Area::Controller,
-        "Supported features are metadata.version (4.3 only), eligible.leader.replicas.version, transaction.version, group.version and share.version.",
+        "Supported features are metadata.version (4.3 only), kraft.version, eligible.leader.replicas.version, transaction.version, group.version and share.version.",
     ),
-    of(
+    not_built(
+        Area::Controller,
+        "A broker does not report its log directory for each replica (AssignReplicasToDirs), so a replica on a replaced disk can be elected as soon as its broker is unfenced. Kafka elects it only after that report. If the report arrives after the unfencing, and no other broker registers or is unfenced, the partition needs an unclean election.",
+    ),
+    choice(
         Area::Controller,
         "A broker whose registration is rejected because its previous incarnation still has a session retries within a second; Kafka backs off to half the session timeout.",
     ),
-    of(
-        Area::Controller,
-        "A broker that cannot register, for example because of a wrong cluster ID, keeps retrying. Kafka stops it after initial.broker.registration.timeout.ms.",
-    ),
-    of(
+    not_built(
         Area::Broker,
         "Between nodes every request has one fixed version. Kafka negotiates versions with ApiVersions, both within the quorum and from brokers to the controller.",
     ),
-    of(
+    not_built(
         Area::Broker,
         "TLS has versions 1.2 and 1.3 with AES-GCM and ChaCha20, and accepts only X.509 version 3 certificates. There is no session resumption or revocation check. Principal mapping rules have no lookaround or back references.",
     ),
-    of(
+    choice(
         Area::Broker,
-        "A node checks its key stores and trust stores for changes every second; Kafka reloads them only on AlterConfigs. That request succeeds even if the node then rejects the new store and keeps the old one.",
+        "A node checks its key stores and trust stores for changes every second; Kafka reloads them only on AlterConfigs.",
     ),
-    of(
+    choice(
         Area::Broker,
-        "A SASL login must finish within socket.connection.setup.timeout.ms; Kafka applies only the idle timeout. Another request in the middle of a login closes the connection without Kafka's ILLEGAL_SASL_STATE response. SCRAM accepts the repeated nonce of librdkafka before 2.6.1, which Kafka rejects.",
+        "A SASL login must finish within socket.connection.setup.timeout.ms; Kafka applies only the idle timeout. SCRAM accepts the repeated nonce of librdkafka before 2.6.1, which Kafka rejects.",
     ),
-    of(
+    not_built(
+        Area::Broker,
+        "Another request in the middle of a SASL login closes the connection without Kafka's ILLEGAL_SASL_STATE response.",
+    ),
+    not_built(
         Area::Broker,
         "SASL settings are read only at startup, and never from a JAAS file. OAUTHBEARER needs a JWKS file, does not accept unsigned tokens, and cannot be used between nodes.",
     ),
-    of(
+    not_built(Area::Broker, "The authorizer logs only denials, at most 100 per request, and has no metrics."),
+    choice(
         Area::Broker,
-        "The authorizer logs only denials, at most 100 per request, and has no metrics. A broker opens its listeners after the ACLs have loaded, whatever early.start.listeners says. Until then, a controller answers forwarded requests with NOT_CONTROLLER instead of UNKNOWN_SERVER_ERROR. To relay DescribeQuorum, the broker's own principal needs Describe on the cluster.",
+        "A broker opens its listeners after the ACLs have loaded, whatever early.start.listeners says. Until then, a controller answers forwarded requests with NOT_CONTROLLER instead of UNKNOWN_SERVER_ERROR.",
     ),
-    of(
+    choice(
         Area::Broker,
         "request_percentage is enforced only by brokers, with a cost of 0.1 ms per request and 1 ms per megabyte instead of measured time. A fetch that exceeds only this quota keeps its records. consumer_byte_rate counts the records and 37 bytes per partition, not the whole response. Beyond 10,000 meters of one quota, a user's further client IDs share one.",
     ),
-    of(
+    choice(
         Area::Broker,
         "In the simulator, TLS is a model: both ends must use it, and frames are marked as encrypted, but there is no handshake or certificate. It has no OAUTHBEARER, its hosts have no IP addresses for ACLs, and a listener's protocol cannot change.",
     ),
-    of(
+    choice(
         Area::Broker,
         "ListTransactions rejects a pattern with a Unicode class or a nested character class, and one above 16 KiB or of about 4,000 states. Kafka's RE2/J accepts them.",
     ),
-    of(
+    kafka_bug(
         Area::Broker,
         "An OffsetCommit (versions 2 to 4) with retention_time_ms=9223372036854775807 keeps the offset forever. Kafka expires it at the next check.",
     ),
-    of(
-        Area::Broker,
-        "On a broker with several listeners, connection limits with a listener prefix have no effect, and the inter-broker listener is not exempt from max.connections. Overrides by host name work only for localhost.",
-    ),
-    of(
+    not_built(Area::Broker, "In max.connections.per.ip.overrides, the only host name that is resolved is localhost."),
+    choice(
         Area::Broker,
         "A write by the transaction coordinator times out after request.timeout.ms. Kafka waits for up to the transaction timeout.",
     ),
-    of(
+    choice(Area::Broker, "A broker reports cordoned.log.dirs in its heartbeats only while it has or had a cordon."),
+    not_built(
         Area::Broker,
-        "A broker reports cordoned.log.dirs in its heartbeats only while it has or had a cordon. A controller accepts any value sent directly to it, whereas Kafka's accepts only one that removes directories.",
+        "Metrics are a subset of Kafka's, with counters but no moving averages. Only the active controller reports offline partitions and broker counts; in Kafka, every controller does. Request times have the quantiles 0.50 and 0.99 and the maximum, and the simulator has none. There are no idle percentages for request handlers or network threads. A real node's own endpoint stops responding when its shutdown begins, so it never shows the broker states 6 and 7.",
     ),
-    of(
+    choice(
         Area::Broker,
-        "Metrics are a subset of Kafka's, served over HTTP instead of JMX, with counters but no moving averages. Only the active controller reports offline partitions and broker counts; in Kafka, every controller does. Nodes also report consumer lag, which Kafka leaves to an exporter. A leader's MaxLag includes its followers' lag. The simulator has no request times.",
+        "Metrics are served over HTTP instead of JMX. Nodes also report consumer lag, which Kafka leaves to an exporter. A leader's MaxLag includes its followers' lag. kafka_topic_partition_under_replicated_partition ignores replicas that a reassignment is adding, as the broker's metric does; kafka_exporter counts them.",
     ),
-    of(Area::Broker, "PushTelemetry is never throttled; Kafka throttles clients that push too often."),
-    of(Area::Broker, "The response to a rejected batch lists at most 10,000 invalid records. Kafka lists all."),
-    of(
+    not_built(Area::Broker, "PushTelemetry is never throttled; Kafka throttles clients that push too often."),
+    choice(Area::Broker, "The response to a rejected batch lists at most 10,000 invalid records. Kafka lists all."),
+    choice(
         Area::Broker,
         "A batch whose records decompress to more than 128 MiB is rejected with MESSAGE_TOO_LARGE. Kafka has no such limit.",
     ),
-    of(
+    choice(
         Area::Broker,
         "zstd and LZ4 blocks with corrupt codes are rejected, whereas Kafka's decoders sometimes decode them into different records.",
     ),
-    of(
+    not_built(
         Area::Broker,
         "Batches that a broker recompresses because of compression.type hold the same records as in Kafka, but the bytes differ: gzip honors its level, while LZ4 and zstd ignore compression.lz4.level and compression.zstd.level.",
     ),
-    of(
-        Area::Broker,
-        "The uniform and simple assignors balance as Kafka's do, but may choose other members. Custom server-side assignors are not supported.",
-    ),
-    of(
+    choice(Area::Broker, "The uniform and simple assignors balance as Kafka's do, but may choose other members."),
+    not_built(Area::Broker, "Custom server-side assignors are not supported."),
+    choice(
         Area::Broker,
         "A consumer group's regular expression has the syntax of Rust's regex-lite, which lacks RE2's Unicode classes, and its error messages differ.",
     ),
-    of(
+    choice(
         Area::Broker,
         "The rebalance after a consumer group's downgrade survives a coordinator failover, and also follows a static member's return if a member has not reached its target. Kafka keeps the stored assignment in both cases.",
     ),
-    of(
+    kafka_bug(
         Area::Broker,
         "A share coordinator ignores a write's start offset if it is lower than the stored one, and a repeated initialization without a start offset. In Kafka, such a late retry overwrites the state.",
     ),
-    of(
+    choice(
         Area::Broker,
         "A share-partition archives transaction markers that would be delivered without a record. Kafka delivers them, and the consumer acknowledges a gap.",
     ),
-    of(
+    not_built(
         Area::Replication,
         "One log is compacted at a time, as fast as the disk allows: log.cleaner.threads and log.cleaner.io.max.bytes.per.second are stored and have no effect.",
     ),
-    of(
+    choice(
         Area::Replication,
         "If a segment's first batch has no timestamp, segment.ms counts from the creation of its file, or after a restart from its last write. Kafka counts from when it opened the segment.",
     ),
-    of(
+    choice(
         Area::Replication,
         "A fetch from beyond the high watermark or last stable offset gets its empty response after 10 ms, and later fetches of the same fetch session wait for fetch.max.wait.ms. Kafka responds to each immediately.",
     ),
-    of(
+    choice(
         Area::Replication,
         "delete.retention.ms=9223372036854775807 sets a delete horizon that is never reached. Kafka sets none. Both keep the tombstone.",
     ),
-    of(
+    choice(
         Area::Replication,
         "At startup, a broker deletes replicas that its checkpoints list and that are no longer assigned to it, and leaves other unknown directories as they are. Kafka renames both kinds to -stray.",
     ),
-    of(
+    choice(
         Area::Replication,
         "A partition with aborted transactions has one more file, aborted-checkpoint, which lets the broker detect and rebuild a lost .txnindex. Kafka rebuilds it only when the .index is lost too.",
     ),
-    of(
+    choice(
         Area::Replication,
-        "flush.messages and flush.ms are stored and have no effect. A log is flushed on a clean shutdown and within a minute of a segment roll; Kafka flushes at the roll.",
+        "A rolled segment is flushed within a minute; Kafka flushes at the roll. As in Kafka, flush.ms is checked only every log.flush.scheduler.interval.ms, which by default is never, but Kafka also checks it once after log.initial.task.delay.ms.",
     ),
-    of(
+    choice(
         Area::Replication,
         "preallocate extends a segment file to segment.bytes when its first batch is written, and only on a real disk. Kafka does so when it creates the file.",
     ),
-    of(
+    choice(
         Area::Replication,
         "A partition's directory and files are created when its first record is written. Kafka creates them with the partition.",
     ),
-    of(
+    choice(
         Area::Replication,
         "The directory of a deleted topic is renamed and removed immediately. Kafka keeps it for file.delete.delay.ms.",
     ),
-    of(
+    not_built(
         Area::Replication,
         "When the fetch session cache is full, the least recently used session is evicted once it has been idle for two minutes. Kafka also considers a session's size and whether it belongs to a follower (KIP-227).",
     ),
-    of(
+    choice(
         Area::Replication,
         "Kafka treats every failed write as a failed log directory and halts when it has no other. Here a broker with a full disk stays up: it reports the directory as offline in its heartbeats (KIP-858), leaves every ISR that has another member, keeps serving reads of the other partitions, and rejoins when space is free. After another I/O error in one log, that partition is offline and the broker asks to be fenced. When the whole directory fails, the broker halts as Kafka does: immediately in the simulator, and within a second natively, where Kafka halts at its next failed write.",
     ),
-    of(
+    choice(
         Area::Controller,
         "An IP quota accepts numeric addresses and localhost. Kafka also accepts a host name that its controller can resolve.",
     ),
-    of(
+    choice(
         Area::Clients,
         "The application behind a consumer is simulated: its processing time per record, and when it commits offsets.",
     ),
-    of(
+    choice(
         Area::Clients,
         "Applications with processors are models of Spring Kafka, Kafka Streams and Kafka Connect that run on the lab's own producer and consumer. Each has one thread, one state store and no record cache. A failed source task moves after the session timeout, whereas Connect also waits for scheduled.rebalance.max.delay.ms. The real frameworks run unmodified on a native cluster.",
     ),
-    of(
+    choice(
         Area::Clients,
         "The simulated database, queue broker and schema registry are small models with a protocol of their own. The registry supports flat Avro records, and does not store its schemas in a topic.",
     ),
-    of(
+    not_built(
         Area::Clients,
         "Twenty of Kafka's command-line tools are implemented. They reject options and properties that only Kafka's tools have, and those that Kafka ignores. They also take JSON in place of a file name, because the page's console has no files. Usage text lists options without explaining them.",
     ),
-    of(
+    choice(
         Area::Clients,
         "The command-line tools write every error to standard error and exit with 1. Kafka's print some errors to standard output, and its console tools, kafka-consumer-groups and kafka-delete-records exit with 0 after some errors.",
     ),
-    of(
+    kafka_bug(
         Area::Clients,
         "With print.epoch, kafka-console-consumer prints the leader epoch, whereas Kafka's prints NOT_PRESENT.",
     ),
-    of(
+    choice(
         Area::Clients,
         "kafka-console-producer stores the bytes of a line unchanged and drops a leading byte order mark; Kafka's replaces invalid UTF-8. Its request.timeout.ms defaults to 30 s, not 1.5 s, and headers.separator must be a literal string.",
     ),
-    of(
+    choice(
         Area::Clients,
-        "A producer fails a whole batch that the broker rejects with MESSAGE_TOO_LARGE. The Java producer splits it and retries (KIP-126).",
+        "A part of a split batch (KIP-126) that the broker rejects as out of order fails immediately. Java's producer retries it, which can time out or store it twice. The lab's command-line producers also wait for the response to a partition's first batch, so that a second one cannot overtake it.",
     ),
-    of(
+    choice(
         Area::Clients,
         "If a follower's log disagrees with a consumer's position, the consumer sends one fetch without client.rack, so that the leader checks the position. Java's consumer uses OffsetForLeaderEpoch.",
     ),
-    of(
+    not_built(
         Area::Configuration,
         "Kafka settings that the lab does not implement are stored and shown, but have no effect: the node's log, the events and the documentation in DescribeConfigs report this for each.",
     ),
-    of(
+    choice(
         Area::Configuration,
         "The descriptions of settings are the lab's own. If several settings in one request are invalid, the lab reports the first by name; Kafka may report any of them.",
     ),
-    of(
+    not_built(
         Area::Configuration,
-        "A value that names a class must be one of Kafka's default classes: the lab supports neither plugins nor configuration providers.",
+        "A value that names a class must be one of Kafka's default classes: the lab does not support plugins.",
     ),
-    of(
+    choice(
+        Area::Configuration,
+        "A placeholder that a config provider cannot resolve, or that remains in a password or JAAS entry, is an error; Kafka uses its text as the value. A provider without a class, or with an unknown parameter, is an error too.",
+    ),
+    not_built(
+        Area::Configuration,
+        "Config providers are resolved only when a node or client starts, and not in dynamic broker configs.",
+    ),
+    choice(
+        Area::Configuration,
+        "A node does not start if an unknown key is a near miss for listeners, listener.security.protocol.map, authorizer.class.name or ssl.client.auth and that key is not set. Kafka ignores it.",
+    ),
+    not_built(
         Area::Configuration,
         "There is one logger, root. Its level is kept until the node stops and does not affect what is logged.",
     ),
-    of(
+    not_built(
         Area::Configuration,
         "Listeners cannot be changed at run time: the request is rejected. Kafka opens and closes them.",
     ),
-    of(
+    choice(
         Area::Configuration,
         "A node without the controller role may omit controller.listener.names, and unescaped UTF-8 in server.properties is read as UTF-8. Kafka requires the key, and reads the file as ISO-8859-1.",
     ),
-    of(Area::Configuration, "metadata.log.dir has no effect: the metadata log is kept in log.dirs."),
-    of(
+    not_built(Area::Configuration, "metadata.log.dir has no effect: the metadata log is kept in log.dirs."),
+    not_built(
         Area::Configuration,
         "Client metrics subscriptions are stored and shown, but no metrics are requested from clients.",
     ),
-    of(
+    kafka_bug(
         Area::Configuration,
         "A request to alter broker configurations fails if its response would be too long to encode. Kafka never responds to it.",
     ),
-    of(
+    not_built(
         Area::Missing,
         "Transaction versions before 2 in the lab's own clients. After a transaction times out, an application continues with a new producer ID, whereas a Java application aborts, or creates a new producer if it tried to commit. External clients have full transaction support, except for two-phase commit (KIP-939).",
     ),
-    of(
+    not_built(
         Area::Missing,
         "Streams groups (KIP-1071): their APIs are not advertised and close the connection. Kafka Streams works with its default, a classic group.",
     ),
-    of(Area::Missing, "Tiered storage."),
-    of(Area::Missing, "Multiple log directories: a broker has exactly one."),
-    of(
+    not_built(Area::Missing, "Tiered storage."),
+    not_built(Area::Missing, "Multiple log directories: a broker has exactly one."),
+    not_built(
         Area::Missing,
         "Kerberos, delegation tokens, AWS IAM, and Java plug-ins such as custom authorizers, callback handlers and principal builders. A node configured with one does not start.",
     ),
-    of(Area::Missing, "Quotas for IP addresses (connection_creation_rate) are stored, and have no effect."),
+    not_built(Area::Missing, "Quotas for IP addresses (connection_creation_rate) are stored, and have no effect."),
 ];
 
-/// Returns the description of each documented difference from Apache Kafka in `area`, in order.
+/// Returns the documented differences from Apache Kafka in `area`, in order.
+pub fn in_area(area: Area) -> impl Iterator<Item = &'static Simplification> {
+    SIMPLIFICATIONS.iter().filter(move |s| s.area == area)
+}
+
+/// Returns the descriptions of [`in_area`].
 pub fn of_area(area: Area) -> impl Iterator<Item = &'static str> {
-    SIMPLIFICATIONS.iter().filter(move |s| s.area == area).map(|s| s.text)
+    in_area(area).map(|s| s.text)
 }
 
-/// Returns the known differences between the lab's and Kafka's responses, as pairs of (comma-separated API names,
-/// description). Reads the same table as `cargo xtask compare`.
+/// Returns the known differences between the lab's and Kafka's responses. Reads the same table as `cargo xtask compare`.
+pub fn response_differences() -> &'static [ResponseDifference] {
+    static MERGED: OnceLock<Vec<ResponseDifference>> = OnceLock::new();
+    MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES))
+}
+
+/// Returns the API names and the descriptions of [`response_differences`].
 pub fn known_differences() -> impl Iterator<Item = (&'static str, &'static str)> {
-    static MERGED: OnceLock<Vec<(String, &str)>> = OnceLock::new();
-    MERGED.get_or_init(|| merge_rows(KNOWN_DIFFERENCES)).iter().map(|(apis, text)| (apis.as_str(), *text))
+    response_differences().iter().map(|difference| (difference.apis.as_str(), difference.text))
 }
 
-/// Parses `known_differences.txt` into pairs of (comma-separated API names, how their responses differ from Kafka's).
-/// Merges adjacent rows with the same description, and drops qualifiers such as the `:no-id` in `Fetch:no-id`.
-fn merge_rows(table: &str) -> Vec<(String, &str)> {
-    let rows = table.lines().filter(|line| !line.starts_with('#'));
-    let rows: Vec<(&str, &str)> =
-        rows.filter_map(|row| Some((row.split_once('|')?.0, row.rsplit_once('|')?.1.trim()))).collect();
-    let merged = rows.chunk_by(|a, b| a.1 == b.1).map(|same| {
-        let patterns = same.iter().flat_map(|(apis, _)| apis.split_whitespace());
-        let mut apis: Vec<&str> = patterns.filter_map(|pattern| pattern.split(':').next()).collect();
+/// Parses `known_differences.txt`. Merges adjacent rows with the same description, and drops qualifiers such as the
+/// `:no-id` in `Fetch:no-id`. Panics on a malformed row.
+fn merge_rows(table: &'static str) -> Vec<ResponseDifference> {
+    let rows = table.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let rows: Vec<Vec<&str>> = rows.map(|row| row.split('|').map(str::trim).collect()).collect();
+    let merged = rows.chunk_by(|a, b| a.last() == b.last()).map(|same| {
+        let [_, ref patterns @ .., cause, text] = same[0][..] else { panic!("too few columns: {:?}", same[0]) };
+        let cause = Cause::ALL.into_iter().find(|known| known.title() == cause).expect("every row names a cause");
+        let names = same.iter().flat_map(|row| row[0].split_whitespace());
+        let mut apis: Vec<&str> = names.filter_map(|name| name.split(':').next()).collect();
         apis.dedup();
-        (apis.join(", "), same[0].1)
+        ResponseDifference { apis: apis.join(", "), text, cause, is_compared: !patterns.is_empty() }
     });
     merged.collect()
 }
@@ -390,8 +467,12 @@ mod tests {
 
     #[test]
     fn rows_with_the_same_description_are_merged() {
-        let table = "# A | B\n\nFetch:no-id | a | One.\nFetch:no-id Produce | b | One.\nFetch | c | Two.\n";
-        assert_eq!(merge_rows(table), [("Fetch, Produce".into(), "One."), ("Fetch".into(), "Two.")]);
+        let table = "# A | B\n\nFetch:no-id | a | b | c | Choice | One.\nFetch:no-id Produce | d | e | f | Choice | One.\n\
+                     Fetch | Not built | Two.\n";
+        let one =
+            ResponseDifference { apis: "Fetch, Produce".into(), text: "One.", cause: Cause::Choice, is_compared: true };
+        let two = ResponseDifference { apis: "Fetch".into(), text: "Two.", cause: Cause::NotBuilt, is_compared: false };
+        assert_eq!(merge_rows(table), [one, two]);
     }
 
     #[test]

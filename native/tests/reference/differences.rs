@@ -1,6 +1,6 @@
 //! The page of differences from Apache Kafka, from `fidelity`.
 
-use lab_core::fidelity::{Area, known_differences, of_area};
+use lab_core::fidelity::{Area, Cause, in_area, response_differences};
 
 use crate::markdown::{code_list, escape, table};
 
@@ -10,12 +10,23 @@ fn the_page_is_current() {
     // Readers look for missing features first.
     areas.sort_by_key(|area| *area != Area::Missing);
     let section = |area: Area| {
-        let items: String = of_area(area).map(|text| format!("- {}\n", escape(text))).collect();
+        let items: String =
+            in_area(area).map(|it| format!("- **{}.** {}\n", it.cause.title(), escape(it.text))).collect();
         format!("## {}\n\n{items}\n", area.title())
     };
-    let responses = known_differences().map(|(apis, reason)| [code_list(apis.split(", ")), escape(reason)]);
+    let responses = |is_compared: bool| {
+        let rows = response_differences().iter().filter(|it| it.is_compared == is_compared);
+        let rows = rows.map(|it| [code_list(it.apis.split(", ")), it.cause.title().to_owned(), escape(it.text)]);
+        table(["APIs", "Cause", "Difference"], rows)
+    };
+    let causes = Cause::ALL.map(|cause| [cause.title().to_owned(), cause.meaning().to_owned()]);
     crate::check_page(
         "differences.md",
-        &[("areas", areas.map(section).concat()), ("responses", table(["APIs", "Difference"], responses))],
+        &[
+            ("causes", table(["Cause", "Meaning"], causes)),
+            ("areas", areas.map(section).concat()),
+            ("responses", responses(true)),
+            ("unverified", responses(false)),
+        ],
     );
 }

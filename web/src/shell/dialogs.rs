@@ -162,6 +162,11 @@ struct FidelityProps {
 fn Fidelity(props: &FidelityProps) -> Html {
     let view = &props.snapshot.view;
     let live = props.snapshot.live.is_some();
+    let difference = |cause: fidelity::Cause, text: &str| html! { <li><b>{ cause.title() }{ ". " }</b>{ text }</li> };
+    let responses = |is_compared: bool| {
+        let rows = fidelity::response_differences().iter().filter(move |it| it.is_compared == is_compared);
+        rows.map(move |it| difference(it.cause, &format!("{}: {}", it.apis, it.text)))
+    };
     html! {
         <>
             <p>{ "Reference: Apache Kafka 4.3.1. Brokers, controllers and clients are the same code that runs as a real cluster; every message is a real Kafka frame." }</p>
@@ -180,11 +185,15 @@ fn Fidelity(props: &FidelityProps) -> Html {
                     </>
                 }
             </ul>
+            <h2>{ "Causes of the differences below" }</h2>
+            <ul class="plain">{ for fidelity::Cause::ALL.into_iter().map(|cause| difference(cause, cause.meaning())) }</ul>
             { for fidelity::Area::ALL.into_iter().map(|area| html! {
-                <><h2>{ area.title() }</h2><ul class="plain">{ for fidelity::of_area(area).map(|text| html! { <li>{ text }</li> }) }</ul></>
+                <><h2>{ area.title() }</h2><ul class="plain">{ for fidelity::in_area(area).map(|it| difference(it.cause, it.text)) }</ul></>
             }) }
             <h2>{ "Responses that differ from Kafka's" }</h2>
-            <ul class="plain">{ for fidelity::known_differences().map(|(apis, why)| html! { <li>{ format!("{apis}: {why}") }</li> }) }</ul>
+            <ul class="plain">{ for responses(true) }</ul>
+            <h2>{ "Other responses that differ, not verified by the comparison with Kafka" }</h2>
+            <ul class="plain">{ for responses(false) }</ul>
             <h2>{ "Supported APIs and versions" }</h2>
             <p class="small">{ "Brokers: " }{ fidelity::served(Listener::Broker).join(", ") }</p>
             <p class="small">{ "Controllers: " }{ fidelity::served(Listener::Controller).join(", ") }</p>

@@ -19,13 +19,15 @@ pub struct Row {
     pub reason: &'static str,
 }
 
+/// Returns the rows that describe responses. A row of three columns is only documentation, and excuses nothing.
 pub fn rows() -> Vec<Row> {
     let lines = ROWS.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     let row = |line: &'static str| match line.split('|').map(str::trim).collect::<Vec<_>>()[..] {
-        [apis, path, kafka, lab, reason] => Row { apis, path, kafka, lab, reason },
-        _ => panic!("known_differences.txt: not five columns: {line}"),
+        [apis, path, kafka, lab, _cause, reason] => Some(Row { apis, path, kafka, lab, reason }),
+        [_apis, _cause, _reason] => None,
+        _ => panic!("known_differences.txt: neither three nor six columns: {line}"),
     };
-    lines.map(row).collect()
+    lines.filter_map(row).collect()
 }
 
 impl Row {
@@ -158,6 +160,13 @@ mod tests {
         for (pattern, text) in [("", "a"), ("a", "ab"), ("a*c", "ab"), ("*b", "ba")] {
             assert!(!matches(pattern, text), "{pattern} {text}");
         }
+    }
+
+    #[test]
+    fn only_the_end_offsets_of_the_offsets_topic_may_differ() {
+        let row = rows().into_iter().find(|row| row.apis == "OffsetForLeaderEpoch").unwrap();
+        assert!(matches(row.path, "Topics[__consumer_offsets].Partitions[0].EndOffset"));
+        assert!(!matches(row.path, "Topics[__consumer_offsets].Partitions[0].ErrorCode"));
     }
 
     #[test]

@@ -115,7 +115,8 @@ impl<'a> Worker<'a> {
         let shrunk = self.shrink(&requests[..=stop.at], &kind)?;
         self.report.spent("differences shrunk", began.elapsed());
         let Some((small, stop)) = shrunk else {
-            self.report.unrepeated(format!("seed {seed}: {kind}"));
+            let Difference { path, kafka, lab } = &stop.unknown[0];
+            self.report.unrepeated(format!("seed {seed}: {kind}. At {path}: Kafka {kafka}, lab {lab}"));
             return Ok(());
         };
         let text = |request: &Request| request.text(&self.pair.apis[&request.key]);
