@@ -140,6 +140,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Controller,
         "A replica that a reassignment removes leaves the ELR too. Kafka can keep it there while the ISR stays below min.insync.replicas.",
     ),
+    kafka_bug(
+        Area::Controller,
+        "A reassignment that removes a replica which an earlier one is still adding completes. If it adds no other replica, Kafka keeps waiting for the removed one.",
+    ),
     not_built(
         Area::Controller,
         "Supported features are metadata.version (4.3 only), kraft.version, eligible.leader.replicas.version, transaction.version, group.version and share.version.",
@@ -189,10 +193,6 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
         Area::Broker,
         "In the simulator, TLS is a model: both ends must use it, and frames are marked as encrypted, but there is no handshake or certificate. It has no OAUTHBEARER, its hosts have no IP addresses for ACLs, and a listener's protocol cannot change.",
     ),
-    choice(
-        Area::Broker,
-        "ListTransactions rejects a pattern with a Unicode class or a nested character class, and one above 16 KiB or of about 4,000 states. Kafka's RE2/J accepts them.",
-    ),
     kafka_bug(
         Area::Broker,
         "An OffsetCommit (versions 2 to 4) with retention_time_ms=9223372036854775807 keeps the offset forever. Kafka expires it at the next check.",
@@ -227,9 +227,9 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(Area::Broker, "The uniform and simple assignors balance as Kafka's do, but may choose other members."),
     not_built(Area::Broker, "Custom server-side assignors are not supported."),
-    choice(
+    not_built(
         Area::Broker,
-        "A consumer group's regular expression has the syntax of Rust's regex-lite, which lacks RE2's Unicode classes, and its error messages differ.",
+        "The regular expressions of consumer groups and ListTransactions have RE2/J's syntax, but Unicode classes are rejected, (?i) applies only to ASCII letters, and the error messages differ. A pattern above 16 KiB, of about 4,000 states or nested about 50 deep is rejected too.",
     ),
     choice(
         Area::Broker,
@@ -241,7 +241,15 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Broker,
-        "A share-partition archives transaction markers that would be delivered without a record. Kafka delivers them, and the consumer acknowledges a gap.",
+        "A share-partition usually archives transaction markers that would be delivered without a record. It delivers a marker alone if an aborted batch follows it, or if the marker was released. Kafka always delivers them, and the consumer acknowledges a gap.",
+    ),
+    choice(
+        Area::Broker,
+        "After DeleteRecords inside a batch, a share group does not receive the deleted records of that batch. Kafka delivers them.",
+    ),
+    choice(
+        Area::Broker,
+        "The start offset that DescribeShareGroupOffsets reports can be ahead of Kafka's, with the same lag.",
     ),
     not_built(
         Area::Replication,
@@ -318,6 +326,14 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     kafka_bug(
         Area::Clients,
         "With print.epoch, kafka-console-consumer prints the leader epoch, whereas Kafka's prints NOT_PRESENT.",
+    ),
+    not_built(
+        Area::Clients,
+        "The tools' topic patterns have Java's syntax, but look-around, backreferences, possessive quantifiers, atomic groups, comments, Unicode classes and a few rare escapes and flags are rejected.",
+    ),
+    choice(
+        Area::Clients,
+        "With --from-file, kafka-consumer-groups rejects an offset for a partition that --topic does not select. Kafka's tool ignores --topic.",
     ),
     choice(
         Area::Clients,
