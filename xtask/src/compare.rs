@@ -46,6 +46,7 @@ use crate::{
     bench::cluster::{LabCluster, wait_port},
     lab,
     peer::{self, Peer},
+    results::Origin,
     schemas,
     tools::print_status,
 };
@@ -96,6 +97,8 @@ struct Options {
     /// Whether the report also lists the number of requests per API and the number of occurrences of each kind of
     /// difference.
     verbose: bool,
+    /// With `--record`, the origin of the run, whose totals are then written to `docs/results/differential.md`.
+    record: Option<Origin>,
 }
 
 pub fn compare(args: &[String]) -> Result<()> {
@@ -189,6 +192,15 @@ fn compare_acls(options: &Options, apis: &pair::Apis, libs: &Path, binary: &Path
 fn conclude(report: &Report, begun: Instant, options: &Options, failed: Result<()>) -> Result<()> {
     report.print(begun.elapsed(), options.json);
     failed?;
+    if let Some(origin) = &options.record {
+        let (title, flag) = match options {
+            Options { acls: true, .. } => ("Authorization", " --acls"),
+            Options { groups: true, .. } => ("Groups", " --groups"),
+            _ => ("Requests and batches", ""),
+        };
+        let command = format!("compare --record{flag} --start {} --seeds {}", options.start, options.seeds);
+        origin.record("differential", title, &command, &report.totals())?;
+    }
     ensure!(
         report.unexplained() == 0,
         "{} differences are not listed in core/sim/src/known_differences.txt",
@@ -220,6 +232,7 @@ impl Options {
             binary: None,
             built: false,
             verbose: false,
+            record: None,
         };
         let mut args = args.iter();
         while let Some(arg) = args.next() {
@@ -234,11 +247,12 @@ impl Options {
                 "--acls" => options.acls = true,
                 "--operations" => options.operations = true,
                 "--built" => options.built = true,
+                "--record" => options.record = Some(Origin::now()?),
                 "--json" => options.json = true,
                 "--verbose" => options.verbose = true,
                 other => bail!(
                     "unknown option {other}; compare takes --seeds N, --start N, --workers N, --api NAME, --binary PATH, \
-                     --groups, --acls, --operations, --built, --verbose and --json"
+                     --groups, --acls, --operations, --built, --record, --verbose and --json"
                 ),
             }
         }

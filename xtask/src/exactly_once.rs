@@ -20,6 +20,7 @@ use self::{faults::FaultInjector, instance::Java};
 use crate::{
     cargo, interrupt, lab,
     peers::cluster::Cluster,
+    results::{self, Origin},
     tools::{self, print_status},
 };
 
@@ -30,6 +31,7 @@ cargo xtask exactly-once [OPTIONS]
   --only NAME     run only the trials whose names contain NAME; may be repeated
   --seconds N     how long each trial keeps killing nodes and applications [default: 60]
   --quiet         do not kill anything
+  --record        write the results to docs/results/exactly-once.md
   --binary PATH   use this kafka-lab binary instead of building one";
 
 /// The exactly-once tests, as (name, function). Each runs a transactional application on its own cluster while nodes
@@ -68,6 +70,7 @@ pub struct Stage<'a> {
 #[derive(Default)]
 struct Options {
     kafka: bool,
+    record: bool,
     only: Vec<String>,
     seconds: u64,
     binary: Option<PathBuf>,
@@ -81,6 +84,7 @@ impl Options {
             let mut value = || args.next().with_context(|| format!("{arg} needs a value\n{HELP}"));
             match arg.as_str() {
                 "--kafka" => options.kafka = true,
+                "--record" => options.record = true,
                 "--only" => options.only.push(value()?.clone()),
                 "--seconds" => options.seconds = value()?.parse().context("--seconds needs a number")?,
                 "--quiet" => options.seconds = 0,
@@ -117,7 +121,7 @@ fn money(binary: &Path, seconds: u64) -> Result<()> {
 }
 
 fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Result<()> {
-    let java = Java::prepare()?;
+    let (java, origin) = (Java::prepare()?, Origin::now()?);
     let (mut rows, mut wrong) = (Vec::new(), Vec::new());
     for (name, trial) in trials {
         let cluster =
@@ -132,16 +136,22 @@ fn with_java(options: &Options, binary: &Path, trials: &[&(&str, Trial)]) -> Res
         let FaultInjector { nodes, applications, .. } = stage.faults;
         let verdict = if outcome.wrong.is_empty() { "exactly once" } else { "WRONG" };
         let seconds = begun.elapsed().as_secs();
-        rows.push(format!(
-            "| {name} | {} | {seconds} | {nodes} | {applications} | {} | {verdict} |",
-            outcome.expected, outcome.given_up
-        ));
+        let counts = [outcome.expected.to_string(), seconds.to_string(), nodes.to_string(), applications.to_string()];
+        rows.push([&[(*name).to_owned()], &counts[..], &[outcome.given_up.to_string(), verdict.to_owned()]].concat());
         wrong.extend(outcome.wrong.iter().map(|why| format!("{name}: {why}")));
     }
-    println!(
-        "| Trial | Results | Seconds | Nodes killed | Applications killed | Error exits | Verdict |\n|---|---|---|---|---|---|---|"
-    );
-    rows.iter().for_each(|row| println!("{row}"));
+    let header = ["Trial", "Results", "Seconds", "Nodes killed", "Applications killed", "Error exits", "Verdict"];
+    let table = results::table(&header, rows);
+    print!("{table}");
+    if options.record {
+        let (title, flag) = if options.kafka { ("Apache Kafka", " --kafka") } else { ("Kafka Lab", "") };
+        origin.record(
+            "exactly-once",
+            title,
+            &format!("exactly-once --record{flag} --seconds {}", options.seconds),
+            &table,
+        )?;
+    }
     ensure!(wrong.is_empty(), "exactly-once violations:\n  {}", wrong.join("\n  "));
     Ok(())
 }

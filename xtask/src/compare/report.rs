@@ -133,6 +133,29 @@ impl Report {
         self.counts().unexplained
     }
 
+    /// Returns the totals as a Markdown table.
+    pub fn totals(&self) -> String {
+        let counts = self.counts();
+        let mut rows = vec![
+            ("Requests", counts.requests),
+            ("Batches", counts.batches),
+            ("Known differences", counts.known.values().sum()),
+            ("Unexplained and repeatable", counts.unexplained),
+            ("Unexplained and not repeatable", counts.unrepeated.len() as u64),
+        ];
+        if !counts.verdicts.is_empty() {
+            let [allowed, denied] = [0, 1].map(|at| counts.verdicts.values().map(|counts| counts[at]).sum());
+            rows.extend([
+                ("Users' requests that Kafka allowed", allowed),
+                ("Those that it denied, at least in part", denied),
+            ]);
+        }
+        crate::results::table(
+            &["", "Count"],
+            rows.iter().map(|(name, count)| vec![(*name).to_owned(), count.to_string()]),
+        )
+    }
+
     pub fn print(&self, took: Duration, as_json: bool) {
         let counts = self.counts();
         if self.verbose {
