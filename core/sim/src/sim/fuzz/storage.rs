@@ -24,8 +24,13 @@ impl Generator {
         for broker in &scenario.brokers {
             self.option(100, &format!("{broker}.broker.rack"), racks);
         }
-        // A broker syncs a log only when it rolls a segment, cleans the log or stops.
-        self.option(60, "log.roll.ms", &["2000", "5000"]);
+        // By default, a broker syncs only complete segments once a minute, and logs that it cleans or closes.
+        self.option(40, "flush.messages", &["1", "5", "20"]);
+        self.option(50, "flush.ms", &["0", "500"]);
+        self.option(60, "log.flush.scheduler.interval.ms", &["1000"]);
+        if self.rng.u8(..100) < 60 {
+            self.replace("log.roll.ms", &["2000", "5000"]);
+        }
     }
 }
 
