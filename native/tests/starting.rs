@@ -81,6 +81,22 @@ fn the_quick_start_of_kafka_works() {
 }
 
 #[test]
+fn a_broker_that_cannot_register_exits_and_logs_the_cause() {
+    let (dir, port) = (tempfile::tempdir().unwrap(), free_ports());
+    let file = dir.path().join("server.properties").display().to_string();
+    let settings = format!(
+        "process.roles=broker\nnode.id=1\nlisteners=PLAINTEXT://127.0.0.1:{port}\nlog.dirs={}\n\
+         controller.quorum.voters=101@127.0.0.1:{}\ninitial.broker.registration.timeout.ms=300\n",
+        dir.path().join("data").display(),
+        port + 1,
+    );
+    std::fs::write(&file, settings).unwrap();
+    exits(&mut lab(&["format", "-c", &file, "-t", CLUSTER_ID]), 0);
+    let log = exits(&mut lab(&["node", "--config", &file]), 1);
+    assert!(log.contains("could not register within initial.broker.registration.timeout.ms=300"), "{log}");
+}
+
+#[test]
 fn several_voters_need_one_cluster_id() {
     let dir = tempfile::tempdir().unwrap();
     let file = quick_start(dir.path(), 9092);

@@ -202,6 +202,8 @@ async fn run<M: Viewed>(
     let _ = tell_started.send(Ok(()));
     loop {
         select! {
+            // The last events are logged before the exit, because they give its cause.
+            biased;
             ask = inbox.recv() => match ask {
                 Some(MachineRequest::Report(reply, detail)) => {
                     let mut report = metrics_report(driver.counters(), &requests.borrow(), &journal);
