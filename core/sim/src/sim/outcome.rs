@@ -151,8 +151,8 @@ mod tests {
         world.run_for(36_000);
         let (before, events) = (Outcome::of(&world), world.events().len());
         assert!(before.lost == 4 && before.unserved_ms > 5000, "{before:?}");
-        act(&mut world, &["load 1001 orders 2000 10 0"]);
-        world.run_observed(30_000, &mut evidence);
+        act(&mut world, &["load 1001 orders 50000 10 0"]);
+        world.run_observed(2000, &mut evidence);
         assert!(world.events().first() > events, "the loss is still among the events");
         let after = Outcome::of(&world);
         assert_eq!((LOST.value(&after), after.unserved_ms), (Some(4), before.unserved_ms));
