@@ -138,6 +138,10 @@ pub const SIMPLIFICATIONS: &[Simplification] = &[
     ),
     choice(
         Area::Controller,
+        "A replica that joins the ISR is listed last. Kafka may list the members in another order.",
+    ),
+    choice(
+        Area::Controller,
         "A replica that a reassignment removes leaves the ELR too. Kafka can keep it there while the ISR stays below min.insync.replicas.",
     ),
     kafka_bug(
