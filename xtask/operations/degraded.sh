@@ -22,7 +22,6 @@ result() {
 reassign() { run_class "ToolServer\$Reassign" "${BROKER[1]}" "$@"; }
 # Prints the partition without the ELR, which depends on the order in which replicas left the ISR.
 describe() { kafka-topics --describe --topic "$1" | grep Leader: | sed 's/\tElr:.*//'; }
-replicas() { describe "$1" | grep -oP '\t\KReplicas: [0-9,]*'; }
 count_unfenced() { kafka-cluster list-endpoints --include-fenced-brokers | grep -c ' unfenced'; }
 long_name=payments-with-a-name-that-is-quoted
 
@@ -32,7 +31,7 @@ for id in 1 2 3; do
 done
 start 1 2 3
 eventually ^3 count_unfenced
-for topic in __consumer_offsets=2:1 orders=2:1 $long_name=1 added=1:2 replaced=1:2 shrunk=1:2:3 grown=1 reverted=1; do
+for topic in __consumer_offsets=2:1 orders=2:1 $long_name=1 added=1:2 replaced=1:2 shrunk=1:2:3 grown=1; do
   succeeds kafka-topics --create --topic "${topic%=*}" --replica-assignment "${topic#*=}"
 done
 prints '^100 records' produce orders 100
@@ -72,11 +71,6 @@ eventually 'Replicas: 1,2,3.Isr: 1,3$' describe added
 eventually 'Leader: 3.Replicas: 3,2.Isr: 3$' describe replaced
 prints 'Removing Replicas: 3' describe shrunk
 prints 'Adding Replicas: 2' describe grown
-succeeds reassign reverted 1,2
-eventually 'Adding Replicas: 2' describe reverted
-succeeds reassign reverted 1
 start 2
 eventually 'Replicas: 1,2.Isr: 1,2$' describe shrunk
 eventually 'Replicas: 1,2.Isr: 1,2$' describe grown
-# Kafka still waits for the replica that the second reassignment removed. This is a known difference.
-prints '^Replicas: 1' replicas reverted

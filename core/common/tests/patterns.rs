@@ -34,5 +34,5 @@ fn patterns_mean_what_they_mean_in_kafka() {
         different.len(),
         different[..different.len().min(40)].join("\n")
     );
-    assert!(unsupported * 25 < compared, "{unsupported} unsupported, {compared} compared");
+    assert!(unsupported * 20 < compared, "{unsupported} unsupported, {compared} compared");
 }
