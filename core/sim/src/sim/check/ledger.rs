@@ -84,7 +84,9 @@ impl Ledger {
             let is_removed = |replica: &i32| !after.replicas.contains(replica) && !before.adding.contains(replica);
             if before.replicas.iter().any(is_removed) && after.recovery != RECOVERING {
                 let (replicas, isr) = (after.replicas.clone(), after.isr.clone());
-                let added = before.adding.iter().copied().filter(|id| replicas.contains(id)).collect();
+                // A reassignment may start and complete in one record.
+                let is_added = |id: &i32| before.adding.contains(id) || !before.replicas.contains(id);
+                let added = replicas.iter().copied().filter(is_added).collect();
                 self.completed.push(Completed { key, name: self.name(key), replicas, isr, added });
             }
             let in_sync = |replica: &&i32| !before.isr.contains(replica);
