@@ -184,7 +184,8 @@ impl Lesson {
             (source("lesson.toml", folder.lesson), source("quiz.toml", folder.quiz), source("en.md", folder.words));
         let raw: RawLesson = toml_of(&lesson).map_err(|trouble| vec![trouble])?;
         let raw_quizzes: RawQuizzes = toml_of(&quiz).map_err(|trouble| vec![trouble])?;
-        let mut reader = Reader { lesson, quiz, english, words: Words::read(folder.words), troubles: Vec::new() };
+        let (words, predates_expects) = (Words::read(folder.words), raw.number.is_some());
+        let mut reader = Reader { lesson, quiz, english, words, predates_expects, troubles: Vec::new() };
         let read = reader.lesson(folder.name, raw, raw_quizzes);
         reader.troubles.sort();
         reader.troubles.dedup();

@@ -11,6 +11,11 @@ pub(crate) type Text = Spanned<String>;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawLesson {
+    /// Marks a lesson in the format of 0.1.0. Its value is ignored, like that of `module`, because `course.toml` orders
+    /// the course.
+    pub number: Option<u32>,
+    #[serde(rename = "module")]
+    _module: Option<String>,
     pub minutes: u32,
     /// Whether the learner can also take this lesson on a real cluster, instead of only in the simulator.
     #[serde(default)]
@@ -240,6 +245,9 @@ pub(crate) struct RawQuiz {
     /// events), `stage` (select a node in the diagram) or `words` (free text).
     #[serde(default)]
     pub kind: Option<Text>,
+    /// The form of `kind = "many"` in release 0.1.0.
+    #[serde(default)]
+    pub many: bool,
     /// For a question that is answered by selecting a node in the diagram: an expression that lists the selectable
     /// nodes.
     #[serde(default)]

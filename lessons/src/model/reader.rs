@@ -21,6 +21,8 @@ pub(super) struct Reader<'a> {
     pub(super) quiz: Source<'a>,
     pub(super) english: Source<'a>,
     pub(super) words: Words,
+    /// Whether the lesson has the format of 0.1.0, which could not state what a computed answer is expected to be.
+    pub(super) predates_expects: bool,
     pub(super) troubles: Vec<Diagnostic>,
 }
 

@@ -38,8 +38,8 @@ impl Reader<'_> {
         let answer = raw.answer.as_ref().and_then(|answer| self.expr(source, answer, &names));
         let expects = raw.expects.as_ref().and_then(|expects| self.expr(source, expects, &names));
         // The `answer` option is always the right one, so pinning only its name verifies nothing.
-        if raw.answer.is_some() && raw.expects.is_none() && raw.pinned.as_ref().is_some_and(|case| case.text.is_none())
-        {
+        let is_unverified = raw.expects.is_none() && raw.pinned.as_ref().is_some_and(|case| case.text.is_none());
+        if raw.answer.is_some() && is_unverified && !self.predates_expects {
             let cure = "add expects = 'EXPRESSION', or `text` under [quiz.pinned]";
             self.report(source, &raw.name, "the computed answer has no expected value", cure);
         }
@@ -164,7 +164,7 @@ impl Reader<'_> {
     /// Reads the question's answer format, such as single choice or number, and reports any TOML keys that do not suit
     /// that format.
     fn kind(&mut self, raw: &RawQuiz) -> Kind {
-        let Some(name) = &raw.kind else { return Kind::default() };
+        let Some(name) = &raw.kind else { return if raw.many { Kind::Many } else { Kind::default() } };
         let Some(kind) = Kind::named(name.get_ref()) else {
             let known = Kind::ALL.map(|(name, _)| name).join(", ");
             self.report(self.quiz, name, "unknown question kind", format!("write one of {known}"));
