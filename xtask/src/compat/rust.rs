@@ -13,8 +13,8 @@ use crate::tools;
 const RELEASED: [&str; 3] = ["lab_core", "lab_lessons", "kafka_lab"];
 /// The workspace crates that `lab_core` re-exports. Their items are part of its public API, so the compatibility check
 /// follows re-exports into them.
-const REEXPORTED: [&str; 7] =
-    ["lab_common", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
+const REEXPORTED: [&str; 8] =
+    ["lab_common", "lab_history", "lab_protocol", "lab_storage", "lab_runtime", "lab_server", "lab_client", "lab_sim"];
 
 /// A shell script that runs rustdoc with its unstable JSON output. It sets `RUSTC_BOOTSTRAP` for rustdoc alone, because
 /// setting that variable for Cargo would recompile everything.
