@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 use xshell::{Shell, cmd};
 
@@ -56,7 +56,10 @@ pub fn swarm(args: &[String]) -> Result<()> {
     let rows = FAMILIES.iter().map(|(family, _)| row(&sh, &binary, family, (start, seeds)));
     let rows = rows.collect::<Result<Vec<_>>>()?;
     let header = ["Scenario", "Seeds", "Faults", "Simulated hours", "Violations", "Seeds with an exemption"];
-    origin.record("fuzzer", "Seeds", &format!("swarm {}", args.join(" ")), &results::table(&header, rows))
+    let has_passed = rows.iter().all(|row| row[4] == "0");
+    origin.record("fuzzer", "Seeds", &format!("swarm {}", args.join(" ")), &results::table(&header, rows))?;
+    ensure!(has_passed, "a seed violated an invariant; its scenario, number and link are printed above");
+    Ok(())
 }
 
 /// The `fuzz` stage of `cargo xtask test`.
@@ -84,15 +87,12 @@ fn fuzz(sh: &Shell, binary: &Path, scenario: &str, (start, seeds): (u64, u64)) -
         .with_context(|| format!("repeat with `cargo xtask swarm {}`", args.join(" ")))
 }
 
-/// Runs the seeds of one `family`, and returns its row of the results. Fails if a seed violates an invariant.
+/// Runs the seeds of one `family`, and returns its row of the results.
 fn row(sh: &Shell, binary: &Path, family: &str, (start, seeds): (u64, u64)) -> Result<Vec<String>> {
     let args = ["--scenario", family, "--start", &start.to_string(), "--seeds", &seeds.to_string()];
     let output = cmd!(sh, "{binary} fuzz {args...} --json").ignore_status().output()?;
     let printed = String::from_utf8_lossy(&output.stdout);
     print!("{printed}");
-    if !output.status.success() {
-        bail!("a seed failed; repeat with `cargo xtask swarm {}`", args.join(" "));
-    }
     let totals: Value = serde_json::from_str(printed.lines().last().unwrap_or_default())?;
     let exemptions = totals["exemptions"].as_object().into_iter().flatten();
     Ok(vec![

@@ -142,6 +142,31 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "a commit has to be delayed until its member has lost the partition and moved on",
     ),
     ("CommitOfUnread", "stories_end_as_they_are_written", "no invariant covers records that were never delivered"),
+    (
+        "ShareFailedWriteApplied",
+        "stories_end_as_they_are_written",
+        "a state write has to fail for longer than the leader retries",
+    ),
+    (
+        "ShareLockLimitIgnored",
+        "stories_end_as_they_are_written",
+        "two members have to fall more than 100 records behind",
+    ),
+    (
+        "RecoveryPointOutlivesTruncation",
+        "stories_end_as_they_are_written",
+        "a sync has to fail soon after a truncation below the checkpoint",
+    ),
+    ("SessionOutlivesToken", "an_expired_token_ends_its_session_and_cannot_renew_it", "scenarios have no OAUTHBEARER"),
+    (
+        "RevokedFetchServed",
+        "a_revoked_permission_applies_to_the_idle_partitions_of_a_fetch_session",
+        "the fuzzer misses it for an unknown reason",
+    ),
+    ("SplitRepeatsSequence", "stories_end_as_they_are_written", "generated batches stay below the size limit"),
+    ("SplitBatchRenumbered", "stories_end_as_they_are_written", "generated batches stay below the size limit"),
+    ("AckBeforeFlush", "stories_end_as_they_are_written", "no invariant covers what `flush.messages` guarantees"),
+    ("FetchBeforeFlush", "stories_end_as_they_are_written", "no invariant covers what `flush.messages` guarantees"),
 ];
 
 /// The number of bugs that `cargo xtask test` injects. The commit chooses them.
@@ -278,7 +303,8 @@ fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
 /// fails. Returns an error if no test matches.
 fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     let sh = shell()?;
-    let test = cargo::test_checked(&sh).args(["--lib", "--test=answers", "--test=datadriven", "--test=fuzz", filter]);
+    let targets = ["answers", "datadriven", "fuzz", "sasl", "acls"].map(|name| format!("--test={name}"));
+    let test = cargo::test_checked(&sh).arg("--lib").args(targets).arg(filter);
     let output = test.env("LAB_BUG", bug).ignore_status().output()?;
     let printed = String::from_utf8_lossy(&output.stdout);
     let results: Vec<&str> =
