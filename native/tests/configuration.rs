@@ -96,7 +96,7 @@ impl Node {
         self
     }
 
-    fn is_rejected(mut self, cause: &str) {
+    fn assert_rejected(mut self, cause: &str) {
         assert!(!self.try_start("") && self.log().contains(cause), "expected `{cause}`: {}", self.log());
         assert!(!self.log().contains("-secret") && !self.dir.path().join("data").exists(), "{}", self.log());
     }
@@ -146,18 +146,18 @@ fn bitnami_variables_are_honoured_or_rejected() {
         ("KAFKA_LISTENERS", "PLAINTEXT://127.0.0.1:0", "give listeners different values"),
         ("KAFKA_CFG_NUM_PARTITIONS", "many", "Set KAFKA_CFG_NUM_PARTITIONS"),
     ] {
-        Node::new("KAFKA_CFG_").with(name, value).is_rejected(cause);
+        Node::new("KAFKA_CFG_").with(name, value).assert_rejected(cause);
     }
 }
 
 #[test]
 fn the_default_node_does_not_replace_what_is_not_understood() {
-    Node::open().with("KAFKA_SERVER_LISTENERS", "SASL_SSL://127.0.0.1:0").is_rejected("not a broker setting");
-    Node::open().with("KAFKA_AUTHORISER_CLASS_NAME", "a.B").is_rejected("did you mean authorizer.class.name");
-    Node::open().with_file("bitnami/kafka/config/server.properties", "a=b").is_rejected("Mount it at");
+    Node::open().with("KAFKA_SERVER_LISTENERS", "SASL_SSL://127.0.0.1:0").assert_rejected("not a broker setting");
+    Node::open().with("KAFKA_AUTHORISER_CLASS_NAME", "a.B").assert_rejected("did you mean authorizer.class.name");
+    Node::open().with_file("bitnami/kafka/config/server.properties", "a=b").assert_rejected("Mount it at");
     // A container engine mounts a directory if the file is missing on the host.
-    Node::open().with_file(&format!("{MOUNTED}/a"), "").is_rejected("cannot read");
-    Node::open().with_file(MOUNTED, "\n").is_rejected("process.roles");
+    Node::open().with_file(&format!("{MOUNTED}/a"), "").assert_rejected("cannot read");
+    Node::open().with_file(MOUNTED, "\n").assert_rejected("process.roles");
 }
 
 #[test]
@@ -180,12 +180,12 @@ fn a_jaas_entry_may_be_a_yaml_block_with_backslashes() {
 fn providers_supply_the_passwords_of_nodes_and_clients() {
     let jaas = format!("{PLAIN} user_admin=\"${{env:ADMIN_PASSWORD}}\";");
     let unresolved = || Node::new("KAFKA_").with(&format!("KAFKA_{JAAS}"), &jaas);
-    unresolved().is_rejected("names no provider");
+    unresolved().assert_rejected("names no provider");
     let provided = || unresolved().with_env_provider();
-    provided().with("KAFKA_CONFIG_PROVIDERS_ENV_CLASS", "a.Vault").is_rejected("cannot load a Java class");
-    provided().with("KAFKA_CONFIG_PROVIDERS_ENV_PARAM_ALLOWLIST_PATTERN", "ADMIN").is_rejected("does not allow it");
-    provided().with("KAFKA_NUM_PARTITIONS", "${env:ADMIN_PASSWORD}").is_rejected("=${env:ADMIN_PASSWORD} is not");
-    provided().with("KAFKA_EARLY_START_LISTENERS", "${env:ADMIN_PASSWORD}").is_rejected("early.start.listeners");
+    provided().with("KAFKA_CONFIG_PROVIDERS_ENV_CLASS", "a.Vault").assert_rejected("cannot load a Java class");
+    provided().with("KAFKA_CONFIG_PROVIDERS_ENV_PARAM_ALLOWLIST_PATTERN", "ADMIN").assert_rejected("does not allow it");
+    provided().with("KAFKA_NUM_PARTITIONS", "${env:ADMIN_PASSWORD}").assert_rejected("=${env:ADMIN_PASSWORD} is not");
+    provided().with("KAFKA_EARLY_START_LISTENERS", "${env:ADMIN_PASSWORD}").assert_rejected("early.start.listeners");
 
     let node = provided().with_file("keys", "right=a-secret\nliteral=${env:ADMIN_PASSWORD}").start();
     node.requires_the_password();

@@ -94,6 +94,7 @@ impl Server {
 
     /// Advances the clock by `ms` without running the timers on the way, and opens a connection if none has logged in.
     #[cfg(feature = "jwks")]
+    #[allow(dead_code, reason = "the input fuzzer shares this file")]
     pub fn skip(&mut self, ms: u64) {
         self.now = Now { mono: self.now.mono.plus_ms(ms), wall_ms: self.now.wall_ms + ms as i64 };
         if !self.is_authenticated {

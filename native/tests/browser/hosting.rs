@@ -188,7 +188,7 @@ async fn resumes_lesson_and_interview(page: &Page, server: &Server) {
     page.goto(&server.url("/#lesson=isr")).await;
     assert_eq!(page.eval("lab.view().nodes.find(node => node.id == 2).process").await, "down");
     page.goto(&server.url("/#interview")).await;
-    until_shown(&page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question ").await;
+    until_shown(page, "document.querySelector('.iv-place')?.textContent ?? ''", "Question ").await;
 }
 
 #[tokio::test]

@@ -259,14 +259,7 @@ impl ReplicaManager {
                 Ok(Stored { base_offset, required_offset, log_append_time_ms: timestamp })
             }
             Err(error) => {
-                let refusal = Rejection::from(error.clone());
-                let (code, why) = (refusal.error, &refusal.message);
-                let refused = || EventKind::AppendRefused { partition: name.clone(), error: code, why: why.clone() };
-                // Producer errors are only traced; disk errors are logged for the operator.
-                match &error {
-                    AppendError::Disk(_) => ctx.out.note(refused),
-                    _ => ctx.out.trace(refused),
-                };
+                let refusal = report_rejection(ctx, name, &error);
                 if let AppendError::Disk(error) = &error {
                     self.write_failed(ctx, error, batch.header().total_len());
                     self.handle_disk_error(ctx, key, error);
@@ -461,6 +454,19 @@ fn check_verified(partition: &Partition, batch: ValidBatch, guard: Option<u64>) 
         return Err(Rejection::new(ErrorCode::InvalidTxnState, why).by_log());
     }
     Ok(batch)
+}
+
+/// Reports why an append to `partition` failed, and returns the rejection for the producer.
+fn report_rejection(ctx: &mut Ctx, partition: &TopicPartition, error: &AppendError) -> Rejection {
+    let rejection = Rejection::from(error.clone());
+    let (code, why) = (rejection.error, &rejection.message);
+    let event = || EventKind::AppendRefused { partition: partition.clone(), error: code, why: why.clone() };
+    // Producer errors are only traced; disk errors are logged for the operator.
+    match error {
+        AppendError::Disk(_) => ctx.out.note(event),
+        _ => ctx.out.trace(event),
+    };
+    rejection
 }
 
 /// Fails with NOT_ENOUGH_REPLICAS if the write has `acks=all` and the partition's ISR is smaller than its effective

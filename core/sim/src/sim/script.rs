@@ -116,15 +116,7 @@ impl Script {
                 Ok(())
             }
             "mark" | "goal" => mark_or_evaluate(self.evidence.as_mut().ok_or("begin with watch")?, world, line, out),
-            "run" => {
-                let ms = duration_ms(words.first().ok_or("run needs a duration, such as 5s")?)?;
-                match &mut self.evidence {
-                    Some(evidence) => world.run_observed(ms, evidence),
-                    None => world.run_for(ms),
-                }
-                writeln!(out, "at {}", seconds(world.now())).expect("text grows");
-                Ok(())
-            }
+            "run" => advance(world, self.evidence.as_mut(), &words, out),
             "until" => until(world, &words, out),
             "produce" => produce(world, &words),
             "config" => config(world, &words, out),
@@ -159,6 +151,21 @@ impl Script {
             }
         }
     }
+}
+
+fn advance(
+    world: &mut World,
+    evidence: Option<&mut Evidence>,
+    words: &[String],
+    out: &mut String,
+) -> Result<(), String> {
+    let ms = duration_ms(words.first().ok_or("run needs a duration, such as 5s")?)?;
+    match evidence {
+        Some(evidence) => world.run_observed(ms, evidence),
+        None => world.run_for(ms),
+    }
+    writeln!(out, "at {}", seconds(world.now())).expect("text grows");
+    Ok(())
 }
 
 fn start(words: &[String]) -> Result<World, String> {

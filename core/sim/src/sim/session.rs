@@ -132,6 +132,7 @@ mod tests {
 
     use super::*;
 
+    #[expect(clippy::too_many_lines, reason = "one flat table")]
     fn every_action() -> Vec<Action> {
         let (a, b) = (NodeId(1), NodeId(101));
         let topic = "orders".to_string();
