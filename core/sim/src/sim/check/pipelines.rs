@@ -8,6 +8,7 @@ use lab_client::{
     external::{External, Unique},
 };
 use lab_common::id::TopicPartition;
+use lab_history::{Checker, Kind, Numbering, Operation, Position, RecordId, Sink};
 use lab_protocol::wire::batch::EndMarker;
 use lab_runtime::view::{ExternalKind, SourceKind};
 
@@ -28,10 +29,10 @@ impl World {
             }
         }
         for table in self.scenario.tables.iter().filter(|table| table.unique != Unique::Off) {
-            let mut seen = BTreeSet::new();
+            let mut effects = Effects::default();
             let mut rows = self.database().into_iter().flat_map(|database| database.rows(&table.name));
             if let Some(row) =
-                rows.find(|row| !seen.insert(if table.unique == Unique::Id { &row.id } else { &row.key }))
+                rows.find(|row| effects.is_duplicate(if table.unique == Unique::Id { &row.id } else { &row.key }))
             {
                 let detail = format!("{} has a second row with key {} and id {}", table.name, row.key, row.id);
                 found.add("a sink with a unique key has no duplicates", detail);
@@ -53,14 +54,14 @@ impl World {
         let topology = config.topology();
         let Some(destinations) = topology.destinations() else { return };
         let rows = destinations.iter().flat_map(|table| self.database().into_iter().flat_map(|it| it.rows(table)));
-        let mut arrived: BTreeSet<String> = rows.map(|row| row.id.clone()).collect();
-        arrived.extend(destinations.iter().flat_map(|topic| self.committed_records(topic)).map(|it| event_id(&it)));
-        let mut inputs = topology.view().inputs.into_iter().flat_map(|topic| self.committed_records(&topic));
-        let is_lost = |record: &FetchedRecord| {
-            !arrived.contains(&event_id(record))
+        let outputs = destinations.iter().flat_map(|topic| self.committed_records(topic)).map(|it| event_id(&it));
+        let inputs: Vec<_> = topology.view().inputs.iter().flat_map(|topic| self.committed_records(topic)).collect();
+        let missing = Effects::lost(inputs.iter().map(event_id), rows.map(|row| row.id.clone()).chain(outputs));
+        let is_lost = |record: &&FetchedRecord| {
+            missing.contains(&event_id(record))
                 && !found.waive(Exemption::Reprocessing, record.offset < self.exempt_end(config, &record.partition))
         };
-        if let Some(lost) = inputs.find(is_lost) {
+        if let Some(lost) = inputs.iter().find(is_lost) {
             let (name, places) = (&config.consumer.name, destinations.join(" or "));
             let detail = format!("{name} did not pass offset {} of {} to {places}", lost.offset, lost.partition);
             found.add("every input ends in the output or the dead-letter topic", detail);
@@ -136,6 +137,36 @@ impl World {
             }
         }
         records
+    }
+}
+
+/// The history of an application's effects, whose records are identified by text.
+#[derive(Default)]
+struct Effects {
+    checker: Checker,
+    ids: Numbering<String>,
+}
+
+impl Effects {
+    /// Returns the IDs among `inputs` that are not among `outputs`.
+    fn lost(inputs: impl Iterator<Item = String>, outputs: impl Iterator<Item = String>) -> BTreeSet<String> {
+        let mut effects = Self::default();
+        for id in inputs {
+            let record = RecordId::unordered(effects.ids.number(id));
+            effects.checker.apply(Operation::Send { record, transaction: None });
+        }
+        // At-least-once processing may repeat an output.
+        outputs.for_each(|id| _ = effects.is_duplicate(&id));
+        effects.checker.apply(Operation::Expect { sink: Sink::Processed(0), is_final: true });
+        let lost = effects.checker.anomalies().into_iter().filter(|anomaly| anomaly.kind == Kind::Lost);
+        lost.filter_map(|anomaly| effects.ids.value(anomaly.record.source).cloned()).collect()
+    }
+
+    /// Records an effect of the record `id`, and returns whether it had one before.
+    fn is_duplicate(&mut self, id: &str) -> bool {
+        let record = RecordId::unordered(self.ids.number(id.to_owned()));
+        let found = self.checker.apply(Operation::Process { reader: 0, record, at: Position::UNKNOWN });
+        found.iter().any(|anomaly| anomaly.kind == Kind::Duplicated)
     }
 }
 
