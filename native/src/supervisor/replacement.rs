@@ -45,6 +45,11 @@ impl Supervisor {
     /// Fails if giving broker `id` an empty disk could lose committed records of any partition.
     pub(super) fn check_no_loss(&self, id: NodeId) -> Outcome {
         let (assignment, view) = (self.assignment()?, self.view());
+        // Until it is fenced, the broker stays in its ISRs, so a leader that shuts down could hand partitions to it.
+        if assignment.brokers.iter().any(|broker| broker.id == id && !broker.fenced) {
+            return Err(Failure::new(format!("the controller has not fenced broker {id} yet"))
+                .next("Nothing was changed. Try again when its broker session has expired, after 9 s by default."));
+        }
         let describe = |registration: &RegistrationView| {
             let dir = self.nodes.get(&registration.id)?.entry.dir.as_path();
             Some((registration.id, (standing(&view, registration, &dir.join(DATA))?, dir)))
