@@ -44,6 +44,7 @@ const BROKER: NodeId = NodeId(1);
 
 const PLAIN: Properties = &[];
 const GZIP: Properties = &[("compression.type", "gzip")];
+const FLUSH_SCHEDULER: Properties = &[("log.flush.scheduler.interval.ms", "200"), ("log.flush.interval.ms", "3600000")];
 const ROLLING: Properties = &[("log.roll.ms", "2000")];
 const EXPIRING: Properties = &[("log.roll.ms", "2000"), ("log.retention.ms", "2000")];
 const COMPACTED: Properties =
@@ -71,6 +72,8 @@ const CASES: &[(&str, &str, Properties, Workload)] = &[
     ("log.cleaner.min.cleanable.ratio", "0.99", COMPACTED, write_records),
     ("log.cleaner.min.compaction.lag.ms", "3600000", COMPACTED, write_records),
     ("log.cleanup.policy", "delete", COMPACTED, write_records),
+    ("log.flush.interval.messages", "1", PLAIN, lose_power),
+    ("log.flush.interval.ms", "100", FLUSH_SCHEDULER, lose_power),
     ("log.index.interval.bytes", "1000000", ROLLING, write_records),
     ("log.index.size.max.bytes", "36", PLAIN, write_records),
     ("log.message.timestamp.after.max.ms", "10", PLAIN, send_unusual_batches),
@@ -237,6 +240,17 @@ fn send_unusual_batches(cluster: &mut Cluster) -> Vec<String> {
     seen.push(cluster.produce(Some("never-begun"), batch));
     seen.push(cluster.files());
     seen
+}
+
+/// Produces a few batches, and cuts the leader's power a second later. Returns the log files that its disk has kept.
+fn lose_power(cluster: &mut Cluster) -> Vec<String> {
+    for _ in 0..5 {
+        let batch = cluster.batch(BatchBuilder::new(), 0, &[("k", Some(&[b'x'; 5000]))]);
+        assert!(cluster.produce(None, batch).starts_with("NONE"));
+    }
+    cluster.world.run_for(1000);
+    cluster.act(&Action::PowerLoss { node: cluster.leader }, 100);
+    vec![cluster.files()]
 }
 
 fn stop_the_follower(cluster: &mut Cluster) -> Vec<String> {
