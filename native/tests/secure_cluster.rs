@@ -115,7 +115,7 @@ fn assert_wire_view_is_masked(cluster: &Cluster, page: &mut Page) {
         round += 1;
         // A node samples 20 requests a second. Its long-polling Fetch is sampled only after a quiet second.
         std::thread::park_timeout(Duration::from_millis(1500));
-        let (dir, config) = (cluster.dir.path().display(), "listener.name.sasl_ssl.ssl.truststore.password");
+        let (dir, config) = (cluster.dir.path().display(), "listener.name.unused.ssl.truststore.password");
         let line = format!(
             "tool --dir {dir} kafka-configs --alter --entity-type brokers --entity-name 1 \
              --add-config {config}={CONFIG_PASSWORD}{round}"
