@@ -21,10 +21,6 @@ use crate::{
 /// of the fuzzer's reach.
 const SEEDS: u64 = 300;
 
-/// The number of fuzzer seeds to run against a deliberately injected bug that has its own test, listed in `BY_TEST`.
-/// The number is small because the fuzzer is not expected to detect such a bug.
-const SEEDS_BESIDE_TEST: u64 = 10;
-
 /// What `kafka-lab zoo` prints in place of an invariant when a seed does not end.
 const HANG: &str = "hang";
 
@@ -32,7 +28,7 @@ const HANG: &str = "hang";
 const WORKERS: usize = 2;
 
 /// The injectable bugs that the fuzzer does not detect yet, as (bug, name of the test that detects it, reason the
-/// fuzzer misses it).
+/// fuzzer misses it). `sim/NAME.txt` names a scripted test.
 const BY_TEST: &[(&str, &str, &str)] = &[
     (
         "VoteForLongerLog",
@@ -41,7 +37,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ),
     (
         "TruncateByLeaderAlone",
-        "stories_end_as_they_are_written",
+        "sim/interleaved-epochs.txt",
         "two unclean elections have to follow each other, with unreplicated records written in between",
     ),
     (
@@ -57,7 +53,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ("OffsetsOfLivingExpire", "group::tests::groups_do_as_it_is_written", "offsets are kept for days"),
     (
         "RetryBehindNewer",
-        "stories_end_as_they_are_written",
+        "sim/one-in-flight.txt",
         "a producer without sequences guarantees ordering only with one request in flight",
     ),
     (
@@ -109,7 +105,7 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "group::tests::groups_do_as_it_is_written",
         "no invariant covers the offsets returned to members",
     ),
-    ("LastLeaderBeforeElr", "stories_end_as_they_are_written", "all replicas have to die, and one of them uncleanly"),
+    ("LastLeaderBeforeElr", "sim/last-resort.txt", "all replicas have to die, and one of them uncleanly"),
     ("RetentionOfUncommitted", "log::tests::text_files", "retention has to run while followers are down"),
     (
         "UnstableOffsetsTold",
@@ -128,12 +124,12 @@ const BY_TEST: &[(&str, &str, &str)] = &[
     ),
     (
         "CommitTakenBack",
-        "stories_end_as_they_are_written",
+        "sim/commit-that-takes-long.txt",
         "the response to a commit has to take longer than its producer waits",
     ),
     (
         "FencedCoordinatorAwaited",
-        "stories_end_as_they_are_written",
+        "sim/fenced-coordinator.txt",
         "a coordinator has to be fenced between two attempts to connect",
     ),
     (
@@ -141,20 +137,16 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "a_broker_answers_as_kafka_did",
         "a commit has to be delayed until its member has lost the partition and moved on",
     ),
-    ("CommitOfUnread", "stories_end_as_they_are_written", "no invariant covers records that were never delivered"),
+    ("CommitOfUnread", "sim/group-seek.txt", "no invariant covers records that were never delivered"),
     (
         "ShareFailedWriteApplied",
-        "stories_end_as_they_are_written",
+        "sim/share-invariants.txt",
         "a state write has to fail for longer than the leader retries",
     ),
-    (
-        "ShareLockLimitIgnored",
-        "stories_end_as_they_are_written",
-        "two members have to fall more than 100 records behind",
-    ),
+    ("ShareLockLimitIgnored", "sim/share-invariants.txt", "two members have to fall more than 100 records behind"),
     (
         "RecoveryPointOutlivesTruncation",
-        "stories_end_as_they_are_written",
+        "sim/failed-sync.txt",
         "a sync has to fail soon after a truncation below the checkpoint",
     ),
     ("SessionOutlivesToken", "an_expired_token_ends_its_session_and_cannot_renew_it", "scenarios have no OAUTHBEARER"),
@@ -163,10 +155,10 @@ const BY_TEST: &[(&str, &str, &str)] = &[
         "a_revoked_permission_applies_to_the_idle_partitions_of_a_fetch_session",
         "the fuzzer misses it for an unknown reason",
     ),
-    ("SplitRepeatsSequence", "stories_end_as_they_are_written", "generated batches stay below the size limit"),
-    ("SplitBatchRenumbered", "stories_end_as_they_are_written", "generated batches stay below the size limit"),
-    ("AckBeforeFlush", "stories_end_as_they_are_written", "no invariant covers what `flush.messages` guarantees"),
-    ("FetchBeforeFlush", "stories_end_as_they_are_written", "no invariant covers what `flush.messages` guarantees"),
+    ("SplitRepeatsSequence", "sim/split-batch.txt", "generated batches stay below the size limit"),
+    ("SplitBatchRenumbered", "sim/split-batch.txt", "generated batches stay below the size limit"),
+    ("AckBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
+    ("FetchBeforeFlush", "sim/flush.txt", "no invariant covers what `flush.messages` guarantees"),
 ];
 
 /// The number of bugs that `cargo xtask test` injects. The commit chooses them.
@@ -280,29 +272,40 @@ fn detect_all(program: &Path, bugs: &[&Bug], seeds: u64) -> Result<Vec<Caught>> 
     ended.into_iter().map(|(_, caught)| caught).collect()
 }
 
-/// Runs the fuzzer on up to `seeds` seeds, with `bug` enabled in the binary `program`. Returns the seed or test that
-/// detected the bug, if any.
+/// Returns the seed or test that detects `bug` in the binary `program`, if any.
 ///
-/// A bug listed in `BY_TEST` gets only `SEEDS_BESIDE_TEST` seeds, and then its dedicated test if those miss it.
+/// A bug listed in `BY_TEST` gets its test. Any other gets the seed that detected it in the last complete run, and then
+/// up to `seeds` seeds.
 fn detect(program: &Path, bug: &str, seeds: u64) -> Result<Caught> {
-    let by_test = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug);
-    let seeds = if by_test.is_some() { SEEDS_BESIDE_TEST } else { seeds };
-    let mut first = 1;
-    while let Some((seed, scenario, what)) = first_violation(program, bug, first, seeds)? {
-        // A hang says nothing about the checks, and neither does a seed that also fails without the bug.
-        if what != HANG && passes(program, &scenario, seed)? {
-            return Ok(Some(Detector::Fuzz { seed: format!("{seed} in {}", family(&scenario)), what }));
-        }
-        first = seed + 1;
+    if let Some(&(_, name, why)) = BY_TEST.iter().find(|(by_test, ..)| *by_test == bug) {
+        return Ok(has_failing_test(bug, name)?.then_some(Detector::Test { name, why }));
     }
-    let Some(&(_, name, why)) = by_test else { return Ok(None) };
-    Ok(has_failing_test(bug, name)?.then_some(Detector::Test { name, why }))
+    for (mut first, last) in recorded_seed(bug)?.map(|seed| (seed, seed)).into_iter().chain([(1, seeds)]) {
+        while let Some((seed, scenario, what)) = first_violation(program, bug, first, last)? {
+            // A hang says nothing about the checks, and neither does a seed that also fails without the bug.
+            if what != HANG && passes(program, &scenario, seed)? {
+                return Ok(Some(Detector::Fuzz { seed: format!("{seed} in {}", family(&scenario)), what }));
+            }
+            first = seed + 1;
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the seed that `docs/results/mutations.md` lists for `bug`.
+fn recorded_seed(bug: &str) -> Result<Option<u64>> {
+    let table = std::fs::read_to_string(crate::root().join("docs/results/mutations.md"))?;
+    let row = table.lines().find(|row| row.starts_with(&format!("| {bug} |")));
+    Ok(row.and_then(|row| row.split_once("| seed ")?.1.split(' ').next()?.parse().ok()))
 }
 
 /// Runs the tests whose names contain `filter` with the injectable `bug` enabled, and returns whether any of them
 /// fails. Returns an error if no test matches.
 fn has_failing_test(bug: &str, filter: &str) -> Result<bool> {
     let sh = shell()?;
+    let script = filter.strip_prefix("sim/").and_then(|file| file.strip_suffix(".txt"));
+    let filter = if script.is_some() { "stories_end_as_they_are_written" } else { filter };
+    sh.set_var("ONLY", script.unwrap_or_default());
     let targets = ["answers", "datadriven", "fuzz", "sasl", "acls"].map(|name| format!("--test={name}"));
     let test = cargo::test_checked(&sh).arg("--lib").args(targets).arg(filter);
     let output = test.env("LAB_BUG", bug).ignore_status().output()?;
