@@ -40,8 +40,11 @@ fn flags(help: &str) -> BTreeSet<String> {
     let mut flags = BTreeSet::new();
     for line in help.lines() {
         let leading = line.split_whitespace().take_while(|word| word.starts_with('-'));
-        flags.extend(leading.map(|word| word.trim_end_matches([',', '.'])).chain(aliases(line)));
+        flags.extend(leading.map(|word| word.trim_end_matches([',', '.'])));
     }
+    // A list of aliases can wrap.
+    let unwrapped = help.split_whitespace().collect::<Vec<_>>().join(" ");
+    flags.extend(unwrapped.split_inclusive(']').flat_map(aliases));
     let is_flag = |word: &&str| word.starts_with('-') && word.contains(char::is_alphabetic) && !word.contains('`');
     flags.into_iter().filter(is_flag).map(str::to_owned).collect()
 }
@@ -58,7 +61,7 @@ mod tests {
     #[test]
     fn names_are_read_from_help_but_not_from_descriptions() {
         let help = "Commands:\n  list  Lists, as\n        before [aliases: ls]\n  help  Prints help\n\n\
-                    Options:\n      --dir <DIR>  Replaces --folder\n  -h, --help  Prints help [aliases: --usage]\n";
+                    Options:\n      --dir <DIR>  Replaces --folder\n  -h, --help  Prints help [aliases:\n      --usage]\n";
         assert_eq!(Vec::from_iter(subcommands(help)), ["list", "ls"]);
         assert_eq!(Vec::from_iter(flags(help)), ["--dir", "--help", "--usage", "-h"]);
     }
