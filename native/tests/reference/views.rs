@@ -62,7 +62,7 @@ impl Types {
         let mut rows = Vec::new();
         for field in fields {
             let serde = arguments(&field.attrs, "serde");
-            let name = field.ident.as_ref().map(ToString::to_string);
+            let name = value_of(&serde, "rename").map(str::to_owned).or(field.ident.as_ref().map(ToString::to_string));
             if serde.contains("by_kind") {
                 for (name, kind) in
                     [("producers", "Producer"), ("consumers", "Consumer"), ("applications", "Application")]
@@ -83,7 +83,7 @@ impl Types {
 
     fn variants(&self, item: &syn::ItemEnum, seen: &mut Vec<String>) -> String {
         let serde = arguments(&item.attrs, "serde");
-        let tag = serde.split_once("tag = \"").and_then(|(_, rest)| rest.split('"').next());
+        let tag = value_of(&serde, "tag");
         let rows = item.variants.iter().map(|variant| {
             let name = variant.ident.to_string();
             let snake =
@@ -151,6 +151,11 @@ fn arguments(attributes: &[Attribute], name: &str) -> String {
     lists.filter_map(|attribute| Some(attribute.meta.require_list().ok()?.tokens.to_string())).collect()
 }
 
+/// Returns the value of `key = "value"` in an attribute's `arguments`.
+fn value_of<'a>(arguments: &'a str, key: &str) -> Option<&'a str> {
+    arguments.split_once(&format!("{key} = \""))?.1.split('"').next()
+}
+
 /// Returns the first paragraph of a doc comment, with JSON's null in place of Rust's `None`.
 fn documentation(attributes: &[Attribute]) -> String {
     let lines = attributes.iter().filter_map(|attribute| match &attribute.meta {
@@ -188,4 +193,19 @@ fn the_page_is_current_and_describes_what_a_simulation_returns() {
         assert_described(&json, &page);
     }
     check_page("views.md", &[("view", view), ("events", events)]);
+}
+
+/// The fields of an event's kind stand beside its own, so a field of the same name would replace one of those.
+#[test]
+fn no_kind_of_event_repeats_a_field_of_the_event() {
+    let types = Types::read();
+    for name in ["EventKind", "PipelineEvent", "GroupEvent", "SecurityEvent"] {
+        let Item::Enum(kinds) = &types.0[name] else { panic!("{name} is an enum") };
+        for kind in &kinds.variants {
+            for [field, ..] in types.fields(&kind.fields, &mut Vec::new()) {
+                let field = field.trim_matches(['`', '?']);
+                assert!(!["id", "at", "node", "cause", "kind"].contains(&field), "{name}::{} has {field}", kind.ident);
+            }
+        }
+    }
 }

@@ -6,6 +6,7 @@ use strum::IntoStaticStr;
 
 /// A trace event from a simulated data pipeline. It is emitted by an application that processes records, or by the
 /// database, the queue broker or the schema registry.
+// In JSON these fields stand beside those of `Event`, so none may be named `id` there.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "what", rename_all = "snake_case")]
 pub enum PipelineEvent {
@@ -19,14 +20,30 @@ pub enum PipelineEvent {
     /// A setting of an application or of the schema registry was changed.
     Configured { key: String, value: String },
     /// The simulated database committed a row to `table`.
-    Inserted { table: String, id: String, key: String, value: String },
+    Inserted {
+        table: String,
+        #[serde(rename = "row_id")]
+        id: String,
+        key: String,
+        value: String,
+    },
     /// The database rolled back a transaction, because a row violated a unique constraint.
-    InsertRejected { table: String, id: String, key: String },
+    InsertRejected {
+        table: String,
+        #[serde(rename = "row_id")]
+        id: String,
+        key: String,
+    },
     /// A message in a simulated non-Kafka queue was published, delivered, acknowledged or requeued. `consumer` is the
     /// application that received it, or empty for a newly published message.
     Queued { queue: String, number: i64, key: String, value: String, change: MessageChange, consumer: String },
-    /// The schema registry accepted a schema as a new `version` of `subject`. `id` is the schema's id.
-    SchemaRegistered { subject: String, version: u32, id: u32 },
+    /// The schema registry accepted a schema as a new `version` of `subject`.
+    SchemaRegistered {
+        subject: String,
+        version: u32,
+        #[serde(rename = "schema_id")]
+        id: u32,
+    },
     /// The schema registry rejected a new schema for `subject`, because it is incompatible with the subject's latest
     /// version.
     SchemaRejected { subject: String, why: String },
