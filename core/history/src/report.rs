@@ -89,17 +89,25 @@ impl Checker {
         self.commits.get((reader, at.partition)).copied().filter(|(_, next)| (0..*next).contains(&at.offset))
     }
 
-    /// Whether the copy of `record` at `at` belongs to an aborted transaction. If the position does not identify a
-    /// stored copy, the record's latest send decides, or else whether all its copies were aborted.
-    fn is_aborted(&self, record: RecordId, at: Position) -> bool {
-        let is_aborted = |transaction| is_committed(transaction, &self.transactions) == Some(false);
+    /// Returns whether the copy of `record` at `at` was committed or aborted, or `None` while its transaction is open. A
+    /// record outside transactions counts as committed. If the position does not identify a stored copy, the record's
+    /// latest send decides, or else the copy that came furthest.
+    pub fn is_committed(&self, record: RecordId, at: Position) -> Option<bool> {
+        let outcome = |transaction| is_committed(transaction, &self.transactions);
         let stored = || self.sink(Sink::Log).into_iter().flat_map(|log| log.of(record)).map(|(_, copy)| copy);
         let same = stored().find(|copy| (copy.at.partition, copy.at.offset) == (at.partition, at.offset));
         match (same, self.sends.get(record)) {
-            (Some(copy), _) => is_aborted(copy.transaction),
-            (None, Some(sent)) => is_aborted(sent.transaction),
-            (None, None) => stored().next().is_some() && stored().all(|copy| is_aborted(copy.transaction)),
+            (Some(copy), _) => outcome(copy.transaction),
+            (None, Some(sent)) => outcome(sent.transaction),
+            (None, None) => {
+                let outcomes = stored().map(|copy| outcome(copy.transaction));
+                outcomes.max_by_key(|it| (*it == Some(true), it.is_none())).unwrap_or(Some(true))
+            }
         }
+    }
+
+    fn is_aborted(&self, record: RecordId, at: Position) -> bool {
+        self.is_committed(record, at) == Some(false)
     }
 
     fn report_aborted_reads(&self, arrivals: &Arrivals, found: &mut Vec<Anomaly>) {

@@ -123,6 +123,18 @@ fn reading_the_aborted_copy_of_a_record_is_an_aborted_read() {
 }
 
 #[test]
+fn a_copy_has_no_outcome_until_its_transaction_ends() {
+    for committed in [true, false] {
+        let mut checker = check(&[store(0, 0, Some(1))]);
+        assert_eq!(checker.is_committed(id(0), at(0, 0)), None);
+        checker.apply(EndTransaction { transaction: 1, committed });
+        assert_eq!(checker.is_committed(id(0), at(0, 0)), Some(committed));
+        assert_eq!(checker.is_committed(id(0), Position::UNKNOWN), Some(committed));
+        assert_eq!(checker.is_committed(id(1), at(1, 0)), Some(true));
+    }
+}
+
+#[test]
 fn a_skipped_record_is_lost_once_and_its_history_explains_why() {
     let commit = CommitOffset { reader: 0, partition: PARTITION, offset: 2 };
     let (ack, process) = (Acknowledge(records(1, 1, 1, 0)), Process { reader: 0, record: id(0), at: at(0, 0) });

@@ -7,6 +7,7 @@ use std::{
     fmt::Display,
 };
 
+use lab_history::{Checker, Operation, Position, RecordId};
 use lab_protocol::wire::batch::{Batch, EndMarker};
 use lab_server::replica::partition::Partition;
 
@@ -42,11 +43,12 @@ impl Verdicts {
 /// The transaction state derived from a partition's committed log. Batches are identified by base offset.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
-    /// Maps each producer id with an open transaction to (producer epoch of its last batch, base offsets of the
-    /// transaction's batches).
-    open: BTreeMap<i64, (i16, Vec<i64>)>,
-    /// The base offsets of the batches that belong to open or aborted transactions.
-    uncommitted: BTreeSet<i64>,
+    /// The open transaction of each producer id.
+    open: BTreeMap<i64, OpenTransaction>,
+    /// The transactional batches, each as one record, and the ends of their transactions.
+    history: Checker,
+    /// The number of transactions that have begun.
+    begun: u32,
     /// The batches of ended transactions, as (base offset, offset of the commit or abort marker), sorted by marker
     /// offset. Used to find the batches whose marker was lost in an unclean election.
     decided: Vec<(i64, i64)>,
@@ -64,26 +66,42 @@ pub(super) struct Transactions {
     undecided: BTreeSet<i64>,
 }
 
+#[derive(Clone, Debug, Default)]
+struct OpenTransaction {
+    /// The transaction's number in the history.
+    number: u32,
+    /// The producer epoch of the last batch.
+    epoch: i16,
+    batches: Vec<i64>,
+}
+
+/// Returns the identity and position in the history of the batch with the base offset `offset`.
+fn batch_record(offset: i64) -> (RecordId, Position) {
+    (RecordId::unordered(offset as u64), Position { offset, ..Position::UNKNOWN })
+}
+
 impl Transactions {
     pub(super) fn committed(&mut self, batch: &Batch) {
         let header = &batch.header;
         if !header.is_control() {
             if header.is_transactional() {
-                let (epoch, batches) = self.open.entry(header.producer_id).or_default();
-                *epoch = header.producer_epoch;
-                batches.push(header.base_offset);
-                self.uncommitted.insert(header.base_offset);
+                let open = self.open.entry(header.producer_id).or_insert_with(|| {
+                    self.begun += 1;
+                    OpenTransaction { number: self.begun, ..OpenTransaction::default() }
+                });
+                open.epoch = header.producer_epoch;
+                open.batches.push(header.base_offset);
+                let (record, at) = batch_record(header.base_offset);
+                self.history.apply(Operation::Store { record, at, transaction: Some(open.number) });
             }
             return;
         }
         self.markers.insert(header.base_offset);
         let Some(marker) = EndMarker::read(header, &batch.records_bytes()) else { return };
-        let Some((epoch, batches)) = self.open.remove(&marker.producer_id) else { return };
+        let Some(OpenTransaction { number, epoch, batches }) = self.open.remove(&marker.producer_id) else { return };
         batches.iter().for_each(|batch| _ = self.inherited.remove(batch));
         self.decided.extend(batches.iter().map(|batch| (*batch, header.base_offset)));
-        if marker.committed {
-            batches.iter().for_each(|batch| _ = self.uncommitted.remove(batch));
-        }
+        self.history.apply(Operation::EndTransaction { transaction: number, committed: marker.committed });
         if marker.producer_epoch > epoch {
             self.ended.push(((marker.producer_id, epoch), marker.committed));
         }
@@ -100,9 +118,9 @@ impl Transactions {
         for batch in rest.iter().filter(|batch| batch.header.is_transactional()) {
             let header = &batch.header;
             if !header.is_control() {
-                open.entry(header.producer_id).or_default().1.push(header.base_offset);
+                open.entry(header.producer_id).or_default().batches.push(header.base_offset);
             } else if let Some(marker) = EndMarker::read(header, &batch.records_bytes()) {
-                let (_, batches) = open.remove(&marker.producer_id).unwrap_or_default();
+                let batches = open.remove(&marker.producer_id).unwrap_or_default().batches;
                 self.inherited.extend(batches.into_iter().map(|at| (at, marker.committed)));
             }
         }
@@ -119,12 +137,12 @@ impl Transactions {
     /// Whether a consumer may skip the batch whose base offset is `batch`. Transaction markers are always skipped. With
     /// `read_committed`, so are batches of open or aborted transactions, and those whose marker may have been lost.
     pub(super) fn is_skipped(&self, batch: i64, read_committed: bool) -> bool {
-        self.markers.contains(&batch)
-            || (read_committed && (self.uncommitted.contains(&batch) || self.undecided.contains(&batch)))
+        self.markers.contains(&batch) || (read_committed && (self.is_uncommitted(batch) || self.is_undecided(batch)))
     }
 
     pub(super) fn is_uncommitted(&self, batch: i64) -> bool {
-        self.uncommitted.contains(&batch)
+        let (record, at) = batch_record(batch);
+        self.history.is_committed(record, at) != Some(true) && !self.is_undecided(batch)
     }
 
     /// Whether the outcome of the batch's transaction is unknown, because it was open at an unclean election.
@@ -139,7 +157,7 @@ impl Transactions {
         // Retention does not wait for open transactions (`UnifiedLog.maybeIncrementFirstUnstableOffset`), and a restart
         // may drop one whose records are all deleted.
         let start = partition.log.log_start_offset();
-        let first = self.open.values().filter_map(|(_, batches)| batches.iter().find(|&&at| at >= start));
+        let first = self.open.values().filter_map(|open| open.batches.iter().find(|&&at| at >= start));
         let first = first.filter(|at| !self.inherited.contains_key(at)).min();
         if let Some(first) = first.filter(|&&first| stable > first) {
             let detail = format!("{}: {stable}, with a transaction open since {first}", partition.name);
@@ -154,12 +172,12 @@ impl Transactions {
     /// leader may be an abort.
     pub(super) fn lose(&mut self, from: i64, found: &mut Findings) {
         let reopened = self.decided.split_off(self.decided.partition_point(|(_, marker)| *marker < from));
-        let open = std::mem::take(&mut self.open).into_values().flat_map(|(_, batches)| batches);
+        let open = std::mem::take(&mut self.open).into_values().flat_map(|open| open.batches);
         self.undecided.extend(reopened.into_iter().map(|(batch, _)| batch).chain(open));
         self.undecided.split_off(&from);
         self.markers.split_off(&from);
         self.inherited.split_off(&from);
-        self.uncommitted.retain(|batch| *batch < from && !self.undecided.contains(batch));
+        self.history.apply(Operation::Discard { partition: Position::UNKNOWN.partition, from });
         found.waive(Exemption::UndecidedTransaction, !self.undecided.is_empty());
     }
 }
