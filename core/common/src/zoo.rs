@@ -338,6 +338,8 @@ bugs! {
         ReauthenticationChangesUser,
         /// Injected bug: A leader appends the records of a producer that may not write to the topic.
         DeniedProduceAppended,
+        /// Injected bug: A leader returns records to a consumer that may not read the topic.
+        DeniedFetchServed,
         /// Injected bug: An open fetch session keeps its permissions after the ACLs have changed.
         RevokedFetchServed,
         /// Injected bug: The controller creates a topic for a principal that may not create it.

@@ -11,8 +11,8 @@ use lab_core::{
 
 use crate::failure::{Failure, Outcome};
 
-/// The scenarios that mutation testing tries, in order, until one detects the injected bug: random clusters (which
-/// detect most bugs), the default cluster, and a cluster with a consumer group.
+/// The scenarios that mutation testing tries for most bugs: random clusters, the default cluster, and
+/// a cluster with a consumer group.
 const SCENARIOS: [&str; 3] =
     [fuzz::ANY, "sandbox", "groups,commit=after,processing=10,max.poll.records=20,max.poll.interval.ms=8000"];
 
@@ -58,8 +58,9 @@ pub(super) fn run(args: &ZooArgs) -> Outcome {
         Some("share groups") => &[fuzz::ANY_SHARE_GROUPS],
         _ => &SCENARIOS,
     };
-    for &scenario in scenarios {
-        for seed in args.start..args.start.saturating_add(seeds) {
+    for seed in args.start..args.start.saturating_add(seeds) {
+        // The first scenario detects most bugs, so the others get only every fourth seed.
+        for &scenario in if seed % 4 == 0 { scenarios } else { &scenarios[..1] } {
             if let Some(wrong) = first_violation(seed, scenario) {
                 println!("{seed}\t{scenario}\t{wrong}");
                 return Ok(());

@@ -3,7 +3,7 @@
 //! Reading the log, and delaying the response until there is enough data, are in `replica/fetch.rs`.
 
 use bytes::Bytes;
-use lab_common::id::NodeId;
+use lab_common::{bug, id::NodeId};
 use lab_protocol::{
     authorize::Resource,
     wire::{
@@ -121,7 +121,7 @@ impl Broker {
         let mut is_any_denied = false;
         for planned in partitions.iter_mut().filter(|_| !may_follow) {
             let may_read = |topic: &str| topic.is_empty() || self.may(reply, Resource::Topic(topic));
-            if by_follower || !may_read(&planned.topic) {
+            if (by_follower || !may_read(&planned.topic)) && !bug!(DeniedFetchServed) {
                 planned.key = Err(ErrorCode::TopicAuthorizationFailed);
                 is_any_denied = true;
             }
