@@ -21,7 +21,7 @@ use crate::{
 /// of the fuzzer's reach.
 const SEEDS: u64 = 300;
 
-/// What `kafka-lab zoo` prints in place of an invariant when a seed does not end.
+/// The text that `kafka-lab zoo` prints in place of an invariant when a seed does not end.
 const HANG: &str = "hang";
 
 /// Number of bugs tested in parallel.

@@ -2,7 +2,7 @@
 
 use crate::{Position, RecordId, Records, Sink};
 
-/// What happened to a record.
+/// The kind of an anomaly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Kind {

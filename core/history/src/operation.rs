@@ -74,7 +74,7 @@ pub(crate) fn epochs_differ(a: i32, b: i32) -> bool {
     a >= 0 && b >= 0 && a != b
 }
 
-/// What the current leader of a partition holds. Give `epochs`, `records` or both: without either, the checker cannot
+/// The log of a partition's current leader. Give `epochs`, `records` or both: without either, the checker cannot
 /// see that an offset was overwritten.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Log<'a> {

@@ -15,7 +15,7 @@ use lab_core::{
 use super::{BadValue, LISTENERS, PROTOCOL_MAP, ServerConfig, bad, providers::PROVIDERS};
 use crate::tls::{self, Properties, Settings};
 
-/// What an error message shows in place of a secret.
+/// The text that an error message shows in place of a secret.
 pub(super) const HIDDEN: &str = "[hidden]";
 
 /// The keys that enable a feature that Kafka Lab lacks, each with the feature's name in error messages.

@@ -25,7 +25,7 @@ use crate::{
 /// The segment of a log that has never had a record.
 const FIRST_SEGMENT: &str = "00000000000000000000.log";
 
-/// What will become of a broker's membership in ISRs and ELRs.
+/// The expected change of a broker's membership in ISRs and ELRs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Standing {
     /// The broker serves and reaches the controller, so it stays in its ISRs.

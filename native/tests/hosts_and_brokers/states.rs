@@ -1,4 +1,4 @@
-//! What `status`, `/healthz`, `/metrics` and the page report about brokers and partitions.
+//! The states of brokers and partitions in `status`, `/healthz`, `/metrics` and the page.
 
 use std::{
     io::{BufRead, BufReader},

@@ -1,4 +1,4 @@
-//! What the page shows about a secured cluster: each client's identity, error and byte rate, and the ACLs and quotas.
+//! The page's model of a secured cluster: each client's identity, error and byte rate, and the ACLs and quotas.
 
 use lab_core::{
     id::NodeId,

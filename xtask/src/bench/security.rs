@@ -91,7 +91,7 @@ fn with_config<T>(files: &Path, run: impl FnOnce(u16, &[(&str, &str)]) -> Result
     )
 }
 
-/// What is needed to load a node.
+/// The files and programs that put load on a node.
 struct Bench<'a> {
     binary: &'a Path,
     files: &'a Path,

@@ -131,7 +131,7 @@ pub(super) struct Quotas {
     by_host: BTreeMap<String, u64>,
 }
 
-/// What a server or one listener has used of its limits.
+/// The usage that counts against the limits of a server or one listener.
 #[derive(Clone, Copy, Debug, Default)]
 struct Usage {
     open: u64,

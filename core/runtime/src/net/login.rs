@@ -52,7 +52,7 @@ impl fmt::Display for LoginError {
     }
 }
 
-/// What a client needs to log in, shared by its connections.
+/// A client's login settings, shared by its connections.
 #[derive(Clone, Debug)]
 pub(super) struct Credentials {
     login: Login,

@@ -19,7 +19,7 @@ pub struct End {
     pub transaction_version: i16,
 }
 
-/// What the coordinator does with a valid EndTxn request: end the transaction, or, if the request is a retry, repeat
+/// The coordinator's action for a valid EndTxn request: end the transaction, or, if the request is a retry, repeat
 /// the earlier response.
 enum Decision {
     /// The EndTxn request is a retry, and its transaction has already completed. The coordinator responds with this

@@ -14,7 +14,7 @@ use lab_runtime::{
 
 use super::{Expr, Fact, Scope, Value, expr::Node, facts, groups, stored::StoredRecords};
 
-/// What the learner has done that the cluster's state does not show: stepping the simulation forward event by event,
+/// The learner's actions that the cluster's state does not show: stepping the simulation forward event by event,
 /// and answering questions. A lesson's goals can depend on both.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Learner {

@@ -1,4 +1,4 @@
-//! What a run's [`Outcome`](super::Outcome) is computed from. The world passes every event here as it happens, because
+//! The running totals behind an [`Outcome`](super::Outcome). The world passes every event here as it happens, because
 //! the event history evicts old ones.
 
 use std::collections::VecDeque;

@@ -39,7 +39,7 @@ pub struct Branch {
     pub actions: Vec<(Time, Action)>,
     /// The latest time to which this branch of the timeline has been simulated.
     pub head: Time,
-    /// What was changed, if this branch reruns its parent from the start with a different configuration. The text is
+    /// The change, if this branch reruns its parent from the start with a different configuration. The text is
     /// one setting, such as `P1.acks=0`, or a summary from [`Scenario::unlike`].
     pub setting: Option<String>,
 }

@@ -61,7 +61,7 @@ pub struct Requester {
     pub version: i16,
 }
 
-/// What an authorization decision depends on: the connection, which fixes the principal and host, and the ACLs.
+/// The inputs of an authorization decision: the connection, which fixes the principal and host, and the ACLs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AuthorizedFor {
     pub conn: lab_common::id::ConnId,

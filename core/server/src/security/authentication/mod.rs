@@ -40,7 +40,7 @@ const MIN_REAUTHENTICATION_INTERVAL_MS: u64 = 1000;
 /// The maximum number of characters of a peer's text that a log line includes.
 const QUOTED_CHARS_MAX: usize = 100;
 
-/// What the server must do with a request.
+/// The server's next step for a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     /// Pass it to its handler.

@@ -35,7 +35,7 @@ pub(super) struct MechanismSettings {
     pub(super) max_session_ms: Option<i64>,
 }
 
-/// What a client's credentials are checked against.
+/// The source against which a client's credentials are checked.
 #[derive(Debug)]
 pub(super) enum Verifier {
     /// The PLAIN passwords, by user name.

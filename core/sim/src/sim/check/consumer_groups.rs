@@ -17,7 +17,7 @@ pub(super) struct ConsumerGroups {
     /// For each group that has ever used the consumer protocol: the leader epoch of its newest coordinator, and the
     /// member epochs there.
     groups: BTreeMap<String, (i32, BTreeMap<String, i32>)>,
-    /// What each running consumer believes that it owns.
+    /// The partitions that each running consumer believes that it owns.
     claims: BTreeMap<NodeId, Claim>,
 }
 

@@ -32,7 +32,7 @@ pub(super) struct Deletions {
     targets: Vec<Target>,
 }
 
-/// What a group had when a request to delete it or its offsets arrived.
+/// A group's state when a request to delete it or its offsets arrived.
 #[derive(Clone, Debug)]
 struct Target {
     broker: NodeId,

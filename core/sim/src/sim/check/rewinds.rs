@@ -33,7 +33,7 @@ pub(in crate::sim) struct Rewinds {
     metadata_offsets: BTreeMap<NodeId, i64>,
 }
 
-/// What a partition had reached when the last broker learned that its topic was deleted and created again. Consumers
+/// A partition's progress when the last broker learned that its topic was deleted and created again. Consumers
 /// identify a partition by name, so they may carry a position or an assignment over from the deleted topic.
 #[derive(Clone, Debug, Default)]
 struct Recreation {

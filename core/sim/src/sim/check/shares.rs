@@ -57,7 +57,7 @@ pub(super) struct Shares {
     members: BTreeMap<(NodeId, ConnId), String>,
 }
 
-/// What has happened to the records of a share-partition, on all of its leaders.
+/// The history of the records of a share-partition, on all of its leaders.
 #[derive(Clone, Debug, Default)]
 struct History {
     name: TopicPartition,
@@ -71,7 +71,7 @@ struct History {
     completed: BTreeMap<i64, (i32, Time)>,
 }
 
-/// What the other checkers know about the partitions' logs.
+/// The other checkers' state of the partitions' logs.
 #[derive(Clone, Copy)]
 pub(super) struct LogContext<'a> {
     pub(super) losses: &'a Losses,

@@ -1,4 +1,4 @@
-//! What the checkers know about a share-partition without asking its leader: the committed log, the acknowledgements
+//! Facts about a share-partition that do not come from its leader: the committed log, the acknowledgements
 //! that members sent, and the offsets that an exemption covers.
 
 use std::ops::Range;
